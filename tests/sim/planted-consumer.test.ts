@@ -1,6 +1,6 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { afterEach, expect, test, vi } from 'vitest'
-import { ConsumerGroup, ConsumerVerbs, GroupShard, Lifetimes, Migration } from './broker-parts.ts'
+import { ConsumerGroup, ConsumerGroupManager, GroupShard, MemberTimeouts } from './broker-parts.ts'
 import { firstFound, SEEDS_MAX } from './first-found.ts'
 import type { Belief } from './members/actor.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
@@ -56,13 +56,16 @@ test('a group whose epoch is lost', async () => {
 })
 
 test('a member that is told an epoch of before', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
-    const { answer } = decision
-    if (++count % 50 !== 0 || answer.memberEpoch < 2) return decision
-    return { ...decision, answer: { ...answer, memberEpoch: answer.memberEpoch - 1 } }
+    const { response } = decision
+    if (++count % 50 !== 0 || response.memberEpoch < 2) return decision
+    return { ...decision, response: { ...response, memberEpoch: response.memberEpoch - 1 } }
   })
   await expectFound('R17 epoch')
 })
@@ -73,9 +76,9 @@ test('a group that is gone after a restart', async () => {
 })
 
 test('heartbeats of any older epoch, whatever the member owns', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (
-    this: ConsumerVerbs,
+  const { heartbeat } = ConsumerGroupManager.prototype
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
     group,
     request,
     nowMs
@@ -102,53 +105,57 @@ test('a static member whose place is taken while it is there', async () => {
 })
 
 test('a member that is told the member id of another one', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let last = ''
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
-    const memberId = ++count % 10 === 0 && last !== '' ? last : decision.answer.memberId
-    last = decision.answer.memberId
-    return { ...decision, answer: { ...decision.answer, memberId } }
+    const memberId = ++count % 10 === 0 && last !== '' ? last : decision.response.memberId
+    last = decision.response.memberId
+    return { ...decision, response: { ...decision.response, memberId } }
   })
   await expectFound('R17 identity')
 })
 
 test('members that do not give up what they must, and stay', async () => {
-  vi.spyOn(Lifetimes.prototype, 'expectRevocation').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'expectRevocation').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('members that are not missed after a restart', async () => {
-  vi.spyOn(Lifetimes.prototype, 'loaded').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'loaded').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('members that are never missed', async () => {
-  vi.spyOn(Lifetimes.prototype, 'touch').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'touch').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('an assignment that its member is never told', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
-    const { answer } = decision
-    if (answer.assignment === null || ++count % 5 !== 0) return decision
-    return { ...decision, answer: { ...answer, assignment: null } }
+    const { response } = decision
+    if (response.assignment === null || ++count % 5 !== 0) return decision
+    return { ...decision, response: { ...response, assignment: null } }
   })
   await expectFound('R17 settled')
 })
 
-test('a classic group that changes over and forgets who has what', async () => {
-  const { upgrade } = Migration.prototype
-  vi.spyOn(Migration.prototype, 'upgrade').mockImplementation(function (this: Migration, ...args) {
-    const records = upgrade.apply(this, args) ?? []
-    return records.map(record => {
-      if (record.kind !== 'current-assignment' || record.value === null) return record
-      return { ...record, value: { ...record.value, assignedPartitions: [] } }
-    })
+test('a classic group that loses its assignments in the upgrade', async () => {
+  const { consumerHeartbeat } = GroupShard.prototype
+  vi.spyOn(GroupShard.prototype, 'consumerHeartbeat').mockImplementation(function (this: GroupShard, ...args) {
+    const group = this.find(args[0])
+    if (group?.type === 'classic') for (const member of group.members.values()) member.assignment = Buffer.alloc(0)
+    return consumerHeartbeat.apply(this, args)
   })
   await expectFound('R17 owner', { protocol: 'mixed' })
 })

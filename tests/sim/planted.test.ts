@@ -44,14 +44,14 @@ test('an offset that goes back to what was committed before', async () => {
 })
 
 test('offsets that outlive their topic', async () => {
-  vi.spyOn(OrphanedOffsets.prototype, 'topicsDeleted').mockReturnValue({ records: [], answer: undefined })
+  vi.spyOn(OrphanedOffsets.prototype, 'topicsDeleted').mockReturnValue({ records: [], response: undefined })
   await expectFound('R16 orphan')
 })
 
 test('offsets that outlive a topic which was deleted while they were read from the log', async () => {
-  const { tell } = ShardHost.prototype
-  vi.spyOn(ShardHost.prototype, 'tell').mockImplementation(function (this: ShardHost<never, never>, run) {
-    if (!this.isLoading) tell.call(this, run)
+  const { schedule } = ShardHost.prototype
+  vi.spyOn(ShardHost.prototype, 'schedule').mockImplementation(function (this: ShardHost<never, never>, run) {
+    if (!this.isLoading) schedule.call(this, run)
   })
   await expectFound('R16 orphan')
 })
@@ -93,12 +93,12 @@ test('a member that the leader does not hear of', async () => {
     const { members } = this
     const [, second] = members.values()
     if (second === undefined || this.isLeader(second.memberId)) return
-    Object.defineProperty(second, 'answerJoin', {
+    Object.defineProperty(second, 'completeJoin', {
       configurable: true,
-      value(this: typeof second, answer: Parameters<typeof second.answerJoin>[0]) {
+      value(this: typeof second, response: Parameters<typeof second.completeJoin>[0]) {
         const reply = this.joinReply
         this.joinReply = null
-        reply?.({ ...answer, memberId: `${answer.memberId}x` })
+        reply?.({ ...response, memberId: `${response.memberId}x` })
         return reply !== null
       }
     })
@@ -133,10 +133,10 @@ test('a member that is told the member id of another one', async () => {
   let last = ''
   let count = 0
   vi.spyOn(GroupCoordinator.prototype, 'join').mockImplementation(async function (this: GroupCoordinator, ...args) {
-    const answer = await join.apply(this, args)
-    const memberId = ++count % 10 === 0 ? last : answer.memberId
-    last = answer.memberId
-    return { ...answer, memberId }
+    const response = await join.apply(this, args)
+    const memberId = ++count % 10 === 0 ? last : response.memberId
+    last = response.memberId
+    return { ...response, memberId }
   })
   await expectFound('R17 identity')
 })
@@ -156,7 +156,7 @@ test('a group that vanishes with its members', async () => {
 
 test('offsets that expire while the group has members', async () => {
   vi.spyOn(ClassicGroup.prototype, 'isSubscribedTo').mockReturnValue(false)
-  vi.spyOn(ClassicGroup.prototype, 'agingSinceMs').mockImplementation(commitMs => commitMs - 50_000)
+  vi.spyOn(ClassicGroup.prototype, 'retentionStartMs').mockImplementation(commitMs => commitMs - 50_000)
   await expectFound('R16')
 })
 

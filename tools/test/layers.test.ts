@@ -25,7 +25,7 @@ test('folders import each other without cycles, and only downwards', () => {
 
 test('a folder cycle and an upward import are reported', () => {
   expect(folderOrderViolations({ raft: { core: ['node'], node: ['core'] } })).toEqual(['cycle: core → node → core'])
-  expect(folderOrderViolations({ broker: { partition: ['controller'] } })).toEqual(['upward: partition → controller'])
+  expect(folderOrderViolations({ broker: { replica: ['controller'] } })).toEqual(['upward: replica → controller'])
 })
 
 test('no arrow is allowed that nobody uses', () => {
@@ -69,8 +69,8 @@ describe('arrows between packages', () => {
 
 describe('arrows inside the broker', () => {
   test('partitions know batches, not requests', () => {
-    expect(violations('packages/broker/src/partition/a.ts', "import { x } from '@streambus/protocol'")).toHaveLength(1)
-    expect(violations('packages/broker/src/partition/a.ts', "import { x } from '../handlers/h.ts'")).toHaveLength(1)
+    expect(violations('packages/broker/src/replica/a.ts', "import { x } from '@streambus/protocol'")).toHaveLength(1)
+    expect(violations('packages/broker/src/replica/a.ts', "import { x } from '../handlers/h.ts'")).toHaveLength(1)
   })
 
   test('handlers never see sockets, also from a folder further down', () => {
@@ -78,15 +78,21 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
-  test.each(['admin/a.ts', 'schemas/a.ts', 'wiring/console-logs.ts', 'observability/lag-series.ts'])(
-    '%s cannot import local replicas',
-    file => {
-      for (const target of ['../partition/replica.ts', '../data-access/local-reader.ts', '@streambus/storage-log']) {
-        const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
-        expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
-      }
+  test.each([
+    'http/routes/a.ts',
+    'http/schema-registry/a.ts',
+    'http/console/record-store.ts',
+    'observability/metrics/lag.ts'
+  ])('%s cannot import local replicas', file => {
+    for (const target of [
+      '../../replica/replica.ts',
+      '../../partition-access/local-access.ts',
+      '@streambus/storage-log'
+    ]) {
+      const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
+      expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
     }
-  )
+  })
 
   test('nothing below imports the composition root, which imports everything', () => {
     expect(violations('packages/broker/src/net/a.ts', "import { x } from '../broker.ts'")).toHaveLength(1)
@@ -124,7 +130,7 @@ describe('the world', () => {
   })
 
   test('a library has one importer', () => {
-    expect(violations('packages/broker/src/admin/a.ts', "import p from 'prom-client'")).toHaveLength(1)
+    expect(violations('packages/broker/src/http/a.ts', "import p from 'prom-client'")).toHaveLength(1)
     expect(violations('packages/metrics/test/a.ts', "import p from 'prom-client/lib/registry.js'")).toEqual([])
   })
 })

@@ -1,17 +1,18 @@
 // Compares a file with a cluster, validates every change, and then makes the changes.
+import { readTopics } from '@streambus/admin'
+import { isAuthorized } from '@streambus/admin/acl'
 import { describeClusterApi } from '@streambus/protocol'
 import { planAcls } from './plan/acls.ts'
 import { planBrokerConfig, planGroups } from './plan/configs.ts'
 import { Plan, type PlanOptions } from './plan/plan.ts'
 import { planQuotas } from './plan/quotas.ts'
 import { planSchemas } from './plan/schemas.ts'
-import { isAuthorized, planTopicDeletions, planTopics } from './plan/topics.ts'
+import { planTopicDeletions, planTopics } from './plan/topics.ts'
 import { planUsers } from './plan/users.ts'
-import { readTopics } from './read/topics.ts'
 import { type Spec, SpecError } from './spec.ts'
 import type { Target } from './target.ts'
 
-/** Changes nothing. */
+/** Computes and validates the changes without applying them. */
 export async function planChanges(spec: Spec, target: Target, options: PlanOptions = {}): Promise<Plan> {
   const { file, topics, groups, brokerConfig, schemas, quotas, users, acls } = spec
   const plan = new Plan(target, options)
@@ -23,21 +24,21 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
   if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
   const brokerSteps = plan.steps.splice(0)
   if (topics !== undefined) {
-    const current = await readTopics(target)
-    const listed = new Set(topics.map(({ name }) => name))
-    await planTopics(plan, topics, current)
+    const existingTopics = await readTopics(target)
+    const declaredNames = new Set(topics.map(({ name }) => name))
+    await planTopics(plan, topics, existingTopics)
     planTopicDeletions(
       plan,
-      [...current.values()].filter(({ name }) => !listed.has(name)),
+      [...existingTopics.values()].filter(({ name }) => !declaredNames.has(name)),
       file
     )
   }
-  // After the topics, so that a lower default retention never applies to a topic that overrides it.
+  // Broker configs follow the topics, so that a lower default retention never applies to a topic that overrides it.
   plan.steps.push(...brokerSteps)
-  // After both, which set the bounds of group settings and enable dead-letter topics.
+  // Groups follow the broker and topic configs, which bound group settings and enable dead-letter topics.
   if (groups !== undefined) await planGroups(plan, groups, file)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
-  // Last, because these can throttle the caller or revoke its access.
+  // Quotas, users and ACLs come last, because they can throttle the caller or revoke its access.
   if (quotas !== undefined) await planQuotas(plan, quotas, file)
   const validatedCount = plan.steps.length
   if (users !== undefined) await planUsers(plan, users, file)
@@ -48,7 +49,7 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
   return plan
 }
 
-/** The requests for users and ACLs have no validateOnly. */
+/** Checks the permission in advance, because the requests for users and ACLs have no `validateOnly` flag. */
 async function mayAlterCluster(target: Target): Promise<boolean> {
   const request = { includeClusterAuthorizedOperations: true, includeFencedBrokers: false }
   return isAuthorized((await target.send(describeClusterApi, request)).clusterAuthorizedOperations, 'ALTER')

@@ -1,20 +1,38 @@
 // Reads a cluster's resources and writes them as a file that `apply` accepts.
 import { randomUUID } from 'node:crypto'
-import type { AclRule } from '@streambus/broker/access-rules'
+import {
+  type Configs,
+  configuredGroups,
+  listSubjects,
+  type Registry,
+  readAcls,
+  readConfigs,
+  readQuotas,
+  readRegistryConfig,
+  readSubject,
+  readTopics,
+  readUsers,
+  registryPath
+} from '@streambus/admin'
+import type { AclRule } from '@streambus/admin/acl'
 import { Errors, metadataApi } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
-import { aclEntries, quotaEntries, settingsEntry, sorted, subjectEntry, topicEntries, toYaml } from './file/write.ts'
-import { readAcls, readQuotas, readUsers } from './read/access.ts'
-import { type Configs, configuredGroups, readConfigs } from './read/configs.ts'
-import { listSubjects, pathOf, readRegistryConfig, readSubject } from './read/schemas.ts'
-import { readTopics } from './read/topics.ts'
-import type { Registry, Target } from './target.ts'
+import {
+  aclEntries,
+  quotaEntries,
+  settingsEntry,
+  sortedByKey,
+  subjectEntry,
+  topicEntries,
+  toYaml
+} from './file/write.ts'
+import type { Target } from './target.ts'
 
 export interface Export {
   readonly yaml: string
   /** What the caller could not read. The export is complete only if this is empty. */
   readonly gaps: readonly string[]
-  /** What no export can contain. */
+  /** Notes on data that cannot be exported, such as passwords. */
   readonly notes: readonly string[]
 }
 
@@ -42,7 +60,7 @@ export async function exportCluster(target: Target): Promise<Export> {
   }
   const groupNames = await attempt(() => configuredGroups(target))
   const groups = await readConfigs(target, 'group', groupNames ?? [], onError)
-  const groupEntries = sorted(groups).flatMap(([name, configs]) => {
+  const groupEntries = sortedByKey(groups).flatMap(([name, configs]) => {
     const config = settingsEntry(configs)
     return config === undefined ? [] : [[name, { config }] as const]
   })
@@ -57,7 +75,7 @@ export async function exportCluster(target: Target): Promise<Export> {
     brokerConfig: settingsEntry(broker),
     ...topicEntries(topics, topicConfigs),
     groups: groupEntries.length === 0 ? undefined : new Map(groupEntries),
-    users: users && new Map(sorted(users).map(([name, mechanisms]) => [name, { mechanisms }])),
+    users: users && new Map(sortedByKey(users).map(([name, mechanisms]) => [name, { mechanisms }])),
     acls: acls ? aclEntries(acls) : undefined,
     quotas: quotas && quotaEntries(quotas),
     schemas: registry === null ? undefined : await attempt(() => schemasEntry(registry, acls ?? [], gaps))
@@ -66,10 +84,13 @@ export async function exportCluster(target: Target): Promise<Export> {
   return { yaml: toYaml(sections, comments), gaps, notes }
 }
 
-/** A list omits what the caller may not describe, but a request by name is denied. These names cover every ACL. */
+/**
+ * Names that reveal hidden resources: a random name, and each name in an ACL. A listing silently omits resources that
+ * the caller may not describe, but a request by name is denied.
+ */
 function probeNames(acls: readonly AclRule[], type: AclRule['resourceType']): string[] {
-  const ruled = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')
-  return [...new Set([randomUUID(), ...ruled.map(({ resourceName }) => resourceName)])]
+  const namedAcls = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')
+  return [...new Set([randomUUID(), ...namedAcls.map(({ resourceName }) => resourceName)])]
 }
 
 async function hasHiddenTopics(target: Target, acls: readonly AclRule[]): Promise<boolean> {
@@ -81,7 +102,7 @@ async function hasHiddenTopics(target: Target, acls: readonly AclRule[]): Promis
 async function schemasEntry(registry: Registry, acls: readonly AclRule[], gaps: string[]): Promise<object> {
   const config = await readRegistryConfig(registry, '')
   for (const name of probeNames(acls, 'SUBJECT')) {
-    if ((await registry('GET', `${pathOf('subjects', name)}/versions`)).status !== FORBIDDEN) continue
+    if ((await registry('GET', `${registryPath('subjects', name)}/versions`)).status !== FORBIDDEN) continue
     gaps.push('subjects may be missing: you are not authorized to read every subject')
     break
   }

@@ -1,35 +1,38 @@
 // Starts and stops the broker's subsystems in the right order.
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { AdminServer, BoundHttp } from './admin/server.ts'
-import { EffectiveSettings } from './config/effective-settings.ts'
+import { EffectiveSettings } from './config/dynamic.ts'
 import { addressText } from './config/listeners.ts'
-import { markerOf } from './controller/meta-properties.ts'
-import { markAsSecondCluster } from './controller/second-cluster.ts'
-import type { HistoryRecorder } from './history/history-recorder.ts'
-import { LifecycleLines } from './observability/lifecycle-lines.ts'
-import { atMost } from './scheduling/sleep.ts'
-import { checkLatePorts } from './startup/check-ports.ts'
-import { isCleanRestart, provenEpoch } from './startup/clean-restart.ts'
-import { MetadataPublisher } from './startup/metadata-publisher.ts'
-import { claimLogDirs, markAsLeft } from './startup/open-directories.ts'
-import { announcePorts } from './startup/open-ports.ts'
-import { registrationOf } from './startup/registration.ts'
-import { StartCancelled, throwIfAborted } from './startup/start-cancelled.ts'
-import { listenOrReclaim } from './startup/taken-port.ts'
-import { warnOfUnreachable } from './startup/unreachable-listeners.ts'
-import { createAdminServer } from './wiring/admin.ts'
-import { type BrokerContext, type BrokerOptions, createContext } from './wiring/context.ts'
-import { createHistoryArchive, createHistoryRecorder } from './wiring/history.ts'
-import { warnOfNoMetrics } from './wiring/instruments.ts'
-import { ListenerSecurity } from './wiring/listener-security.ts'
-import { type BrokerListener, connectionsOf, createListeners } from './wiring/listeners.ts'
-import { createMonitoring, type Monitoring } from './wiring/monitoring.ts'
-import { createRequestPipeline, type RequestPipeline } from './wiring/pipeline.ts'
-import { type ReleasedNames, withReleasedNames } from './wiring/released-names.ts'
-import type { Running } from './wiring/running.ts'
-import { SchemaService } from './wiring/schemas.ts'
-import { createSubsystems } from './wiring/subsystems.ts'
+import { markerOf } from './controller/quorum/meta-properties.ts'
+import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
+import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
+import { HistoryRecorder } from './http/history/history-recorder.ts'
+import { SchemaService } from './http/schema-registry/schema-service.ts'
+import type { AdminServer, BoundHttpAddress } from './http/server.ts'
+import { MetadataPublisher } from './metadata/publisher.ts'
+import { warnOfNoMetrics } from './observability/instruments.ts'
+import { metadataChangeLog } from './observability/logs/cluster-events.ts'
+import { LifecycleLines } from './observability/logs/lifecycle.ts'
+import { checkClientPorts, listenOrReclaim } from './server/startup/check-ports.ts'
+import { isCleanRestart, provenEpoch } from './server/startup/clean-restart.ts'
+import { registrationOf } from './server/startup/identity.ts'
+import { ListenerSecurity } from './server/startup/listener-security.ts'
+import { claimLogDirs, markAsDecommissioned } from './server/startup/open-directories.ts'
+import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts'
+import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
+import { type BrokerContext, type BrokerOptions, createContext } from './server/wiring/context.ts'
+import { createAdminServer } from './server/wiring/http.ts'
+import { createHistoryArchive, withMonitoring } from './server/wiring/monitoring.ts'
+import {
+  type BrokerListener,
+  connectionsOf,
+  createListeners,
+  createRequestPipeline,
+  type RequestPipeline
+} from './server/wiring/network.ts'
+import type { RunningSubsystems } from './server/wiring/running.ts'
+import { createSubsystems } from './server/wiring/subsystems.ts'
 
 /** How long a graceful shutdown waits for the controller's queued commands. */
 const COMMANDS_MS_MAX = 5_000
@@ -40,9 +43,9 @@ export interface Addresses {
   /** The bound address of each listener, in the order of `listeners`. */
   readonly kafka: readonly { readonly host: string; readonly port: number }[]
   /** Null when the admin port is disabled. */
-  readonly admin: BoundHttp | null
+  readonly admin: BoundHttpAddress | null
   /** Null when the schema registry has no port of its own. */
-  readonly schemaRegistry: BoundHttp | null
+  readonly schemaRegistry: BoundHttpAddress | null
   /** The entries of `log.dirs`, and whether each was empty before this start. */
   readonly logDirs: readonly { readonly path: string; readonly isNew: boolean }[]
 }
@@ -58,7 +61,7 @@ export class Broker {
   readonly metrics: BrokerMetrics
   readonly schemas: SchemaService
   readonly #options: BrokerOptions
-  readonly #context: BrokerContext & Monitoring
+  readonly #context: BrokerContext
   readonly #settings: EffectiveSettings
   readonly #lifecycle: LifecycleLines
   readonly #directories: LogDirectory[] = []
@@ -66,7 +69,7 @@ export class Broker {
   #admin: AdminServer | null = null
   /** Only the console shows history, so there is none without an admin port. */
   #recorder: HistoryRecorder | null = null
-  #running: (Running & ReleasedNames) | null = null
+  #subsystems: (RunningSubsystems & ReleasedNames) | null = null
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
@@ -78,13 +81,13 @@ export class Broker {
     this.#settings = new EffectiveSettings(options.config)
     const context = createContext(options, {
       settings: () => this.#settings.values,
-      running: () => (this.#context.view.status() === 'running' ? this.#running : null),
+      running: () => (this.#context.view.status() === 'running' ? this.#subsystems : null),
       kafkaAddress: () => addressText(this.#listeners[0]?.listener.advertised)
     })
     this.metrics = context.metrics
     this.#lifecycle = new LifecycleLines(options.log, options.clock)
-    const monitoring = createMonitoring({ ...context, parts: () => this.#running, listeners: () => this.#listeners })
-    this.#context = { ...context, ...monitoring }
+    const listeners = (): readonly BrokerListener[] => this.#listeners
+    this.#context = withMonitoring(context, () => this.#subsystems, listeners)
     this.schemas = new SchemaService(this.#context)
   }
 
@@ -93,16 +96,16 @@ export class Broker {
     return this.#clusterId
   }
 
-  /** For simulations, which check their invariants after each event. Null before startup and after shutdown. */
-  get parts(): (Running & ReleasedNames) | null {
-    return this.#running
+  /** The subsystems, for the invariant checks of simulations. Null before startup and after shutdown. */
+  get parts(): (RunningSubsystems & ReleasedNames) | null {
+    return this.#subsystems
   }
 
   /**
    * Resolves when clients can connect. Rejects with a message for the operator, or with StartCancelled soon after
-   * `cancelled` is aborted; in both cases everything is closed again.
+   * `signal` is aborted; in both cases everything is closed again.
    */
-  async start(cancelled: AbortSignal | null = null): Promise<Addresses> {
+  async start(signal: AbortSignal | null = null): Promise<Addresses> {
     const context = this.#context
     const { view } = context
     context.runtime.start()
@@ -110,20 +113,20 @@ export class Broker {
     try {
       context.auditTrail.start()
       const admin = await this.#startAdmin()
-      await checkLatePorts(context.config, context.clock)
-      const running = await this.#startStorage(cancelled)
-      throwIfAborted(cancelled)
-      const kafka = await this.#startListeners(running)
+      await checkClientPorts(context.config, context.clock)
+      const subsystems = await this.#startStorage(signal)
+      throwIfAborted(signal)
+      const kafka = await this.#startListeners(subsystems)
       const schemaRegistry = await this.schemas.start()
-      await running.peers.ready(connectionsOf(this.#listeners))
+      await subsystems.peers.ready(connectionsOf(this.#listeners))
       view.setStatus('running')
       const logDirs = view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
-      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, running)
+      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, subsystems)
       const addresses = { kafka: kafka.map(addressText), admin: admin === null ? null : addressText(admin) }
       this.#lifecycle.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
       const isRunning = (): boolean => view.status() === 'running'
       void warnOfUnreachable(this.#listeners, { ...context, isRunning, isContainer: process.pid === 1 })
-      this.#recorder?.start(createHistoryArchive(this.#options, running))
+      this.#recorder?.start(createHistoryArchive(this.#options, subsystems))
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycle.cancelled()
@@ -141,20 +144,22 @@ export class Broker {
     this.#lifecycle.stopping()
     this.#options.testHooks?.stopping()
     const historyClosed = this.#recorder?.stop(isClean)
-    if (isClean) await this.#running?.peers.controlledShutdown()
-    const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
-    this.#running?.parked.releaseAll()
-    this.#running?.fetchSessions.close()
-    this.#running?.shares.close()
-    this.#running?.coordinators.close('NOT_COORDINATOR')
-    this.#running?.lag.stop()
-    this.#running?.remote?.stop()
-    await Promise.all(stopping)
+    if (isClean) await this.#subsystems?.peers.controlledShutdown()
+    const stopPromises = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part =>
+      part.stop(graceMs)
+    )
+    this.#subsystems?.parked.releaseAll()
+    this.#subsystems?.fetchSessions.close()
+    this.#subsystems?.shares.close()
+    this.#subsystems?.coordinators.close('NOT_COORDINATOR')
+    this.#subsystems?.lag.stop()
+    this.#subsystems?.remote?.stop()
+    await Promise.all(stopPromises)
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
     this.#publisher?.stop()
     await historyClosed
-    this.#running = null
+    this.#subsystems = null
     for (const directory of this.#directories.splice(0)) directory.release()
     await this.#admin?.stop(graceMs)
     await this.#requests?.close({ isClean })
@@ -177,14 +182,14 @@ export class Broker {
   async #startAdmin(): Promise<Addresses['admin']> {
     const { adminListener } = this.#context.config
     if (adminListener === null) return null
-    this.#recorder = createHistoryRecorder(this.#context)
+    this.#recorder = new HistoryRecorder({ ...this.#context, log: this.#context.log.named('history') })
     const { history } = this.#recorder
     const options = { ...this.#context, history, ports: () => this.#ports(), schemas: this.schemas }
     this.#admin = await createAdminServer(adminListener, options)
     return this.#admin.start()
   }
 
-  async #startStorage(cancelled: AbortSignal | null): Promise<Running> {
+  async #startStorage(signal: AbortSignal | null): Promise<RunningSubsystems> {
     const context = this.#context
     const { config, view } = context
     const directories = this.#directories
@@ -194,13 +199,13 @@ export class Broker {
       onLeft: () => this.#onRemoved(),
       onSecondCluster: (problem: string) => this.#onSecondCluster(claimed.home.logDirectory, problem)
     }
-    const running = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
-    this.#running = withReleasedNames(running)
-    const { controller, cluster, peers, diskWatch, logChecks, maintenance } = running
-    view.attach({ ...running, ...claimed })
+    const subsystems = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
+    this.#subsystems = withReleasedNames(subsystems)
+    const { controller, cluster, peers, diskWatch, logChecks, maintenance } = subsystems
+    view.attach({ ...subsystems, ...claimed })
     diskWatch.start()
-    await running.startMetadata(() => throwIfAborted(cancelled))
-    await running.remote?.check()
+    await subsystems.startMetadata(() => throwIfAborted(signal))
+    await subsystems.remote?.check()
     const directoryIds = [...claimed.directoryIds.values(), ...claimed.formerIds]
     await cluster.register({
       ...registrationOf(config, peers.address),
@@ -212,46 +217,46 @@ export class Broker {
       if (this.#settings.update(controller.image)) this.#security?.reload()
     }
     applySettings()
-    await logChecks.run(controller.image, cancelled)
-    const publisher = new MetadataPublisher({ ...context, ...running, nodeId: view.brokerId, applySettings })
+    await logChecks.run(controller.image, signal)
+    const publisher = new MetadataPublisher({ ...context, ...subsystems, applySettings })
     this.#publisher = publisher
-    await publisher.openPartitions(cancelled)
-    peers.replication?.start(running.partitions)
-    running.coordinators.adopt()
-    running.lag.start()
-    publisher.start()
+    await publisher.openPartitions(() => throwIfAborted(signal))
+    peers.replication?.start(subsystems.partitions)
+    subsystems.coordinators.onLeadershipChange()
+    subsystems.lag.start()
+    publisher.start(metadataChangeLog(context.log.named('metadata'), context.clock, controller.image))
     diskWatch.reserveBallast()
     maintenance.start()
-    running.mover.start()
-    running.remote?.start()
-    return running
+    subsystems.mover.start()
+    subsystems.remote?.start()
+    return subsystems
   }
 
-  async #startListeners(running: Running): Promise<Addresses['kafka']> {
+  async #startListeners(subsystems: RunningSubsystems): Promise<Addresses['kafka']> {
     const context = this.#context
     const { config, clock } = context
-    this.#requests = await createRequestPipeline(context, running, this.schemas)
-    const security = new ListenerSecurity({ ...context, controller: running.controller })
+    this.#requests = await createRequestPipeline(context, subsystems, this.schemas)
+    const security = new ListenerSecurity({ ...context, controller: subsystems.controller })
     this.#security = security
     await security.open()
     const { execute } = this.#requests
-    this.#listeners = createListeners({ ...context, execute, security, clusterAddress: running.peers.address })
-    const bound = await Promise.all(
+    this.#listeners = createListeners({ ...context, execute, security, clusterAddress: subsystems.peers.address })
+    const boundAddresses = await Promise.all(
       this.#listeners.map(({ listener }) => listenOrReclaim(() => listener.start(), clock))
     )
-    return bound.slice(0, config.listeners.length)
+    return boundAddresses.slice(0, config.listeners.length)
   }
 
   /** Resolves with the error that prevented a log from closing cleanly, or null. */
   async #stopStorage(isClean: boolean): Promise<unknown> {
-    if (this.#running === null) return null
-    const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#running
-    this.#running.mover.stop()
+    if (this.#subsystems === null) return null
+    const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#subsystems
+    this.#subsystems.mover.stop()
     await maintenance.stop()
     if (isClean) {
       // A command cannot be committed while the fsyncs of the other voters hang.
-      const commands = atMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
-      await Promise.all([commands, ...directories.map(({ journal }) => journal.settle())])
+      const commands = waitAtMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
+      await Promise.all([commands, ...directories.map(({ journal }) => journal.flushLogs())])
     }
     // The disk monitors run until here, because the steps above may wait for an fsync that never completes.
     diskWatch.stop()
@@ -263,7 +268,7 @@ export class Broker {
     await quorum.close(isClean)
     if (isClean && failure === null) {
       maintenance.housekeeping.saveCheckpoints()
-      for (const { ballast } of directories) ballast.takeOn()
+      for (const { ballast } of directories) ballast.allocate()
       for (const directory of directories) directory.markClean(markerOf(brokerEpoch))
     }
     return failure
@@ -280,7 +285,7 @@ export class Broker {
 
   #onRemoved(): void {
     const { disk, log, onLeft } = this.#context
-    markAsLeft(disk, this.#directories)
+    markAsDecommissioned(disk, this.#directories)
     log.warn('this broker was removed from its cluster and is shutting down', { event: 'cluster_left' })
     onLeft?.()
   }

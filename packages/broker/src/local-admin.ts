@@ -1,9 +1,9 @@
 // Unrestricted admin access to a running broker from its own process, whatever its listeners require.
 import { assert, type Clock } from '@streambus/base'
 import type { Broker } from './broker.ts'
-import type { Log } from './observability/log.ts'
-import type { LocalConnection } from './pipeline/local-connection.ts'
-import type { SchemaRoute } from './schemas/schema-route.ts'
+import type { SchemaRoute } from './http/schema-registry/schema-route.ts'
+import type { LocalConnection } from './net/pipeline/local-connection.ts'
+import type { Log } from './observability/logs/log.ts'
 import { hasPassword, type ScramMechanism } from './security/sasl/scram-credential.ts'
 
 export interface LocalAdmin {
@@ -16,7 +16,7 @@ export interface LocalAdmin {
   readonly registeredBrokerCount: () => number
 }
 
-/** The audit log attributes the changes to this principal. No client can have its type. */
+/** The audit log attributes the changes to this principal. No client can have the principal type `Broker`. */
 const SESSION = { principal: 'Broker:apply', host: '127.0.0.1', listener: 'LOCAL', isUnrestricted: true }
 
 export function localAdmin({ parts, schemas }: Broker, clock: Clock, log: Log): LocalAdmin {

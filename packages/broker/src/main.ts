@@ -5,31 +5,37 @@ import { createRequire } from 'node:module'
 import os from 'node:os'
 import path from 'node:path'
 import type { Disk } from '@streambus/base'
-import { keepsNames, type LineOutput, lineOutput, nodeClock, nodeDisk, nodePrng, placeOf } from '@streambus/base/node'
+import {
+  type LineOutput,
+  lineOutput,
+  nodeClock,
+  nodeDisk,
+  nodePrng,
+  placeOf,
+  supportsDirectoryFsync
+} from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { type Addresses, Broker, type BrokerOptions } from './broker.ts'
 import { ConfigErrors } from './config/errors.ts'
 import type { Config } from './config/load.ts'
 import { startConfig } from './config/start-config.ts'
-import { endProcess } from './halt.ts'
 import { type LocalAdmin, localAdmin } from './local-admin.ts'
-import { diskFailure } from './log-dirs/disk-failure.ts'
-import { logDirPaths } from './log-dirs/paths.ts'
-import { CheckThreads } from './log-dirs/recovery/worker-threads.ts'
-import { bindLogLines } from './observability/bind-log-lines.ts'
-import { isLogLevel, type Log } from './observability/log.ts'
-import { createPinoLog, type LogFormat, type PinoLogOptions } from './observability/pino-log.ts'
-import { identified } from './startup/identity.ts'
-import { revisionIn } from './startup/revision.ts'
-import { StartCancelled } from './startup/start-cancelled.ts'
-import { startFailure } from './startup/start-failure.ts'
-import { collectDownloadGarbage, collectYoungGarbage } from './startup/young-garbage.ts'
-import { stopSignals } from './stop-signals.ts'
+import { isLogLevel, type Log } from './observability/logs/log.ts'
+import { createPinoLog, type LogFormat, type PinoLogOptions } from './observability/logs/pino-log.ts'
+import { bindLogLines } from './observability/metrics/broker.ts'
+import { diskFailure } from './replica/log-dirs/disk-failure.ts'
+import { logDirPaths } from './replica/log-dirs/paths.ts'
+import { CheckThreads } from './replica/log-dirs/recovery/worker-threads.ts'
+import { tuneGc, tuneGcForDownloads } from './server/startup/gc-flags.ts'
+import { identified } from './server/startup/identity.ts'
+import { revisionIn } from './server/startup/revision.ts'
+import { StartCancelled, startFailure } from './server/startup/start-failure.ts'
+import { halt, stopSignals } from './server/stop-signals.ts'
 
-/** How the process of a broker ends. Service managers go by it. */
+/** The exit codes of the broker process, which service managers rely on. */
 export const ExitCode = {
   ok: 0,
-  /** It could not start, or was ended by a second signal or a bug. */
+  /** Startup failed, or a second signal or a bug terminated the process. */
   failed: 1,
   config: 2,
   disk: 74
@@ -37,12 +43,12 @@ export const ExitCode = {
 
 const STDOUT = 1
 const STDERR = 2
-/** For output that its reader does not take, at the end. */
-const OUTPUT_PATIENCE_MS = 1_000
+/** How long the process waits at exit for stdout and stderr to drain. */
+const OUTPUT_DRAIN_MS = 1_000
 
 export interface RunOptions {
   readonly configFile?: string
-  /** Settings by name; they win over environment and file. */
+  /** Settings by name. They override the environment and the config file. */
   readonly flags?: Readonly<Record<string, string>>
   /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
@@ -53,12 +59,11 @@ export interface RunOptions {
 }
 
 /**
- * Runs a broker until it is told to stop (SIGTERM, SIGINT, SIGQUIT, SIGHUP) and returns the process's exit code: 0
- * after a clean stop, 1 when the start failed, 2 for a wrong configuration. A second signal, a failed disk or a bug end
- * the process at once. Output that cannot be written changes nothing.
+ * Runs a broker until SIGTERM, SIGINT, SIGQUIT or SIGHUP, and returns an ExitCode. A second signal, a disk failure or a
+ * bug exits the process immediately. Write errors on stdout and stderr are ignored.
  */
 export async function runBroker(options: RunOptions): Promise<number> {
-  collectYoungGarbage(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
+  tuneGc(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
   const output = lineOutput(STDOUT)
   const errors = lineOutput(STDERR, lines =>
     log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })
@@ -66,26 +71,26 @@ export async function runBroker(options: RunOptions): Promise<number> {
   let log: Log | null = null
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
-    const given = withPlaces(await startConfig({ ...options, environment: process.env, readFile }))
-    const stopRequested = stopSignals(process, nodeClock, () => endProcess(ExitCode.failed))
-    const config = await identified(given, {
+    const baseConfig = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
+    const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
+    const config = await identified(baseConfig, {
       disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
-      log: () => createPinoLog({ ...logOptions(given, errors), clusterId: () => null }).log,
+      log: () => createPinoLog({ ...logOptions(baseConfig, errors), clusterId: () => null }).log,
       cancelled: stopRequested
-    }).catch((error: unknown) => notStarted(error, given, errors))
+    }).catch((error: unknown) => reportStartFailure(error, baseConfig, errors))
     if (typeof config === 'number') return config
-    if (config.values['remote.storage.url'] !== '') collectDownloadGarbage()
-    const created = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
-    log = created.log
-    return await serve(created, { ...options, stopRequested, output, errors })
+    if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
+    const instance = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
+    log = instance.log
+    return await serve(instance, { ...options, stopRequested, output, errors })
   } catch (error) {
     if (!(error instanceof ConfigErrors)) throw error
     errors.write(`${error.message}\n`)
     return ExitCode.config
   } finally {
-    await Promise.all([output.flushed(OUTPUT_PATIENCE_MS), errors.flushed(OUTPUT_PATIENCE_MS)])
+    await Promise.all([output.flushed(OUTPUT_DRAIN_MS), errors.flushed(OUTPUT_DRAIN_MS)])
   }
 }
 
@@ -96,7 +101,7 @@ interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk'> {
 }
 
 async function serve(
-  { broker, log, config, left }: Created,
+  { broker, log, config, removed }: CreatedBroker,
   { stopRequested, output, errors, onStarted, disk }: ServeOptions
 ): Promise<number> {
   try {
@@ -109,31 +114,31 @@ async function serve(
       })
     }
     output.write(`${readyLine(addresses)}\n`)
-    if (disk === undefined) warnOfNames(addresses, log)
+    if (disk === undefined) warnOfNoDirectoryFsync(addresses, log)
   } catch (error) {
-    return notStarted(error, config, errors)
+    return reportStartFailure(error, config, errors)
   }
-  const ended = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), left])
+  const stopCause = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), removed])
   await broker.stop()
-  return ended instanceof Error ? ExitCode.failed : ExitCode.ok
+  return stopCause instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
-/** Returns the exit code. */
-function notStarted(error: unknown, config: Config, errors: LineOutput): number {
+/** Prints why startup failed, and returns the exit code. */
+function reportStartFailure(error: unknown, config: Config, errors: LineOutput): number {
   if (error instanceof StartCancelled) return ExitCode.ok
   errors.write(`${startFailure(error, config)}\n`)
   return error instanceof ConfigErrors ? ExitCode.config : ExitCode.failed
 }
 
-interface Created {
+interface CreatedBroker {
   readonly config: Config
   readonly broker: Broker
   readonly log: Log
-  /** Resolves when it was taken out of its cluster; with an error if it forms a second one. */
-  readonly left: Promise<Error | undefined>
+  /** Resolves when the broker is removed from its cluster; with an error if it has formed a second cluster. */
+  readonly removed: Promise<Error | undefined>
 }
 
-function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): Created {
+function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): CreatedBroker {
   const { values } = config
   const metrics = createBrokerMetrics(nodeClock, values['metrics.enabled'])
   const lines = bindLogLines(metrics)
@@ -143,7 +148,7 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     clusterId: () => broker.clusterId,
     onLine: level => lines.written(level)
   })
-  const die = (code: number) => (error: unknown) => {
+  const exitWith = (code: number) => (error: unknown) => {
     const failure = diskFailure(error, values['log.dirs'])
     log.fatal(failure?.message ?? 'the broker is exiting because of a fatal error', {
       event: 'fatal',
@@ -151,16 +156,16 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
       err: error instanceof Error ? error : new Error(String(error))
     })
     try {
-      // The kernel may keep the process, and with it all that is open, for as long as a disk hangs.
+      // While a disk hangs, the kernel may keep the process alive and its sockets open.
       broker.disconnect()
     } finally {
-      // Not process.abort: the log line is written, and a core dump of the page cache helps nobody.
-      endProcess(code)
+      // Not process.abort: the error is already logged, and a core dump would add nothing.
+      halt(code)
     }
   }
-  process.on('uncaughtException', die(ExitCode.failed))
-  process.on('unhandledRejection', die(ExitCode.failed))
-  const { promise: left, resolve: onLeft } = Promise.withResolvers<Error | undefined>()
+  process.on('uncaughtException', exitWith(ExitCode.failed))
+  process.on('unhandledRejection', exitWith(ExitCode.failed))
+  const { promise: removed, resolve: onLeft } = Promise.withResolvers<Error | undefined>()
   const broker: Broker = create({
     config,
     disk: nodeDisk,
@@ -171,13 +176,13 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     version: options.version,
     revision: revisionIn(nodeDisk, path.join(import.meta.dirname, '../../..')),
     metrics,
-    onFatal: die(ExitCode.disk),
+    onFatal: exitWith(ExitCode.disk),
     onLeft,
     logChecker: new CheckThreads(),
     hasSchemaThread: true
   })
   for (const note of config.notes) log.info(note, { event: 'settings_note' })
-  return { broker, log, config, left }
+  return { broker, log, config, removed }
 }
 
 function logOptions({ values }: Config, errors: LineOutput): Omit<PinoLogOptions, 'clusterId' | 'onLine'> {
@@ -193,33 +198,33 @@ function logOptions({ values }: Config, errors: LineOutput): Omit<PinoLogOptions
   }
 }
 
-/** People sit at terminals; everything else reads JSON. */
+/** `auto` selects text for a terminal and JSON otherwise. */
 function logFormat(setting: 'auto' | 'json' | 'text'): LogFormat {
   const isTerminal = process.stderr.isTTY ?? false
   if (setting === 'json' || (setting === 'auto' && !isTerminal)) return 'json'
   return isTerminal && !process.env['NO_COLOR'] ? 'coloured text' : 'text'
 }
 
-function withPlaces(config: Config): Config {
+function withResolvedLogDirs(config: Config): Config {
   const paths = logDirPaths(config.values['log.dirs'], { home: os.homedir(), placeOf })
   return { ...config, values: { ...config.values, 'log.dirs': paths } }
 }
 
-function warnOfNames({ logDirs }: Addresses, log: Log): void {
-  for (const { path: directory } of logDirs.filter(({ path: each }) => !keepsNames(each))) {
+function warnOfNoDirectoryFsync({ logDirs }: Addresses, log: Log): void {
+  for (const { path: directory } of logDirs.filter(({ path: each }) => !supportsDirectoryFsync(each))) {
     const message =
       'the file system of a log directory cannot fsync directories: a power loss may lose new files and their records'
     log.warn(message, { event: 'no_directory_sync', log_dir: path.resolve(directory) })
   }
 }
 
-/** Scripts read it: what is there keeps its form and its order, with the address of the admin port at the end. */
+/** Scripts parse this line, so its fields keep their format and order, with the admin address last. */
 function readyLine({ kafka, admin, logDirs }: Addresses): string {
   const text = ({ host, port }: { host: string; port: number }): string =>
     host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-  const where = admin === null ? 'admin port off' : `admin ${admin.isTls ? 'https' : 'http'}://${text(admin)}`
-  const data = logDirs.map(({ path: given, isNew }) => `${path.resolve(given)}${isNew ? ' (new)' : ''}`)
-  return `streambus ready: kafka ${kafka.map(text).join(', ')}, data in ${data.join(', ')}, ${where}`
+  const adminText = admin === null ? 'admin port off' : `admin ${admin.isTls ? 'https' : 'http'}://${text(admin)}`
+  const data = logDirs.map(({ path: dirPath, isNew }) => `${path.resolve(dirPath)}${isNew ? ' (new)' : ''}`)
+  return `streambus ready: kafka ${kafka.map(text).join(', ')}, data in ${data.join(', ')}, ${adminText}`
 }
 
 function packageVersion(): string {

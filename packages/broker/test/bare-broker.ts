@@ -1,5 +1,6 @@
 // Opens a broker without sockets on a disk in memory, for tests.
 import { BufferPool, type Clock, type DiskError, type Prng } from '@streambus/base'
+import { afterTurn } from '@streambus/base/scheduling'
 import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { type MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { type ConfigValues, SETTINGS } from '../src/config/schema.ts'
@@ -7,15 +8,14 @@ import type { TopicSettings } from '../src/config/topic.ts'
 import { ClusterCommands } from '../src/controller/cluster-commands.ts'
 import { CommandQueue } from '../src/controller/command-queue.ts'
 import { Controller } from '../src/controller/controller.ts'
-import { metadataHome } from '../src/controller/metadata-home.ts'
-import { MetadataQuorum } from '../src/controller/metadata-quorum.ts'
-import { MetadataStore } from '../src/controller/metadata-store.ts'
 import { MinInSyncPolicy } from '../src/controller/min-in-sync-policy.ts'
-import { DirectoryState } from '../src/log-dirs/directory-state.ts'
-import type { PartitionProbe } from '../src/partition/partition-probe.ts'
-import { PartitionSet } from '../src/partition/partition-set.ts'
-import type { Replica } from '../src/partition/replica.ts'
-import { afterTurn } from '../src/scheduling/after-turn.ts'
+import { locateMetadata } from '../src/controller/quorum/metadata-location.ts'
+import { MetadataQuorum } from '../src/controller/quorum/metadata-quorum.ts'
+import { MetadataStore } from '../src/controller/quorum/metadata-store.ts'
+import { DirectoryState } from '../src/replica/log-dirs/directory-state.ts'
+import type { PartitionProbe } from '../src/replica/partition-probe.ts'
+import type { Replica } from '../src/replica/replica.ts'
+import { ReplicaManager } from '../src/replica/replica-manager.ts'
 import { plainChanges } from './controller/harness.ts'
 
 export const TOPIC_DEFAULTS: TopicSettings = {
@@ -42,14 +42,14 @@ export const BROKER_DEFAULTS = Object.fromEntries(
 export interface BareBrokerOptions {
   readonly disk: MemoryDisk
   readonly clock: Clock
-  /** Of every topic. */
+  /** The settings of every topic. */
   readonly settings: TopicSettings
   readonly probe: PartitionProbe
   readonly onFatal: (error: DiskError) => void
   /** A directory in the log directory that belongs to no topic. */
   readonly onStray: (path: string) => void
   readonly onDeletable?: (partition: Replica) => void
-  /** Of topic ids: another one at each start. Default: it counts the starts in this process. */
+  /** Generates topic ids, and must differ between starts. Default: seeded with the number of starts. */
   readonly prng?: Prng
 }
 
@@ -65,19 +65,19 @@ function untilKilled(clock: Clock, disk: MemoryDisk): Clock {
   }
 }
 
-/** Each start draws other ids, as a real one does. */
+/** Seeds each start differently, so that it generates other ids, as a real broker does. */
 let starts = 0
 
 /**
- * Node 1 of its own cluster, from its metadata log to its partitions, on a disk that may have a past: what is the same
- * in every broker without sockets. It is registered once `registered` resolves; partitions are for the caller to apply.
+ * Opens the metadata log and partitions of a single-node cluster, on a disk that may already have data. The broker is
+ * registered once `registered` resolves. The caller applies the metadata to the partitions.
  */
 export function openBareBroker(options: BareBrokerOptions) {
   const { disk, clock, settings, probe, onFatal, onStray, onDeletable = () => {} } = options
   const directory = LogDirectory.open(disk, '/data')
   const directoryState = new DirectoryState(directory.path, directory.ballast)
   const pool = new BufferPool(1 << 20)
-  const partitions = new PartitionSet({
+  const partitions = new ReplicaManager({
     disk,
     clock: untilKilled(clock, disk),
     nodeId: 1,
@@ -103,7 +103,7 @@ export function openBareBroker(options: BareBrokerOptions) {
     disk,
     clock,
     prng,
-    home: metadataHome(disk, [directory]),
+    home: locateMetadata(disk, [directory]),
     nodeId: 1,
     clusterId: 'cluster',
     directoryId: 'data',
@@ -124,7 +124,11 @@ export function openBareBroker(options: BareBrokerOptions) {
     configProblem: () => null,
     minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, hasOlderBrokers: () => false })
   })
-  const cluster = new ClusterCommands({ queue, image: store.image, rules: () => ({ minInSync: 1, mayForget: false }) })
+  const cluster = new ClusterCommands({
+    queue,
+    image: store.image,
+    rules: () => ({ minInSync: 1, mayLoseUnflushed: false })
+  })
   const isClean = directory.cleanStart
   const me = { nodeId: 1, host: 'broker', port: 9092, rack: null, isClean, clusterId: 'cluster' }
   const registered = quorum.start({ follower: store, decider: queue }).then(() => cluster.register(me))

@@ -4,48 +4,44 @@ import { createBrokerMetrics } from '@streambus/metrics'
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '@streambus/protocol'
 import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protocol/records'
 import { ManualClock, MemoryDisk, type MemoryDiskOptions, SeededPrng } from '@streambus/testkit'
+import { createLag } from '../src/cluster-view/lag/lag-monitor.ts'
 import { loadConfig } from '../src/config/load.ts'
 import type { ConfigValues } from '../src/config/schema.ts'
 import { shareGroupSettings } from '../src/config/share-group.ts'
 import type { TopicSettings } from '../src/config/topic.ts'
-import { QuorumAdmin } from '../src/controller/quorum-admin.ts'
+import { QuorumAdmin } from '../src/controller/quorum/quorum-admin.ts'
 import { openCoordinators } from '../src/coordinator/coordinators.ts'
-import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts'
-import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
-import { shareStateHandlers } from '../src/coordinator/group/share/share-state-rpcs.ts'
-import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
-import { LocalReader } from '../src/data-access/local-reader.ts'
-import { Router } from '../src/data-access/router.ts'
-import { currentConfigs } from '../src/handlers/current-configs.ts'
+import { LazyPatterns } from '../src/coordinator/group/consumer/subscription-regex.ts'
+import { shareStateHandlers } from '../src/coordinator/group/share-state/share-state-rpcs.ts'
+import { currentConfigs } from '../src/handlers/config-catalogue.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
-import { NO_OTHER_BROKERS } from '../src/inter-broker/other-brokers.ts'
-import { SHARE_GROUP_VERSION } from '../src/inter-broker/table.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
-import { bindFetchSessions } from '../src/observability/bind-fetch-sessions.ts'
-import { bindPartitions } from '../src/observability/bind-partitions.ts'
-import { bindRequests } from '../src/observability/bind-requests.ts'
-import { bindWaits } from '../src/observability/bind-waits.ts'
-import { TopicSlots } from '../src/observability/topic-slots.ts'
-import type { Leadership } from '../src/partition/leadership.ts'
-import { ParkedFetches } from '../src/partition/parked-fetches.ts'
-import type { Replica } from '../src/partition/replica.ts'
-import type { Exchange } from '../src/pipeline/exchange.ts'
-import { Pipeline } from '../src/pipeline/pipeline.ts'
-import { RequestClock } from '../src/pipeline/request-clock.ts'
+import type { Exchange } from '../src/net/pipeline/exchange.ts'
+import { Pipeline } from '../src/net/pipeline/pipeline.ts'
+import { RequestClock } from '../src/net/pipeline/request-clock.ts'
+import { bindRequests, bindWaits } from '../src/observability/metrics/requests.ts'
+import { TopicSlots } from '../src/observability/metrics/topic-slots.ts'
+import { bindFetchSessions, bindPartitions } from '../src/observability/metrics/traffic.ts'
+import { LocalReader } from '../src/partition-access/local-access.ts'
+import { Router } from '../src/partition-access/router.ts'
+import { DelayedFetches } from '../src/replica/fetch-watchers.ts'
+import type { Leadership } from '../src/replica/leadership.ts'
+import type { Replica } from '../src/replica/replica.ts'
+import { NO_OTHER_BROKERS } from '../src/rpc/other-brokers.ts'
+import { SHARE_GROUP_VERSION } from '../src/rpc/table.ts'
 import type { Access } from '../src/security/access.ts'
 import { Quotas } from '../src/security/quota/quotas.ts'
 import { ANONYMOUS, type Session } from '../src/security/session.ts'
 import { SharePartitions } from '../src/share/share-partitions.ts'
-import { SILENT_SHARE_PROBE } from '../src/share/share-probe.ts'
 import { StateClient } from '../src/share/state-client.ts'
-import { createLag } from '../src/wiring/lag.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { completed } from './completed.ts'
+import { SILENT_GROUP_PROBE, SILENT_SHARE_PROBE, SILENT_TRANSACTION_PROBE } from './coordinator/silent-probes.ts'
 
 export interface Reply<Res> {
-  /** Null until answered; 'none' for a request without an answer, 'closed' when the connection was. */
+  /** Null while the request is pending; 'none' if it gets no response; 'closed' if the connection was closed. */
   outcome: 'pending' | 'answered' | 'none' | 'closed'
   body: Res | null
   closeReason: string
@@ -58,18 +54,18 @@ export interface DataPlaneOptions {
   readonly settings?: Partial<TopicSettings>
   readonly autoCreate?: boolean
   readonly clean?: boolean
-  /** What partitions are opened by; the plane's own clock otherwise, which stands still, so all are at once. */
+  /** The clock for time slicing. Default: the plane's own, which does not advance, so that nothing is sliced. */
   readonly turns?: Clock
   /** The broker's settings, where they differ from the defaults. */
   readonly brokerSettings?: Partial<ConfigValues>
   /** The limit for all fetch sessions together. */
   readonly cachedPartitionsMax?: number
   readonly onDeletable?: (partition: Replica) => void
-  /** What clients may do, by the rules in the metadata. Default: everything. */
+  /** Creates the authorizer from the metadata. Default: every operation is allowed. */
   readonly accessOf?: (image: MetadataImage) => (session: Session) => Access
 }
 
-/** Pipeline, handlers, partitions, controller and logs on a memory disk; no sockets, time stands still. */
+/** Pipeline, handlers, partitions, controller and logs on a memory disk, with a manual clock and no sockets. */
 export async function openDataPlane(options: DataPlaneOptions = {}) {
   const disk = options.disk ?? new MemoryDisk()
   const config = await loadConfig({ flags: { 'node.id': '1' } })
@@ -83,9 +79,9 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const probe = bindPartitions(metrics, slots)
   const bugs: unknown[] = []
   const sessions: Session[] = []
-  /** How long clients were made to wait. */
+  /** The throttle times that clients got. */
   const throttles: number[] = []
-  /** Who sends what is injected. */
+  /** The session of the injected requests. */
   const who = { principal: ANONYMOUS, connectionId: 1 }
   const { directory, directoryState, pool, partitions, quorum, queue, controller, cluster, registered } =
     openBareBroker({
@@ -105,7 +101,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     controller.image,
     [...controller.image.topics()].map(({ name }) => name)
   )
-  // Loaded now: later it would come in a turn of its own choice.
+  // Loaded now, because a lazy import would complete in an unpredictable turn.
   const patterns = new LazyPatterns()
   await patterns.load()
   const hostProbe = {
@@ -140,13 +136,13 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     transactionHosts: hostProbe
   })
   const { groups, transactions } = coordinators
-  coordinators.adopt()
+  coordinators.onLeadershipChange()
   controller.onImage(changed => {
-    const applied = partitions.follow(controller.image, changed, turns)
-    if (applied === null) coordinators.adopt()
-    return applied?.then(() => coordinators.adopt()) ?? null
+    const applied = partitions.applyDelta(controller.image, changed, turns)
+    if (applied === null) coordinators.onLeadershipChange()
+    return applied?.then(() => coordinators.onLeadershipChange()) ?? null
   })
-  const parked = new ParkedFetches()
+  const parked = new DelayedFetches()
   const onStorageError = (_partition: unknown, error: Error): void => void storageErrors.push(error)
   const storageErrors: Error[] = []
   const settings = (): ConfigValues => ({
@@ -196,7 +192,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     directories: [],
     mover: { move: () => 'REPLICA_NOT_AVAILABLE', sync: async () => {} },
     logDirs: () => [],
-    quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
+    quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null }),
     probe,
     schemas: { checkNow: () => true, checkLater: async () => {} },
     clock: turns,
@@ -265,9 +261,9 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       advertised: { host: 'me', port: 1234 }
     }
     sessions.push(session)
-    requestClock.arrive()
+    requestClock.refresh()
     pipeline.execute(frame, session, exchange)
-    // What the pipeline kept must not be the frame: the network layer reads the next request into the same memory.
+    // The pipeline must not keep the frame: the network layer reads the next request into the same memory.
     frame.fill(0xee)
     return reply
   }
@@ -304,7 +300,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     if (rejection !== null) throw new Error(rejection)
   }
 
-  /** Lets syncs end and promises run until nothing moves. */
+  /** Completes fsyncs and runs promises until the broker is idle. */
   async function settle(): Promise<void> {
     for (let quietTurns = 0; quietTurns < 5; quietTurns++) {
       await new Promise(setImmediate)

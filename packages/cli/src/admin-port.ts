@@ -1,15 +1,13 @@
 // Finds a broker's admin port from --admin, STREAMBUS_ADMIN or the broker's settings.
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
+import { ConfigResourceType } from '@streambus/admin'
+import { type AdminAddress, isLoopback, UnreachableError } from '@streambus/admin/monitoring'
 import type { Clock } from '@streambus/base'
 import { describeConfigsApi, Errors, metadataApi } from '@streambus/protocol'
-import { type Address, Connection } from '@streambus/wire-client'
-import { ADMIN_PORT, type AdminAddress, adminAddress } from './admin-address.ts'
+import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { bootstrapAddresses } from './cluster.ts'
-import { ResourceType } from './config-resource.ts'
-import { isLoopback } from './doctor/hosts.ts'
 import type { GlobalOptions } from './io.ts'
-import { UnreachableError } from './unreachable-error.ts'
 import { UsageError } from './usage-error.ts'
 
 export interface AdminOption {
@@ -17,7 +15,7 @@ export interface AdminOption {
   readonly admin?: string
 }
 
-export interface AdminQuestion {
+export interface AdminPortLookup {
   readonly options: AdminOption & Pick<GlobalOptions, 'bootstrap' | 'timeout' | 'security'>
   readonly io: { readonly clock: Clock }
 }
@@ -29,25 +27,25 @@ export type AdminPort =
 
 const CLIENT_ID = 'streambus-cli'
 /** Timeout for reading the broker's `admin.listener`. */
-const LIMIT_MS = 5_000
+const LOOKUP_TIMEOUT_MS = 5_000
 const SETTING = 'admin.listener'
 const DENIED = Symbol('denied')
 
 /** Throws UsageError for an address that cannot be read. */
-export async function findAdminPort(question: AdminQuestion): Promise<AdminPort> {
-  const port = await locate(question)
-  const { security = null } = question.options
+export async function findAdminPort(call: AdminPortLookup): Promise<AdminPort> {
+  const port = await locate(call)
+  const { security = null } = call.options
   return port.address === null ? port : { ...port, address: { ...port.address, security } }
 }
 
-async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
+async function locate({ options, io }: AdminPortLookup): Promise<AdminPort> {
   const { admin, bootstrap, timeout } = options
   if (admin !== undefined && /^\s*none\s*$/i.test(admin)) {
     return { address: null, missing: 'is skipped (--admin none)', isOnPurpose: true }
   }
-  if (admin !== undefined) return found(adminAddress(admin, "HOST:PORT or 'none'"))
+  if (admin !== undefined) return availablePort(adminAddress(admin, "HOST:PORT or 'none'"))
   const addresses = bootstrapAddresses(bootstrap)
-  const limitMs = Math.min(timeout, LIMIT_MS)
+  const limitMs = Math.min(timeout, LOOKUP_TIMEOUT_MS)
   for (const address of addresses) {
     const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs, security: options.security ?? null }
     const connection = await Connection.open({ address, clientId: CLIENT_ID, clock: io.clock, ...limits }).catch(
@@ -56,28 +54,28 @@ async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
     // A command that needs the Kafka port reports this failure itself.
     if (connection === null) continue
     try {
-      return await reachedBy(address, await listenerOf(connection).catch(() => null))
+      return await reachableAdminPort(address, await listenerOf(connection).catch(() => null))
     } finally {
       connection.destroy()
     }
   }
-  return found({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
+  return availablePort({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
 }
 
 /** Like `findAdminPort`, for commands that require the port. Throws UnreachableError. */
-export async function requireAdminPort(question: AdminQuestion): Promise<AdminAddress> {
-  const port = await findAdminPort(question)
+export async function requireAdminPort(call: AdminPortLookup): Promise<AdminAddress> {
+  const port = await findAdminPort(call)
   if (port.address !== null) return port.address
   if (port.isOnPurpose) throw new UsageError('--admin none: this command requires the admin port; omit the option')
   throw new UnreachableError(`the admin port ${port.missing}; this command requires one: set it with --admin HOST:PORT`)
 }
 
-function found(address: AdminAddress): AdminPort {
+function availablePort(address: AdminAddress): AdminPort {
   return { address, missing: null }
 }
 
-function missing(why: string): AdminPort {
-  return { address: null, missing: why, isOnPurpose: false }
+function unavailablePort(reason: string): AdminPort {
+  return { address: null, missing: reason, isOnPurpose: false }
 }
 
 /** The connected broker's `admin.listener`; null if it has no such setting, DENIED if the ACLs hide it. */
@@ -85,7 +83,7 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
   // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
   const resources = brokers.map(({ nodeId }) => {
-    return { resourceType: ResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
+    return { resourceType: ConfigResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
   })
   const { results } = await connection.send(describeConfigsApi, { resources })
   if (results.some(({ errorCode }) => errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)) return DENIED
@@ -93,23 +91,45 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
 }
 
 /** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
-async function reachedBy(reached: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
+async function reachableAdminPort(brokerAddress: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
   if (listener === DENIED) {
-    return missing(`is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`)
+    return unavailablePort(
+      `is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`
+    )
   }
-  if (listener === null) return missing('is unknown: the broker reports none (Apache Kafka has no admin port)')
-  if (listener === '' || listener === 'none') return missing(`is disabled (${SETTING}=none)`)
+  if (listener === null) return unavailablePort('is unknown: the broker reports none (Apache Kafka has no admin port)')
+  if (listener === '' || listener === 'none') return unavailablePort(`is disabled (${SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []
   const isTls = /^https/i.test(protocol)
-  if (Number(port) === 0) return missing("is an ephemeral port; see the broker's startup log")
-  const own = { host, port: Number(port), isTls }
-  if (!isLoopback(host) || isLoopback(reached.host)) return found({ ...own, host: reached.host })
-  if (await isThisMachine(reached.host)) return found(own)
-  return missing(`listens on loopback only (${SETTING}=${listener})`)
+  if (Number(port) === 0) return unavailablePort("is an ephemeral port; see the broker's startup log")
+  const listenerAddress = { host, port: Number(port), isTls }
+  if (!isLoopback(host) || isLoopback(brokerAddress.host))
+    return availablePort({ ...listenerAddress, host: brokerAddress.host })
+  if (await isThisMachine(brokerAddress.host)) return availablePort(listenerAddress)
+  return unavailablePort(`listens on loopback only (${SETTING}=${listener})`)
 }
 
 async function isThisMachine(host: string): Promise<boolean> {
-  const own = new Set(Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address)))
+  const localAddresses = new Set(
+    Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address))
+  )
   const addresses = await lookup(host, { all: true }).catch(() => [])
-  return addresses.some(({ address }) => own.has(address))
+  return addresses.some(({ address }) => localAddresses.has(address))
+}
+
+const ADMIN_PORT = 8080
+
+/** The path of a URL copied from a browser, such as http://127.0.0.1:8080/metrics. */
+const URL_PATH = /(?<=^https?:\/\/[^/?#]+)\/.*$/i
+
+/** Parses the value of --admin. Throws UsageError. */
+export function adminAddress(text: string, expectedFormat = 'HOST:PORT'): AdminAddress {
+  const addressText = text.trim().replace(URL_PATH, '')
+  try {
+    const [address] = parseBootstrap(addressText.replace(/^https:\/\//i, ''), ADMIN_PORT)
+    if (address !== undefined) return /^https:/i.test(addressText) ? { ...address, isTls: true } : address
+  } catch (error) {
+    throw new UsageError(`--admin: ${(error as Error).message}; expected ${expectedFormat}`)
+  }
+  throw new UsageError(`--admin is '${text}'; expected ${expectedFormat}, such as 127.0.0.1:${ADMIN_PORT}`)
 }

@@ -1,8 +1,8 @@
-// Connects a command to the cluster named by --bootstrap, and closes the connection afterwards.
-
+// Connects a command to the cluster named by --bootstrap, reports retries, and detects a lost metadata quorum.
+import { quorumError } from '@streambus/admin'
+import type { Timer } from '@streambus/base'
 import { type ClientOptions, withClient } from '@streambus/client'
 import { type Address, BrokerError, type ClusterClient, parseBootstrap, WireError } from '@streambus/wire-client'
-import { quorumError } from './brokers/missing-quorum.ts'
 import type { Call } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
@@ -28,7 +28,7 @@ export async function withCluster<T>(
   const onRetry = (error: unknown): void => {
     // Throwing from this hook ends the retries.
     if (isStopped()) throw error
-    sayTryingAgain(call, error)
+    logRetry(call, error)
   }
   return withClient({ ...clientOptions(call), onRetry }, run)
 }
@@ -40,7 +40,7 @@ export async function explainQuorumLoss(call: Call<unknown>, error: Error): Prom
 }
 
 /** Null if the cluster has a quorum; 'unknown' if it cannot be checked, for example without permission. */
-export function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
+function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
   const options = { ...clientOptions(call), ...PROBE }
   return withClient(options, quorumError).catch(() => 'unknown' as const)
 }
@@ -64,7 +64,7 @@ function clientOptions({ io, options }: Call<unknown>): ClientOptions {
 }
 
 /** With --verbose, prints the cause of a retry. */
-export function sayTryingAgain({ io, options }: Call, error: unknown): void {
+export function logRetry({ io, options }: Call, error: unknown): void {
   if (options.verbose) io.stderr.line(`retrying: ${(error as Error).message}`)
 }
 
@@ -74,5 +74,55 @@ export function bootstrapAddresses(text: string): Address[] {
     return parseBootstrap(text)
   } catch (error) {
     throw new UsageError(`--bootstrap: ${(error as Error).message}`)
+  }
+}
+
+const CHECK_INTERVAL_MS = 1_000
+
+/**
+ * Like `withCluster`. A broker holds a request while there is no controller, so the quorum is checked whenever `run`
+ * is slow. It is not checked up front, because DescribeQuorum needs a permission that the command itself may not need.
+ */
+export async function withController<T>(call: Call, run: (cluster: ClusterClient) => Promise<T>): Promise<T> {
+  const quorumLoss = Promise.withResolvers<never>()
+  let client: ClusterClient | undefined
+  let timer: Timer | undefined
+  let isFinished = false
+  const schedule = (): void => {
+    timer = call.io.clock.after(CHECK_INTERVAL_MS, () => void check())
+  }
+  const check = async (): Promise<void> => {
+    const error = await findQuorumError(call)
+    if (isFinished || error === 'unknown') return
+    if (error === null) return schedule()
+    error.message += '; a change that was already sent may still be applied when the quorum returns'
+    quorumLoss.reject(error)
+  }
+  schedule()
+  try {
+    const start = (cluster: ClusterClient): Promise<T> => {
+      client = cluster
+      return run(cluster)
+    }
+    return await Promise.race([withCluster(call, start, () => isFinished), quorumLoss.promise])
+  } finally {
+    isFinished = true
+    timer?.cancel()
+    void client?.destroy()
+  }
+}
+
+/**
+ * Returns a retry callback that prints one notice. It ignores the first failure, which is usually a leader change.
+ * `rejectionText` describes an error response.
+ */
+export function retryReporter(call: Call, rejectionText: string): (error: unknown, failures: number) => void {
+  let isReported = false
+  return (error, failures) => {
+    logRetry(call, error)
+    if (isReported || failures === 0) return
+    isReported = true
+    const problem = error instanceof BrokerError ? rejectionText : 'the broker is unreachable'
+    call.io.stderr.line(`streambus: ${problem}: ${(error as Error).message}; retrying`)
   }
 }

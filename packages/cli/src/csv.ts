@@ -1,4 +1,5 @@
 // Parses rows of CSV files as spreadsheets save them (RFC 4180), with any separator.
+
 /**
  * The unquoted columns of one row; null while a quoted column continues on the next line. Spaces before a quote are
  * ignored.
@@ -6,16 +7,16 @@
 export function splitRow(row: string, separator: string): string[] | null {
   const columns: string[] = []
   for (let at = 0; ; at += separator.length) {
-    const quoted = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(at))
-    if (quoted === null) {
+    const quotedMatch = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(at))
+    if (quotedMatch === null) {
       const end = endOfColumn(row, separator, at)
       columns.push(row.slice(at, end))
       at = end
     } else {
-      const [found, content = '', quote] = quoted
+      const [matchedText, content = '', quote] = quotedMatch
       if (quote === '') return null
-      const end = endOfColumn(row, separator, at + found.length)
-      columns.push(content.replaceAll('""', '"') + row.slice(at + found.length, end).trimEnd())
+      const end = endOfColumn(row, separator, at + matchedText.length)
+      columns.push(content.replaceAll('""', '"') + row.slice(at + matchedText.length, end).trimEnd())
       at = end
     }
     if (at >= row.length) return columns
@@ -34,13 +35,13 @@ export function dropEmptyEnd(columns: readonly string[], countMin: number): read
 }
 
 /** The separator declared by Excel's first line, such as `sep=;`. */
-export function saidSeparator(line: string): string | null {
+export function declaredSeparator(line: string): string | null {
   return /^sep=(.)$/i.exec(line.trim())?.[1] ?? null
 }
 
 const SEPARATORS = [',', ';', '\t']
 
 /** The common separators that split `row` into an accepted number of columns. */
-export function separatorsFor(row: string, isWanted: (columnCount: number) => boolean): string[] {
-  return SEPARATORS.filter(separator => isWanted(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
+export function separatorsFor(row: string, acceptsCount: (columnCount: number) => boolean): string[] {
+  return SEPARATORS.filter(separator => acceptsCount(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
 }

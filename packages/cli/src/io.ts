@@ -26,7 +26,7 @@ export interface GlobalOptions {
   readonly X?: readonly string[]
   readonly json?: boolean
   readonly verbose?: boolean
-  /** Milliseconds. */
+  /** The request timeout in milliseconds. */
   readonly timeout: number
   /** TLS and SASL settings for broker connections; undefined for plaintext. */
   readonly security?: ClientSecurity
@@ -34,13 +34,17 @@ export interface GlobalOptions {
   readonly isTimeoutGiven?: boolean
 }
 
-/** One call of one command. */
+/** One invocation of a command. */
 export interface Call<Options = object> {
   readonly io: Io
-  /** Positional arguments, flat. */
+  /** The positional arguments, with variadic ones flattened. */
   readonly args: readonly string[]
   readonly options: GlobalOptions & Options
 }
 
-/** A command's body. Resolves to the exit code. */
+/** A command handler. Resolves to the exit code. */
 export type Body<Options> = (call: Call<Options>) => Promise<number>
+
+export interface InternalOption {
+  readonly internal?: boolean
+}

@@ -1,10 +1,10 @@
 // Defines the global options, and runs one command line from its arguments to the exit code.
 import { Command, CommanderError } from 'commander'
-import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, CLIENT_OPTIONS } from './broker-names.ts'
 import { collect, type Definition, examples, milliseconds } from './definitions/define.ts'
 import { defineStart } from './definitions/start.ts'
 import { EXIT_CODE_HELP, ExitCode } from './exit-codes.ts'
 import type { Io } from './io.ts'
+import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, CLIENT_OPTIONS } from './options/connection.ts'
 import { fitHelp } from './output/wrap.ts'
 import { packageVersion } from './version.ts'
 
@@ -22,9 +22,12 @@ export async function runCli(args: readonly string[], io: Io): Promise<number> {
   await io.stdout.flushed()
   const { failure } = io.stdout
   if (failure === null || !run.isOutputNeeded) return exitCode
-  const { OutputError } = await import('./output-error.ts')
-  const failed = await report(definition, new OutputError(`cannot write to standard output: ${failure.message}`))
-  return exitCode === ExitCode.ok ? failed : exitCode
+  const { OutputError } = await import('./errors.ts')
+  const outputExitCode = await report(
+    definition,
+    new OutputError(`cannot write to standard output: ${failure.message}`)
+  )
+  return exitCode === ExitCode.ok ? outputExitCode : exitCode
 }
 
 async function runCommand(args: readonly string[], definition: Definition): Promise<number> {
@@ -44,7 +47,7 @@ async function report({ io, program }: Definition, error: unknown): Promise<numb
   return reportError(io, error, { json, verbose })
 }
 
-/** A misspelt option or a stray argument may carry a password. */
+/** Removes values from a usage error, because a misspelled option or an extra argument may contain a password. */
 function withoutValues(message: string): string {
   return message
     .replace(/(unknown (?:option|command) '[^=\n]*=).*'/, "$1…'")
@@ -52,13 +55,13 @@ function withoutValues(message: string): string {
 }
 
 function buildProgram(io: Io): Command {
-  const named = brokerOf(io.env)
+  const envDefaults = brokerOf(io.env)
   const program = new Command('streambus')
     .description('A Kafka-compatible message broker, and a command-line client for StreamBus and Apache Kafka.')
     .version(packageVersion(), '--version', 'print the version')
     .helpOption('-h, --help', 'print help for a command')
-    .option(BOOTSTRAP_OPTION.flags, BOOTSTRAP_OPTION.help, named.bootstrap)
-    .option(ADMIN_OPTION.flags, ADMIN_OPTION.help, named.admin)
+    .option(BOOTSTRAP_OPTION.flags, BOOTSTRAP_OPTION.help, envDefaults.bootstrap)
+    .option(ADMIN_OPTION.flags, ADMIN_OPTION.help, envDefaults.admin)
     .option(
       CLIENT_OPTIONS.file.flags,
       CLIENT_OPTIONS.file.help,

@@ -1,14 +1,16 @@
-// Reads the state of tiered storage and the continuous backup, which only the admin API reports.
+// Reads and formats the state of tiered storage and the continuous backup, which only the admin API reports.
+import { type ClusterFinding, type ClusterState, ConfigResourceType } from '@streambus/admin'
+import { counted, formatBytes, formatCount, formatDuration, printable } from '@streambus/admin/format'
+import { getInCamelCase } from '@streambus/admin/monitoring'
+import { describeConfigsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { getInCamelCase } from './admin-json.ts'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
-import { formatBytes, formatDuration } from './output/format.ts'
 
-/** Above the time for which a broker waits for the others. */
-const ADMIN_MS = 10_000
+/** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
+const ADMIN_TIMEOUT_MS = 10_000
 
-/** Null: unknown. */
+/** A null value means unknown. */
 export interface UploadLag {
   readonly uploadLagBytes: number | null
   readonly uploadLagMs: number | null
@@ -30,26 +32,22 @@ interface Failure {
 }
 
 /** Rejects with the reason if the admin port is unavailable, denies the request or belongs to another cluster. */
-export async function readFromAdmin<Body>(
-  call: Call<AdminOption>,
-  cluster: ClusterClient,
-  path: string
-): Promise<Body> {
+async function readFromAdmin<Body>(call: Call<AdminOption>, cluster: ClusterClient, path: string): Promise<Body> {
   const { address, missing } = await findAdminPort(call)
   if (address === null) throw new Error(`the admin port ${missing}`)
-  const request = { address, timeoutMs: Math.min(call.options.timeout, ADMIN_MS) }
-  const [{ clusterId }, served, body] = await Promise.all([
+  const request = { address, timeoutMs: Math.min(call.options.timeout, ADMIN_TIMEOUT_MS) }
+  const [{ clusterId }, adminCluster, body] = await Promise.all([
     cluster.metadata([]),
     getInCamelCase<{ readonly clusterId?: string }>(request, '/api/v1/cluster'),
     getInCamelCase<Body & Failure>(request, path)
   ])
   // The ACLs may hide the cluster id.
-  if ((served.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
+  if ((adminCluster.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
   if (body.error !== undefined) throw new Error(`the admin port responded: ${body.message ?? body.error}`)
   return body
 }
 
-/** By partition; null where the leader did not respond or has nothing tiered. Rejects like `readFromAdmin`. */
+/** Remote logs by partition; null if the leader did not respond or has no remote log. Rejects like `readFromAdmin`. */
 export async function readRemoteLogs(
   call: Call<AdminOption>,
   cluster: ClusterClient,
@@ -65,4 +63,104 @@ export function uploadLagText(lag: UploadLag | null | undefined): string {
   const { uploadLagBytes: bytes = null, uploadLagMs: ms = null } = lag ?? {}
   if (bytes === null || ms === null) return '?'
   return bytes === 0 ? 'none' : `${formatBytes(bytes)}, ${formatDuration(ms)}`
+}
+
+const SETTING = 'remote.storage.url'
+
+interface StoreBroker extends UploadLag {
+  readonly id: number
+  readonly state: string
+  readonly problem: string | null
+  readonly requests: Readonly<Record<string, { readonly count: number; readonly failed: number }>>
+}
+
+interface KnownStatus extends RemoteSize, UploadLag {
+  readonly url: string
+  readonly backup: {
+    readonly intervalMs: number | null
+    readonly lastCutAgeMs: number | null
+    readonly overdue: boolean
+  }
+  readonly brokers: readonly StoreBroker[]
+  readonly missingBrokers: readonly number[]
+}
+
+/** The object store's status. The `unknown` field is the reason why the admin API could not be read. */
+export type RemoteStatus = KnownStatus | { readonly url: string; readonly unknown: string }
+
+type Fact = readonly [name: string, value: string]
+
+/** Resolves with null, and skips the admin port, if no reachable broker reports a `remote.storage.url`. */
+export type RemoteStatusReader = (cluster: ClusterClient, state: ClusterState) => Promise<RemoteStatus | null>
+
+export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader {
+  // Cache each broker's response, so that --watch does not repeat a request that the ACLs deny.
+  const urls = new Map<number, string>()
+  return async (cluster, { brokers, unreachable }) => {
+    const uncachedBrokers = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
+    await Promise.allSettled(uncachedBrokers.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
+    const url = [...urls.values()].find(each => each !== '')
+    return url === undefined ? null : readStatus(call, cluster, url)
+  }
+}
+
+function readStatus(call: Call<AdminOption>, cluster: ClusterClient, url: string): Promise<RemoteStatus | null> {
+  type Response = {
+    readonly remoteStorage: (Omit<KnownStatus, 'url'> & { readonly url: string | null }) | null
+  } & Pick<KnownStatus, 'missingBrokers'>
+  return readFromAdmin<Response>(call, cluster, '/api/v1/remote-storage').then(
+    ({ remoteStorage, missingBrokers }) =>
+      remoteStorage && { ...remoteStorage, url: remoteStorage.url ?? url, missingBrokers },
+    (error: Error) => ({ url, unknown: error.message })
+  )
+}
+
+/** Reads a broker's remote.storage.url without retries, so that a failed broker does not delay the status. */
+async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
+  const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: [SETTING] }
+  const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources: [resource] })
+  return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? ''
+}
+
+export function remoteFacts(status: RemoteStatus | null): Fact[] {
+  if (status === null) return []
+  const store: Fact = ['object store', status.url]
+  if ('unknown' in status) return [store, ['store state', `unknown: ${status.unknown}`]]
+  const { sizeBytes, segments, originSegments, backup } = status
+  const age = backup.lastCutAgeMs === null ? 'none' : `${formatDuration(backup.lastCutAgeMs)} ago`
+  const copyText = originSegments === 0 ? '' : `, ${formatCount(originSegments)} left to copy after the restore`
+  return [
+    store,
+    ['last cut', backup.intervalMs === 0 ? `${age} (the continuous backup is off)` : age],
+    ['tiered', `${formatBytes(sizeBytes)} in ${counted(segments, 'segment')}${copyText}`],
+    ['upload lag', uploadLagText(status)],
+    ['store requests', requestsText(status)]
+  ]
+}
+
+export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
+  if (status === null || 'unknown' in status) return []
+  const failingBrokers = status.brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
+  const findings = Array.from(
+    Map.groupBy(failingBrokers, ({ state }) => state),
+    ([state, brokers]): ClusterFinding => ({
+      problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} cannot use the object store (${state})`,
+      wayOut: printable(brokers[0]?.problem ?? 'the broker log has the cause (event remote_store_unusable)')
+    })
+  )
+  if (!status.backup.overdue) return findings
+  const problem = `the continuous backup ${status.backup.lastCutAgeMs === null ? 'has no restorable cut' : 'is overdue'}`
+  return [...findings, { problem, wayOut: "the active controller's log has the cause (event backup_cut_failed)" }]
+}
+
+function requestsText({ brokers, missingBrokers }: KnownStatus): string {
+  const requestCounts = brokers.flatMap(({ requests }) => Object.entries(requests))
+  const sum = (name: 'count' | 'failed', entries = requestCounts): string =>
+    formatCount(entries.reduce((total, [, counts]) => total + counts[name], 0))
+  const counts = Array.from(
+    Map.groupBy(requestCounts, ([operation]) => operation),
+    ([name, entries]) => `${sum('count', entries)} ${name.toUpperCase()}`
+  )
+  const missingText = missingBrokers.length === 0 ? '' : ` (missing brokers: ${missingBrokers.join(', ')})`
+  return `${[...counts, `${sum('failed')} failed`].join(', ')}${missingText}`
 }

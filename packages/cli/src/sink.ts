@@ -1,5 +1,6 @@
 // An output stream with back-pressure that discards writes after its reader closes the pipe.
-import type { Writable } from 'node:stream'
+import { fstatSync, writeSync } from 'node:fs'
+import { Writable } from 'node:stream'
 
 const ROWS = 24
 const COLUMNS = 80
@@ -10,13 +11,13 @@ const COLUMNS = 80
  */
 export class Sink {
   readonly isTty: boolean
-  /** A terminal on which text can be replaced. */
+  /** Whether the stream is a terminal that supports cursor movement. */
   readonly canRedraw: boolean
   readonly stream: Writable
   #failure: NodeJS.ErrnoException | null = null
   #wake: (() => void) | null = null
 
-  /** `terminal` is TERM of the environment. */
+  /** `terminal` is the value of the TERM environment variable. */
   constructor(stream: Writable, terminal?: string) {
     this.stream = stream
     this.isTty = (stream as { isTTY?: boolean }).isTTY === true
@@ -42,7 +43,7 @@ export class Sink {
     return this.#failure?.code === 'EPIPE' ? null : this.#failure
   }
 
-  /** False: call `drained` before writing more. */
+  /** Returns false if the caller should await `drained` before writing more. */
   write(data: string | Uint8Array): boolean {
     return this.isBroken || this.stream.write(data)
   }
@@ -79,4 +80,29 @@ export class Sink {
     this.#wake?.()
     this.#wake = null
   }
+}
+
+/** Writes each chunk completely or fails. Node's own file stream treats a short write on a full disk as complete. */
+class FileOutput extends Writable {
+  readonly #fd: number
+
+  constructor(fd: number) {
+    super()
+    this.#fd = fd
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
+    try {
+      for (let at = 0; at < chunk.length; ) at += writeSync(this.#fd, chunk, at)
+    } catch (error) {
+      done(error as Error)
+      return
+    }
+    done()
+  }
+}
+
+/** A stream for the descriptor of `stream` if that is a file, else `stream` itself. */
+export function withCompleteWrites(stream: Writable & { readonly fd: number }): Writable {
+  return fstatSync(stream.fd).isFile() ? new FileOutput(stream.fd) : stream
 }

@@ -1,11 +1,12 @@
-// The error for invalid arguments, and parsers for integers and name=value pairs that throw it.
+// The error for invalid arguments, and parsers for option values: integers, name=value pairs and escape sequences.
+
 /** The message states what is expected. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
 /** Parses an integer within a range. Throws UsageError. */
-export function parseWhole(text: string, option: string, range: { min: number; max: number }): number {
+export function parseInteger(text: string, option: string, range: { min: number; max: number }): number {
   const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(value) && value >= range.min && value <= range.max) return value
   throw new UsageError(`${option} is '${text}'; expected an integer in the range ${range.min} … ${range.max}`)
@@ -24,4 +25,14 @@ export function parsePairs(pairs: readonly string[], option: string): { name: st
 function shownPair(pair: string, index: number): string {
   const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
   return isName ? `'${pair}'` : `number ${index + 1}`
+}
+
+/** Converts an option's text to bytes, resolving the escapes \t, \n, \0, \\ and \xNN. */
+export function unescape(text: string): Buffer {
+  const bytes = Buffer.from(text).toString('latin1')
+  const unescapedText = bytes.replace(/\\(?:([tn0\\])|x([0-9a-fA-F]{2}))/g, (_, letter?: string, hex?: string) => {
+    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
+    return letter === 't' ? '\t' : letter === 'n' ? '\n' : letter === '0' ? '\0' : '\\'
+  })
+  return Buffer.from(unescapedText, 'latin1')
 }

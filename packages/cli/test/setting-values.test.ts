@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { settingValue } from '../src/setting-values.ts'
+import { settingValue } from '../src/options/settings.ts'
 
 it.each([
   ['retention.ms', '3d', '259200000'],
@@ -31,6 +31,6 @@ it.each([
   ['retention.bytes', '3d', 'a size such as'],
   ['log.retention.hours', '90m', 'a number of hours'],
   ['flush.ms', 'forever', 'a number of milliseconds']
-])('%s=%s is refused with what would do', (name, text, expected) => {
+])('%s=%s is rejected with the expected format', (name, text, expected) => {
   expect(() => settingValue(name, text)).toThrow(expected)
 })

@@ -3,20 +3,20 @@ import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 
 /** Why the broker is unavailable; null while it responds. Pages keep their last data meanwhile. */
-export const absence = signal<string | null>(null)
+export const unavailableReason = signal<string | null>(null)
 
-const TOKEN = 'streambus-token'
-/** Of this tab only; gone when it is closed. */
-export const token = signal(sessionStorage.getItem(TOKEN) ?? '')
+const TOKEN_STORAGE_KEY = 'streambus-token'
+/** The admin token, which is kept only until this browser tab is closed. */
+export const token = signal(sessionStorage.getItem(TOKEN_STORAGE_KEY) ?? '')
 
 export function useToken(value: string): void {
-  if (value === '') sessionStorage.removeItem(TOKEN)
-  else sessionStorage.setItem(TOKEN, value)
+  if (value === '') sessionStorage.removeItem(TOKEN_STORAGE_KEY)
+  else sessionStorage.setItem(TOKEN_STORAGE_KEY, value)
   token.value = value
 }
 
 /** An error response. */
-export class Refused extends Error {
+export class ResponseError extends Error {
   readonly status: number
 
   constructor(status: number, message: string) {
@@ -26,66 +26,66 @@ export class Refused extends Error {
 }
 
 /** Status 503: the broker is starting, shutting down or overloaded. */
-class NotNow extends Error {}
+class UnavailableError extends Error {}
 
 /** Status 502 or 504 from a reverse proxy, which may have forwarded the request. */
 class GatewayError extends Error {}
 
-const NO_ANSWER = 'The broker is unreachable.'
+const UNREACHABLE_MESSAGE = 'The broker is unreachable.'
 
 /** The error to show for a failed request. */
-export function refusedBy(error: unknown): Refused {
-  if (error instanceof Refused) return error
-  return new Refused(503, error instanceof NotNow ? error.message : NO_ANSWER)
+export function requestErrorOf(error: unknown): ResponseError {
+  if (error instanceof ResponseError) return error
+  return new ResponseError(503, error instanceof UnavailableError ? error.message : UNREACHABLE_MESSAGE)
 }
 
 /** The error to show for a failed change. Without a response from the broker, its outcome is unknown. */
-export function changeRefusedBy(error: unknown): Refused {
-  if (error instanceof Refused || error instanceof NotNow) return refusedBy(error)
-  return new Refused(503, `${NO_ANSWER} The change may have been applied: check before you retry.`)
+export function changeErrorOf(error: unknown): ResponseError {
+  if (error instanceof ResponseError || error instanceof UnavailableError) return requestErrorOf(error)
+  return new ResponseError(503, `${UNREACHABLE_MESSAGE} The change may have been applied: check before you retry.`)
 }
 
 /** Reports the failure of a request that will be retried. */
-export function noteAbsence(error: unknown): void {
-  absence.value = error instanceof NotNow ? error.message : NO_ANSWER
+export function reportUnavailable(error: unknown): void {
+  unavailableReason.value = error instanceof UnavailableError ? error.message : UNREACHABLE_MESSAGE
 }
 
-export interface Question {
+export interface RequestOptions {
   readonly signal?: AbortSignal
   /** Sent as JSON, with POST. */
   readonly body?: unknown
 }
 
-/** Rejects with Refused, or with something else when the broker is not there, or not now. */
-export async function request(path: string, { signal: aborted, body }: Question = {}): Promise<Response> {
+/** Rejects with `ResponseError` for an error response, and with another error if the broker is unavailable. */
+export async function request(path: string, { signal: abortSignal, body }: RequestOptions = {}): Promise<Response> {
   const headers = new Headers()
   if (token.value !== '') headers.set('Authorization', `Bearer ${token.value}`)
   if (body !== undefined) headers.set('Content-Type', 'application/json')
-  const answer = await fetch(`console/api/${path}`, {
+  const response = await fetch(`console/api/${path}`, {
     headers,
-    ...(aborted === undefined ? {} : { signal: aborted }),
+    ...(abortSignal === undefined ? {} : { signal: abortSignal }),
     ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) })
   })
-  if (answer.ok) {
-    absence.value = null
-    return answer
+  if (response.ok) {
+    unavailableReason.value = null
+    return response
   }
-  const said = (await answer.json().catch(() => ({}))) as { message?: string }
-  const message = said.message ?? `The broker responded with status ${answer.status}.`
-  if (answer.status === 503) throw new NotNow(message)
-  if (answer.status === 502 || answer.status === 504) throw new GatewayError(message)
-  absence.value = null
-  throw new Refused(answer.status, message)
+  const errorBody = (await response.json().catch(() => ({}))) as { message?: string }
+  const message = errorBody.message ?? `The broker responded with status ${response.status}.`
+  if (response.status === 503) throw new UnavailableError(message)
+  if (response.status === 502 || response.status === 504) throw new GatewayError(message)
+  unavailableReason.value = null
+  throw new ResponseError(response.status, message)
 }
 
-export async function ask<T>(path: string, question?: Question): Promise<T> {
-  return (await (await request(path, question)).json()) as T
+export async function requestJson<T>(path: string, options?: RequestOptions): Promise<T> {
+  return (await (await request(path, options)).json()) as T
 }
 
-export interface Polled<T> {
+export interface PollResult<T> {
   /** The last response; null before the first. */
   readonly data: T | null
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 const revision = signal(0)
@@ -95,35 +95,39 @@ export function refresh(): void {
   revision.value++
 }
 
-/** Polls `path` every `everyMs`, except while the tab is hidden. */
-export function usePolled<T>(path: string, everyMs: number): Polled<T> {
-  const [state, setState] = useState<Polled<T>>({ data: null, problem: null })
+/** Polls `path` every `intervalMs`, except while the tab is hidden. */
+export function usePolled<T>(path: string, intervalMs: number): PollResult<T> {
+  const [state, setState] = useState<PollResult<T>>({ data: null, problem: null })
   useEffect(() => {
-    const stop = new AbortController()
+    const controller = new AbortController()
     let timer = 0
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       clearTimeout(timer)
-      if (!document.hidden) await lookOnce<T>(path, stop.signal, setState)
-      if (!stop.signal.aborted) timer = setTimeout(() => void look(), everyMs)
+      if (!document.hidden) await pollOnce<T>(path, controller.signal, setState)
+      if (!controller.signal.aborted) timer = setTimeout(() => void poll(), intervalMs)
     }
-    const lookAgain = (): void => void (document.hidden || look())
-    document.addEventListener('visibilitychange', lookAgain)
-    void look()
+    const pollIfVisible = (): void => void (document.hidden || poll())
+    document.addEventListener('visibilitychange', pollIfVisible)
+    void poll()
     return () => {
-      stop.abort()
+      controller.abort()
       clearTimeout(timer)
-      document.removeEventListener('visibilitychange', lookAgain)
+      document.removeEventListener('visibilitychange', pollIfVisible)
     }
-  }, [path, everyMs, token.value, revision.value])
+  }, [path, intervalMs, token.value, revision.value])
   return state
 }
 
-async function lookOnce<T>(path: string, stopped: AbortSignal, found: (state: Polled<T>) => void): Promise<void> {
+async function pollOnce<T>(
+  path: string,
+  abortSignal: AbortSignal,
+  onResult: (state: PollResult<T>) => void
+): Promise<void> {
   try {
-    found({ data: await ask<T>(path, { signal: stopped }), problem: null })
+    onResult({ data: await requestJson<T>(path, { signal: abortSignal }), problem: null })
   } catch (error) {
-    if (stopped.aborted) return
-    if (error instanceof Refused) found({ data: null, problem: error })
-    else noteAbsence(error)
+    if (abortSignal.aborted) return
+    if (error instanceof ResponseError) onResult({ data: null, problem: error })
+    else reportUnavailable(error)
   }
 }

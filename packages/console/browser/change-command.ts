@@ -1,6 +1,6 @@
-// The `streambus` command that has the same effect as a previewed change. Pure.
-import type { Acl, AdminChange, ChangeOf } from '../src/admin/changes.ts'
-import { option, program, quoted, subcommand } from './shell.ts'
+// The `streambus` command that has the same effect as a previewed change.
+import type { Acl, AdminChange, ChangeOf } from '@streambus/admin/changes'
+import { option, program, shellQuote, subcommand } from './command.ts'
 
 const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
   TOPIC: '--topic',
@@ -16,10 +16,10 @@ const QUOTA_OPTIONS: Readonly<Record<string, string>> = {
   controller_mutation_rate: '--changes'
 }
 
-/** Null: the CLI has no such command, or a shell cannot pass a name. `user` commands prompt for the password. */
+/** Null if the CLI has no such command, or the change contains NUL. `user` commands prompt for the password. */
 export function changeCommand(change: AdminChange, bootstrap: string): string | null {
   const commands = subcommandsOf(change).map(words => `${program(bootstrap)} ${words}`)
-  const input = change.kind === 'register-schema' ? `printf %s ${quoted(change.schema)} | ` : ''
+  const input = change.kind === 'register-schema' ? `printf %s ${shellQuote(change.schema)} | ` : ''
   const hasNul = /(?<!\\)(?:\\\\)*\\u0000/.test(JSON.stringify(change))
   return commands.length === 0 || hasNul ? null : `${input}${commands.join(' && ')}`
 }

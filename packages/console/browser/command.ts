@@ -1,52 +1,85 @@
-// The command lines that do what a page does. Pure.
-import type { Produced } from '../src/records/shown.ts'
-import { instant } from './format.ts'
-import { option, program, quoted, subcommand } from './shell.ts'
+// Builds the `streambus` commands that are equivalent to a page, quoted for a POSIX shell.
+import type { ProduceBody } from '../src/records/record-json.ts'
+import { formatIsoTime } from './format.ts'
 
 const RESOURCE_TYPES = ['topic', 'group', 'transactional-id', 'subject', 'cluster']
 
-/** Prints the records of a page. `query`: of its address; `bootstrap`: of the broker. */
+/** The command that prints the records of a page. `query` is the query of the page's URL. */
 export function consumeCommand(topic: string, query: URLSearchParams, bootstrap: string): string {
   const words: string[] = []
   const partition = query.get('partition') ?? ''
-  if (partition !== '') words.push('-p', quoted(partition))
+  if (partition !== '') words.push('-p', shellQuote(partition))
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
-  const find = query.get('find') ?? ''
+  const searchText = query.get('find') ?? ''
   if (kind === 'live') words.push('-o end --follow')
-  else if (kind === 'offset') words.push('-o', quoted(value))
-  else if (kind === 'time') words.push('-t', quoted(instant(Number(value) || 0)))
-  // A search looks at everything.
-  else if (kind !== 'oldest' && find === '') words.push('-o -100')
+  else if (kind === 'offset') words.push('-o', shellQuote(value))
+  else if (kind === 'time') words.push('-t', shellQuote(formatIsoTime(Number(value) || 0)))
+  // A search reads the whole topic.
+  else if (kind !== 'oldest' && searchText === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)
-  return find === '' ? command : `${command} | grep -F -- ${quoted(find)}`
+  return searchText === '' ? command : `${command} | grep -F -- ${shellQuote(searchText)}`
 }
 
-/** Writes the same record; null: no command can. */
-export function produceCommand({ topic, key, value, headers }: Produced, bootstrap: string): string | null {
+/** The command that produces the same record; null if the CLI cannot express its headers. */
+export function produceCommand({ topic, key, value, headers }: ProduceBody, bootstrap: string): string | null {
   if (headers.some(header => header.value === null || header.name.includes('='))) return null
-  const input = value === null ? 'echo' : `printf %s ${quoted(value)}`
+  const input = value === null ? 'echo' : `printf %s ${shellQuote(value)}`
   const words = [value === null ? "--null ''" : '--raw']
-  if (key !== null) words.push('-k', quoted(key))
-  for (const header of headers) words.push('-H', quoted(`${header.name}=${header.value}`))
+  if (key !== null) words.push('-k', shellQuote(key))
+  for (const header of headers) words.push('-H', shellQuote(`${header.name}=${header.value}`))
   return `${input} | ${commandLine(subcommand('produce', [topic], words), bootstrap)}`
 }
 
 /** `words`: the command without the program's name. */
-export function commandLine(words: string, bootstrap: string): string {
+function commandLine(words: string, bootstrap: string): string {
   return `${program(bootstrap)} ${words}`
 }
 
-/** Tests whether the ACLs allow an operation. `asked`: the query of the page's address. Null: no such resource type. */
-export function aclTestCommand(asked: URLSearchParams, bootstrap: string): string | null {
-  const [who = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
-    each => asked.get(each) ?? ''
+/** The `acl test` command for the query of the page's URL; null if the resource type is unknown. */
+export function aclTestCommand(parameters: URLSearchParams, bootstrap: string): string | null {
+  const [principal = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
+    each => parameters.get(each) ?? ''
   )
-  // The address may come from a link, which must not choose an option such as --bootstrap.
+  // The URL may come from an untrusted link, which must not inject an option such as --bootstrap.
   if (!RESOURCE_TYPES.includes(type)) return null
   const options = [
     ...(type === 'cluster' ? ['--cluster'] : option(`--${type}`, name)),
     ...option('--host', host || null)
   ]
-  return commandLine(subcommand('acl test', [who, operation], options), bootstrap)
+  return commandLine(subcommand('acl test', [principal, operation], options), bootstrap)
+}
+
+/** The CLI's default bootstrap addresses. */
+const DEFAULT_BOOTSTRAP = ['127.0.0.1:9092', 'localhost:9092']
+/** Matches a word that needs no quoting. It must not start with =, which zsh expands. */
+const SHELL_SAFE_WORD = /^[\w.@%+:,/-][\w.@%+=:,/-]*$/
+/** A terminal would act on these when they are pasted. A line feed inside quotes is safe. */
+const CONTROL_CHARACTERS = /[^\n\x20-\x7e\u{80}-\u{10ffff}]/gu
+
+/** Quotes any text as a single shell word. */
+export function shellQuote(text: string): string {
+  if (SHELL_SAFE_WORD.test(text)) return text
+  if (text.search(CONTROL_CHARACTERS) === -1) return `'${text.replaceAll("'", `'\\''`)}'`
+  const hex = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
+  return `$'${text.replace(/[\\']/g, '\\$&').replace(CONTROL_CHARACTERS, hex)}'`
+}
+
+/** `streambus`, with the broker's address unless it is the default. */
+export function program(bootstrap: string): string {
+  return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${shellQuote(bootstrap)}`
+}
+
+/** An option with a value; none for null. A value that begins with a dash is attached, or it would be an option. */
+export function option(name: string, value: string | number | null): string[] {
+  if (value === null) return []
+  const text = String(value)
+  return text.startsWith('-') ? [`${name}=${shellQuote(text)}`] : [name, shellQuote(text)]
+}
+
+/** A subcommand with its arguments and its already quoted options. */
+export function subcommand(name: string, operands: readonly string[], options: readonly string[] = []): string {
+  const words = operands.map(shellQuote)
+  const isAmbiguous = operands.some(operand => /^-./s.test(operand))
+  return [name, ...(isAmbiguous ? [...options, '--', ...words] : [...words, ...options])].join(' ')
 }

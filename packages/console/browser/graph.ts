@@ -1,4 +1,4 @@
-// A graph over time with a legend that follows the pointer.
+// A time-series graph whose legend follows the pointer, and the buttons that select its time range.
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
@@ -7,9 +7,9 @@ import { html } from './html.ts'
 import { theme } from './theme.ts'
 
 const HEIGHT = 150
-const DAY = 24 * 3600
-/** Seconds between two times on the axis. */
-const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY, 2 * DAY]
+const DAY_SECONDS = 24 * 3600
+/** The allowed intervals between ticks of the time axis, in seconds. */
+const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY_SECONDS, 2 * DAY_SECONDS]
 const AXIS_FONT = '11px system-ui, sans-serif'
 
 export interface Line {
@@ -23,48 +23,48 @@ export interface GraphProps {
   readonly title: string
   readonly lines: readonly Line[]
   readonly format: (value: number) => string
-  /** Values that may lie between two lines of the grid. Default: round ones. */
+  /** The allowed intervals between grid lines. Default: round decimal numbers. */
   readonly steps?: readonly number[]
 }
 
 export function Graph({ title, lines, format, steps }: GraphProps): VNode {
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
-  const [at, setAt] = useState<number | null>(null)
+  const [cursorIndex, setCursorIndex] = useState<number | null>(null)
   const data = dataOf(lines)
-  const latest = useRef(data)
-  latest.current = data
+  const latestData = useRef(data)
+  latestData.current = data
   useEffect(() => {
-    let isGone = false
+    let isUnmounted = false
     let remove = (): void => {}
     const draw = (Plot: typeof uPlot): void => {
-      const home = place.current
-      if (isGone || home === null) return
-      const options = optionsOf(lines, { format, steps, width: home.clientWidth, onPoint: setAt })
-      const created = new Plot(options, latest.current, home)
-      plot.current = created
-      const resized = new ResizeObserver(() => created.setSize({ width: home.clientWidth, height: HEIGHT }))
-      resized.observe(home)
+      const element = container.current
+      if (isUnmounted || element === null) return
+      const options = optionsOf(lines, { format, steps, width: element.clientWidth, onPoint: setCursorIndex })
+      const chart = new Plot(options, latestData.current, element)
+      plot.current = chart
+      const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT }))
+      resizeObserver.observe(element)
       remove = () => {
-        resized.disconnect()
-        created.destroy()
+        resizeObserver.disconnect()
+        chart.destroy()
         plot.current = null
       }
     }
-    // It is larger than all pages together, and most pages have no graph.
+    // uPlot is loaded on demand: it is larger than all pages together, and most pages have no graph.
     void import('uplot').then(({ default: Plot }) => draw(Plot))
     return () => {
-      isGone = true
+      isUnmounted = true
       remove()
     }
   }, [theme.value, lines.length])
-  // Not with each move of the pointer.
+  // Update the plot only when the points change, not at every pointer movement.
   useEffect(
     () => plot.current?.setData(data),
     lines.map(({ points }) => points)
   )
   const legend = lines.map(({ label, color, points: { values } }) => {
-    const value = at === null ? undefined : values[at]
+    const value = cursorIndex === null ? undefined : values[cursorIndex]
     return html`<span class="legend">
       <i class=${`dot ${color.slice(2)}`}></i>${label}${' '}
       ${value === undefined || value === null ? null : html`<b>${format(value)}</b>`}
@@ -72,7 +72,7 @@ export function Graph({ title, lines, format, steps }: GraphProps): VNode {
   })
   return html`<figure class="graph">
     <figcaption>${legend}</figcaption>
-    <div ref=${place} role="img" aria-label=${title}></div>
+    <div ref=${container} role="img" aria-label=${title}></div>
   </figure>`
 }
 
@@ -82,14 +82,14 @@ function dataOf(lines: readonly Line[]): uPlot.AlignedData {
   return [times, ...lines.map(({ points }) => [...points.values])]
 }
 
-interface OptionsNeeded {
+interface PlotInputs {
   readonly format: GraphProps['format']
   readonly steps: readonly number[] | undefined
   readonly width: number
   readonly onPoint: (index: number | null) => void
 }
 
-function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: OptionsNeeded): uPlot.Options {
+function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: PlotInputs): uPlot.Options {
   const style = getComputedStyle(document.documentElement)
   const color = (name: string): string => style.getPropertyValue(name)
   const axis = { stroke: color('--soft'), font: AXIS_FONT, ticks: { show: false } }
@@ -100,7 +100,7 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Op
     legend: { show: false },
     cursor: { drag: { x: false, y: false }, y: false, points: { size: 7 } },
     padding: [8, 16, 0, 0],
-    scales: { y: { range: (_, __, highest) => [0, highest > 0 ? highest * 1.1 : 1] } },
+    scales: { y: { range: (_, __, maxValue) => [0, maxValue > 0 ? maxValue * 1.1 : 1] } },
     axes: [
       {
         ...axis,
@@ -137,10 +137,40 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Op
 function timeLabel(seconds: number, step: number): string {
   const date = new Date(seconds * 1000)
   const isMidnight = date.getHours() === 0 && date.getMinutes() === 0 && date.getSeconds() === 0
-  if (step >= DAY || isMidnight) return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
+  if (step >= DAY_SECONDS || isMidnight) return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
   return date.toLocaleTimeString('en-GB', {
     hour: '2-digit',
     minute: '2-digit',
     ...(step < 60 && { second: '2-digit' })
   })
+}
+
+const RANGES = [
+  { hours: 1, label: '1 h' },
+  { hours: 6, label: '6 h' },
+  { hours: 24, label: '24 h' },
+  { hours: 72, label: '3 d' },
+  { hours: 168, label: '7 d' }
+]
+
+export interface TimeRangeProps {
+  readonly hours: number
+  readonly onChange: (hours: number) => void
+}
+
+export function TimeRange({ hours: selected, onChange }: TimeRangeProps): VNode {
+  return html`<div class="choice" role="group" aria-label="Time range">
+    ${RANGES.map(({ hours, label }) => {
+      return html`<button type="button" aria-pressed=${hours === selected} onClick=${() => onChange(hours)}>${label}</button>`
+    })}
+  </div>`
+}
+
+/** Shown when the selected range is longer than what the broker has in memory. */
+export function NotStored({ hours, isStored }: { readonly hours: number; readonly isStored?: boolean }): VNode | null {
+  if (hours <= 24 || isStored !== false) return null
+  return html`<p class="note">
+    This broker has no stored history, so at most 24 hours are shown. Check <code>console.history.max.bytes</code> and
+    the log event <code>history_unavailable</code>.
+  </p>`
 }

@@ -1,11 +1,11 @@
 // Follows the streamed response of a browse, search or live tail.
 import { useEffect, useState } from 'preact/hooks'
-import type { Line, PartitionProblem, ShownRecord } from '../src/records/shown.ts'
-import { noteAbsence, Refused, refusedBy, request, token } from './broker.ts'
+import type { Line, PartitionProblem, RecordJson } from '../src/records/record-json.ts'
+import { ResponseError, reportUnavailable, request, requestErrorOf, token } from './broker.ts'
 
 export interface Stream {
-  /** In display order. */
-  readonly records: readonly ShownRecord[]
+  /** The records received so far, in display order. */
+  readonly records: readonly RecordJson[]
   readonly done: number
   readonly total: number
   /** Records that a live tail has skipped. */
@@ -15,7 +15,7 @@ export interface Stream {
   readonly rest: string | null
   readonly unavailable: readonly PartitionProblem[]
   readonly undecodable: readonly PartitionProblem[]
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 /** A live tail drops its oldest records beyond this. */
@@ -24,7 +24,7 @@ const UNDECODABLE_MAX = 20
 const RETRY_MS = 1_000
 /** A longer cursor is sent in the body: nginx limits the request line to 8 KiB. */
 const URL_CURSOR_MAX = 2_000
-const EMPTY: Stream = {
+const INITIAL_STREAM: Stream = {
   records: [],
   done: 0,
   total: 0,
@@ -36,28 +36,28 @@ const EMPTY: Stream = {
   problem: null
 }
 
-export interface Streaming extends Stream {
+export interface StreamHandle extends Stream {
   readonly stop: () => void
   readonly resume: () => void
 }
 
 /** `query`: the parameters of GET records; `from=live` is a live tail. */
-export function useRecords(query: URLSearchParams): Streaming {
+export function useRecords(query: URLSearchParams): StreamHandle {
   const isLive = query.get('from') === 'live'
   const text = query.toString()
-  const [stream, setStream] = useState(EMPTY)
+  const [stream, setStream] = useState(INITIAL_STREAM)
   const [control, setControl] = useState<AbortController | null>(null)
   const read = (from: string): AbortController => {
-    const stop = new AbortController()
-    setControl(stop)
-    const update: Update = next => void (stop.signal.aborted || setStream(next))
-    void follow({ text, from, isLive }, stop.signal, update)
-    return stop
+    const controller = new AbortController()
+    setControl(controller)
+    const update: Update = next => void (controller.signal.aborted || setStream(next))
+    void readStream({ text, from, isLive }, controller.signal, update)
+    return controller
   }
   useEffect(() => {
-    setStream(EMPTY)
-    const stop = read(isLive ? 'end' : (query.get('from') ?? ''))
-    return () => stop.abort()
+    setStream(INITIAL_STREAM)
+    const controller = read(isLive ? 'end' : (query.get('from') ?? ''))
+    return () => controller.abort()
   }, [text, token.value])
   useEffect(() => () => control?.abort(), [control])
   return {
@@ -76,34 +76,37 @@ export function useRecords(query: URLSearchParams): Streaming {
 type Update = (next: (before: Stream) => Stream) => void
 
 /** A live tail reconnects with its last cursor. */
-async function follow(
+async function readStream(
   scan: { readonly text: string; readonly from: string; readonly isLive: boolean },
-  stopped: AbortSignal,
+  abortSignal: AbortSignal,
   update: Update
 ): Promise<void> {
   let { from } = scan
   do {
     try {
       let hasLine = false
-      for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, stopped))) {
-        if ('problem' in line) throw new Refused(409, line.problem)
+      for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, abortSignal))) {
+        if ('problem' in line) throw new ResponseError(409, line.problem)
         hasLine = true
         from = line.cursor
         update(before => withLine(before, line, scan.isLive))
       }
       if (!hasLine) throw new Error('the response is empty')
     } catch (error) {
-      if (stopped.aborted) return
-      if (error instanceof Refused || !scan.isLive)
-        return update(before => ({ ...before, isRunning: false, problem: refusedBy(error) }))
-      noteAbsence(error)
+      if (abortSignal.aborted) return
+      if (error instanceof ResponseError || !scan.isLive)
+        return update(before => ({ ...before, isRunning: false, problem: requestErrorOf(error) }))
+      reportUnavailable(error)
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
-  } while (scan.isLive && !stopped.aborted)
+  } while (scan.isLive && !abortSignal.aborted)
   update(before => ({ ...before, isRunning: false }))
 }
 
-function requestRecords({ text, from, isLive }: Parameters<typeof follow>[0], signal: AbortSignal): Promise<Response> {
+function requestRecords(
+  { text, from, isLive }: Parameters<typeof readStream>[0],
+  signal: AbortSignal
+): Promise<Response> {
   const query = new URLSearchParams(text)
   if (isLive) query.set('live', '1')
   if (from.length > URL_CURSOR_MAX) return request(`search?${query}`, { signal, body: { from } })
@@ -131,10 +134,10 @@ function withLine(before: Stream, line: Exclude<Line, { problem: string }>, isLi
 /** Parses newline-delimited JSON as it arrives. */
 export async function* linesOf<T>(response: Response): AsyncGenerator<T, void> {
   if (response.body === null) return
-  let rest = ''
+  let partialLine = ''
   for await (const chunk of response.body.pipeThrough(new TextDecoderStream())) {
-    const lines = (rest + chunk).split('\n')
-    rest = lines.pop() ?? ''
+    const lines = (partialLine + chunk).split('\n')
+    partialLine = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line) as T
   }
 }

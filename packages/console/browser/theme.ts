@@ -1,25 +1,25 @@
-// Light or dark: as the system has it, until somebody chooses.
+// Selects the light or dark theme. It follows the system until the user chooses one.
 import { signal } from '@preact/signals'
 
-const CHOICE = 'streambus-theme'
-const system = matchMedia('(prefers-color-scheme: dark)')
+const STORAGE_KEY = 'streambus-theme'
+const darkModeQuery = matchMedia('(prefers-color-scheme: dark)')
 
-export const theme = signal<'light' | 'dark'>(chosen())
+export const theme = signal<'light' | 'dark'>(currentTheme())
 
 export function switchTheme(): void {
-  localStorage.setItem(CHOICE, theme.value === 'dark' ? 'light' : 'dark')
-  adopt()
+  localStorage.setItem(STORAGE_KEY, theme.value === 'dark' ? 'light' : 'dark')
+  applyTheme()
 }
 
-function chosen(): 'light' | 'dark' {
-  const choice = localStorage.getItem(CHOICE)
-  return choice === 'light' || choice === 'dark' ? choice : system.matches ? 'dark' : 'light'
+function currentTheme(): 'light' | 'dark' {
+  const choice = localStorage.getItem(STORAGE_KEY)
+  return choice === 'light' || choice === 'dark' ? choice : darkModeQuery.matches ? 'dark' : 'light'
 }
 
-function adopt(): void {
-  theme.value = chosen()
+function applyTheme(): void {
+  theme.value = currentTheme()
   document.documentElement.dataset['theme'] = theme.value
 }
 
-system.addEventListener('change', adopt)
-adopt()
+darkModeQuery.addEventListener('change', applyTheme)
+applyTheme()

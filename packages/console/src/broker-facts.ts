@@ -1,5 +1,6 @@
-// What the console reads of the broker that serves it. The broker's own views have these fields and more.
-import type { RemoteLogFacts } from './remote-facts.ts'
+// The broker state that the console reads. The broker's own views extend these types.
+import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
+
 export interface CheckFacts {
   readonly name: string
   readonly state: 'ok' | 'warning' | 'degraded' | 'error'
@@ -8,9 +9,10 @@ export interface CheckFacts {
 
 export interface DirectoryFacts {
   readonly path: string
+  /** The size of the segments, plus that of the index files when they were last measured. */
   readonly usedBytes: number
   readonly space: { readonly availableBytes: number; readonly totalBytes: number } | null
-  /** Why it cannot be used, why producers are refused there, and what else the operator should look at. */
+  /** `error`: why the directory is offline. `refusal`: why it rejects writes. `warning`: any other problem. */
   readonly error: string | null
   readonly refusal: string | null
   readonly warning: string | null
@@ -26,9 +28,9 @@ export interface ListenerFacts {
   readonly connectionsMax: number
 }
 
-export interface ClusterFacts {
+export interface ClusterSummary {
   readonly clusterId: string
-  /** −1: none is known. */
+  /** The active controller's id; −1 if unknown. */
   readonly controllerId: number
   readonly brokers: readonly {
     readonly id: number
@@ -48,15 +50,16 @@ export interface QuorumFacts {
   readonly voters: number
   /** Voters with recent contact, this broker included. */
   readonly votersReachable: number
-  /** −1: there is none. */
+  /** The indexes of the last log entry and of the last applied entry; −1 if there is none. */
   readonly lastIndex: number
   readonly appliedIndex: number
   readonly entries: number
   readonly sizeBytes: number
+  /** How long the oldest committed entry has been waiting to be applied; 0 if none is waiting. */
   readonly lagMs: number
 }
 
-/** Partitions that have a leader, and how many of them lack in-sync replicas. */
+/** The partitions that a broker leads, and how many of them lack in-sync replicas. */
 export interface ReplicaFacts {
   readonly led: number
   readonly underReplicated: number
@@ -65,14 +68,14 @@ export interface ReplicaFacts {
 
 export interface TransactionFacts {
   readonly transactionalId: string
-  /** Kafka's name. */
+  /** Kafka's transaction state, such as Ongoing. */
   readonly state: string
   readonly producerId: number
   readonly producerEpoch: number
   readonly timeoutMs: number
   /** Partition indexes by topic. */
   readonly partitions: ReadonlyMap<string, ReadonlySet<number>>
-  /** Wall time. */
+  /** The transaction's start, in epoch milliseconds. */
   readonly startedMs: number
   readonly updatedMs: number
 }
@@ -88,109 +91,42 @@ export interface HangingFacts {
   readonly lastTimestampMs: number
 }
 
-export interface PartitionLagFacts {
-  readonly topic: string
-  readonly partition: number
-  readonly committedOffset: number
-  /** Wall time of the last commit. */
-  readonly commitMs: number
-  readonly logStartOffset: number | null
-  readonly endOffset: number | null
-  /** Null, like the fields below: the partition's leader did not respond. */
-  readonly lag: number | null
-  readonly lostRecords: number | null
-  readonly lagSeconds: number | null
-  /** All is read up to a transaction that is open: readers of committed records wait for its end. */
-  readonly isHeldBack: boolean
-  /** Until retention may take the next record; Infinity: never, as things are. */
-  readonly headroomSeconds: number | null
-  readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
-}
-
-export interface GroupFacts {
-  readonly group: { readonly groupId: string; readonly stateName: string }
-  readonly memberCount: number
-  /** Null: unknown in at least one partition. */
-  readonly lag: number | null
-  readonly lagSeconds: number | null
-  readonly trend: {
-    readonly recordsPerSecond: number
-    readonly direction: 'growing' | 'steady' | 'shrinking'
-  } | null
-  readonly partitions: readonly PartitionLagFacts[]
-}
-
-export interface MemberFacts {
-  readonly memberId: string
-  readonly clientId: string
-  readonly clientHost: string
-  /** By topic; null when the group is not one of consumers. */
-  readonly owned: ReadonlyMap<string, readonly number[]> | null
-}
-
-/** An event in a group's timeline. */
-export type GroupEvent = { readonly id: number; readonly timeMs: number } & (
-  | {
-      readonly kind: 'joined' | 'left' | 'expired' | 'fenced'
-      readonly memberId: string
-      readonly clientId: string
-      readonly instanceId: string | null
-    }
-  | { readonly kind: 'rebalance-started'; readonly generation: number; readonly reason: string }
-  | {
-      readonly kind: 'rebalance-ended'
-      readonly generation: number
-      readonly reason: string
-      readonly durationMs: number
-    }
-)
-
-export interface GroupDetails {
-  readonly lag: GroupFacts
-  readonly description: {
-    readonly type: string
-    readonly protocol: string
-    readonly members: readonly MemberFacts[]
-  }
-  /** Oldest first. */
-  readonly events: readonly GroupEvent[]
+export interface LogFacts {
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  readonly sizeBytes: number
+  /** The last append in epoch milliseconds; 0 if there was none since the broker started. */
+  readonly lastAppendMs: number
+  /** Present only if the partition uses tiered storage. */
+  readonly remote?: RemoteLogFacts
 }
 
 export interface PartitionFacts {
   readonly index: number
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Null when this broker has no log of it that can be used. */
-  readonly local: {
-    readonly logStartOffset: number
-    readonly highWatermark: number
-    /** Readers of committed records stop here. */
-    readonly lastStableOffset: number
-    readonly sizeBytes: number
-    /** Wall time; 0: nothing was appended since the start. */
-    readonly lastAppendMs: number
-    /** Only if the partition is tiered. */
-    readonly remote?: RemoteLogFacts
-  } | null
+  /** This broker's replica; null if it has no usable log of the partition. */
+  readonly local: LogFacts | null
 }
 
 export interface TopicFacts {
   readonly name: string
   readonly isInternal: boolean
-  /** The topic's own settings. */
+  /** The topic's config overrides. */
   readonly configs: ReadonlyMap<string, string>
   readonly partitions: readonly PartitionFacts[]
 }
 
-/** One setting of a topic, as it is in force. */
+/** The effective value of one topic config. */
 export interface SettingFacts {
   readonly name: string
-  /** Null: there is none. */
+  /** Null if the config has no value. */
   readonly value: string | null
   readonly documentation: string | null
-  /** Every place that gives it a value, the one in force first. */
+  /** The config's synonyms as in DescribeConfigs, in order of precedence. */
   readonly synonyms: readonly { readonly name: string; readonly value: string | null }[]
 }
 
@@ -198,7 +134,7 @@ export interface SettingFacts {
 export interface BrokerFacts {
   readonly brokerId: number
   readonly version: string
-  /** The commit of Git that runs; '' where it is not known. */
+  /** The Git commit of this build; '' if unknown. */
   readonly revision: string
   readonly environment: string
   readonly startedWallMs: number
@@ -206,26 +142,69 @@ export interface BrokerFacts {
   counts(): { readonly topics: number; readonly partitions: number }
   /** Counts of the whole cluster. Default: no partition is offline. */
   partitionHealth?(): { readonly offline: number }
-  cluster(): ClusterFacts
+  cluster(): ClusterSummary
   quorum(): QuorumFacts
   replicas(): ReplicaFacts
   listeners(): readonly ListenerFacts[]
   logDirectories(): readonly DirectoryFacts[]
   groups(): Promise<readonly GroupFacts[]>
   group(groupId: string): Promise<GroupDetails | null>
-  /** Sorted. */
+  /** The names of all topics, sorted. */
   topicNames(): readonly string[]
   topic(name: string): TopicFacts | null
-  /** The ids that are coordinated here. */
+  /** The transactional ids that this broker coordinates. */
   transactions(): Iterable<TransactionFacts>
   hangingTransactions(): readonly HangingFacts[]
 }
 
-/** What has been counted since the start. */
+/** The traffic counters since the broker started, and its current connection count. */
 export interface Totals {
   readonly recordsIn: number
   readonly recordsOut: number
   readonly bytesIn: number
   readonly bytesOut: number
   readonly connections: number
+}
+
+/** The data that is due for upload and not committed, and how long the oldest of it has been due. */
+export interface UploadLag {
+  readonly bytes: number
+  readonly ms: number
+}
+
+export interface RemoteLogFacts {
+  readonly sizeBytes: number
+  readonly localStartOffset: number
+  /** Null if the upload lag is unknown. */
+  readonly uploadLag: UploadLag | null
+}
+
+export interface RemoteBrokerFacts {
+  readonly id: number
+  /** `usable`, `checking`, `unconfigured`, or the kind of the store's error. */
+  readonly state: string
+  readonly problem: string | null
+  readonly uploadLag: UploadLag | null
+  readonly cacheBytes: number
+  /** The object store requests since the broker started. */
+  readonly requests: readonly { readonly operation: string; readonly count: number; readonly failed: number }[]
+}
+
+export interface RemoteFacts {
+  /** The object store's URL; null if it is unknown or the ACLs hide it. */
+  readonly url: string | null
+  readonly sizeBytes: number
+  readonly segments: number
+  /** Segments that a restored cluster has yet to copy to its own prefix. */
+  readonly originSegments: number
+  readonly uploadLag: UploadLag | null
+  readonly backup: {
+    /** 0: the continuous backup is off. Null: unknown. */
+    readonly intervalMs: number | null
+    /** The age of the continuous backup's latest restore point; null if there is none. */
+    readonly ageMs: number | null
+    readonly isOverdue: boolean
+  }
+  /** The brokers that responded. */
+  readonly brokers: readonly RemoteBrokerFacts[]
 }

@@ -1,48 +1,46 @@
-// What the console reads of the whole cluster, and the same for a host that only describes one broker.
+// The console's interface to cluster-wide data, and its default implementation for a single broker.
+import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 import type {
   BrokerFacts,
   CheckFacts,
-  GroupDetails,
-  GroupFacts,
   HangingFacts,
+  LogFacts,
   PartitionFacts,
+  RemoteFacts,
+  ReplicaFacts,
   TopicFacts,
   Totals,
   TransactionFacts
 } from './broker-facts.ts'
-import type { RemoteFacts } from './remote-facts.ts'
 
 /** Part of every response that several brokers contribute to. */
 export interface Completeness {
-  /** Brokers whose part is missing. Empty: the result is complete. */
+  /** The ids of the brokers that did not respond. Empty if the result is complete. */
   readonly missingBrokers: readonly number[]
 }
 
-export interface Gathered<T> extends Completeness {
+export interface ClusterResult<T> extends Completeness {
   readonly value: T
 }
 
 export interface ClusterPartitionFacts extends PartitionFacts {
-  /** The leader's log. Null: the partition is offline, or its leader is missing. */
-  readonly log: PartitionFacts['local']
+  /** The leader's log. Null: the partition is offline, or its leader did not respond. */
+  readonly log: LogFacts | null
 }
 
 export interface ClusterTopicFacts extends TopicFacts {
   readonly partitions: readonly ClusterPartitionFacts[]
 }
 
-export interface BrokerReportFacts {
+export interface BrokerReportFacts extends ReplicaFacts {
   readonly id: number
   readonly version: string
   readonly startedWallMs: number
   readonly connections: number
   /** Null: metrics are disabled. */
   readonly traffic: Omit<Totals, 'connections'> | null
+  /** The health check results; empty unless they were requested. */
   readonly checks: readonly CheckFacts[]
-  /** Partitions that it leads, and how many of those lack in-sync replicas. */
-  readonly led: number
-  readonly underReplicated: number
-  readonly underMinIsr: number
   readonly directories: readonly {
     readonly path: string
     readonly usedBytes: number
@@ -53,17 +51,17 @@ export interface BrokerReportFacts {
 }
 
 export interface ClusterSource {
-  groups(): Promise<Gathered<readonly GroupFacts[]>>
-  /** Null with missing brokers: the coordinator is unavailable. */
-  group(groupId: string): Promise<Gathered<GroupDetails | null>>
-  groupDetails(groupId: string): Promise<Gathered<Omit<GroupDetails, 'lag'> | null>>
-  topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopicFacts[]>>
+  groups(): Promise<ClusterResult<readonly GroupFacts[]>>
+  /** A null value together with missing brokers means that the coordinator is unavailable. */
+  group(groupId: string): Promise<ClusterResult<GroupDetails | null>>
+  groupDetails(groupId: string): Promise<ClusterResult<Omit<GroupDetails, 'lag'> | null>>
+  topics(names: readonly string[]): Promise<ClusterResult<readonly ClusterTopicFacts[]>>
   transactions(): Promise<
-    Gathered<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
+    ClusterResult<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
   >
-  brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReportFacts[]>>
-  /** Null, and the default: there is no object store. */
-  remoteStorage?(): Promise<Gathered<RemoteFacts | null>>
+  brokers(options: { readonly withChecks: boolean }): Promise<ClusterResult<readonly BrokerReportFacts[]>>
+  /** A null value, or a missing method, means that there is no object store. */
+  remoteStorage?(): Promise<ClusterResult<RemoteFacts | null>>
 }
 
 /** The broker that has the requested item did not respond, so it is unknown whether the item exists. */
@@ -77,8 +75,8 @@ export class BrokersMissing extends Error {
   }
 }
 
-/** Null: it does not exist. Throws BrokersMissing. */
-export function existing<T>({ value, missingBrokers }: Gathered<T | null>): T | null {
+/** Returns the value, or null if the item does not exist. Throws BrokersMissing if that is unknown. */
+export function existing<T>({ value, missingBrokers }: ClusterResult<T | null>): T | null {
   if (value === null && missingBrokers.length > 0) throw new BrokersMissing(missingBrokers)
   return value
 }
@@ -97,8 +95,8 @@ export interface BrokerSources {
   readonly checks: () => Promise<readonly CheckFacts[]>
 }
 
-export function clusterOfOne({ facts, totals, checks }: BrokerSources): ClusterSource {
-  const complete = <T>(value: T): Gathered<T> => ({ value, missingBrokers: [] })
+export function singleBrokerSource({ facts, totals, checks }: BrokerSources): ClusterSource {
+  const completeResult = <T>(value: T): ClusterResult<T> => ({ value, missingBrokers: [] })
   const withLogs = (topic: TopicFacts): ClusterTopicFacts => ({
     ...topic,
     partitions: topic.partitions.map(partition => ({ ...partition, log: partition.local }))
@@ -120,11 +118,11 @@ export function clusterOfOne({ facts, totals, checks }: BrokerSources): ClusterS
     }))
   })
   return {
-    groups: async () => complete(await facts.groups()),
-    group: async id => complete(await facts.group(id)),
-    groupDetails: async id => complete(await facts.group(id)),
-    topics: async names => complete(names.flatMap(name => facts.topic(name) ?? []).map(withLogs)),
-    transactions: async () => complete({ all: [...facts.transactions()], hanging: facts.hangingTransactions() }),
-    brokers: async () => complete([await report()])
+    groups: async () => completeResult(await facts.groups()),
+    group: async id => completeResult(await facts.group(id)),
+    groupDetails: async id => completeResult(await facts.group(id)),
+    topics: async names => completeResult(names.flatMap(name => facts.topic(name) ?? []).map(withLogs)),
+    transactions: async () => completeResult({ all: [...facts.transactions()], hanging: facts.hangingTransactions() }),
+    brokers: async () => completeResult([await report()])
   }
 }

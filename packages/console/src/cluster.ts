@@ -1,10 +1,16 @@
 // The cluster page's data: every broker with its disks, the metadata quorum, and this broker's listeners.
-import type { BrokerFacts, ClusterFacts, DirectoryFacts, QuorumFacts, ReplicaFacts } from './broker-facts.ts'
+import type {
+  BrokerFacts,
+  ClusterSummary,
+  DirectoryFacts,
+  QuorumFacts,
+  RemoteFacts,
+  ReplicaFacts
+} from './broker-facts.ts'
 import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
-import type { RemoteFacts } from './remote-facts.ts'
 
-export interface ClusterPage extends ClusterFacts, Completeness {
-  /** One for each broker that responded. */
+export interface ClusterPage extends ClusterSummary, Completeness {
+  /** One report for each broker that responded. */
   readonly reports: readonly BrokerReportFacts[]
   readonly brokerId: number
   readonly version: string
@@ -55,8 +61,8 @@ export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowM
     status: facts.status(),
     upMs: nowMs - facts.startedWallMs,
     counts: { topics, partitions },
-    listeners: listeners.map(({ name, host: bound, port, isListening, connections, connectionsMax }) => {
-      const address = `${bound.includes(':') ? `[${bound}]` : bound}:${port}`
+    listeners: listeners.map(({ name, host: boundHost, port, isListening, connections, connectionsMax }) => {
+      const address = `${boundHost.includes(':') ? `[${boundHost}]` : boundHost}:${port}`
       return { name, address, isListening, connections, connectionsMax }
     }),
     quorum: facts.quorum(),
@@ -76,15 +82,15 @@ export function replicasOf(reports: readonly ReplicaFacts[]): ReplicaFacts {
   return { led: sum('led'), underReplicated: sum('underReplicated'), underMinIsr: sum('underMinIsr') }
 }
 
-/** Where clients find this broker. */
+/** This broker's advertised `host:port`. */
 export function bootstrapOf(facts: BrokerFacts): string {
   const broker = brokersOf(facts).find(({ id }) => id === facts.brokerId)
   if (broker === undefined) return ''
   return `${broker.host.includes(':') ? `[${broker.host}]` : broker.host}:${broker.port}`
 }
 
-/** A broker that takes any free port has none in the metadata. */
-function brokersOf(facts: BrokerFacts): ClusterFacts['brokers'] {
+/** A broker on an ephemeral port has port 0 in the metadata, so the bound port is used instead. */
+function brokersOf(facts: BrokerFacts): ClusterSummary['brokers'] {
   const port = facts.listeners()[0]?.port ?? 0
   return facts.cluster().brokers.map(each => ({ ...each, port: each.port || port }))
 }

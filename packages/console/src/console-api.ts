@@ -1,27 +1,32 @@
-// Everything below /console/ on the admin port: the files of the pages, and the data that the pages ask for.
+// Serves /console/ on the admin port: the static files and the JSON routes of the pages.
 import { type AccessSources, accessPage, accessVerdict } from './access.ts'
-import { type ConsoleAnswer, type ConsoleRequest, json, refused } from './answer.ts'
 import { Assets } from './assets.ts'
-import { type ChangeSources, changeHandlers } from './changes.ts'
+import { type ChangeSources, changeHandlers } from './changes/routes.ts'
 import { clusterOf } from './cluster.ts'
-import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
+import {
+  type BrokerSources,
+  BrokersMissing,
+  type ClusterSource,
+  existing,
+  singleBrokerSource
+} from './cluster-source.ts'
 import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
+import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, type Handler, json } from './http.ts'
 import { namesOf } from './names.ts'
 import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
 import { RegistryUnreadable, type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
 import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
 import { transactionList, transactionPage } from './transactions.ts'
-import { forTrusted, type Handler } from './trusted.ts'
 
 /**
- * Nothing but our own files runs, and nothing is loaded from elsewhere: markup that somebody wrote into a record stays
- * without effect, even if a page should ever insert it.
+ * The Content-Security-Policy allows only the console's own files, so markup in a record has no effect even if a page
+ * inserts it by mistake.
  */
-const POLICY = [
+const CSP = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -32,10 +37,10 @@ const POLICY = [
   "frame-ancestors 'none'"
 ].join('; ')
 
-const PAGE_HEADERS = { 'Content-Security-Policy': POLICY, 'Referrer-Policy': 'no-referrer' }
-const FILES = '/console/'
-const DATA = '/console/api/'
-const CLUSTER_DATA: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
+const PAGE_HEADERS = { 'Content-Security-Policy': CSP, 'Referrer-Policy': 'no-referrer' }
+const ASSET_PREFIX = '/console/'
+const API_PREFIX = '/console/api/'
+const CLUSTER_ROUTES: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
 
 export interface ConsoleSources
   extends Omit<HomeSources & TopicSources, 'cluster'>,
@@ -54,48 +59,50 @@ export interface ConsoleSources
 export class ConsoleApi {
   readonly #assets = new Assets()
   readonly #handlers: ReadonlyMap<string, Handler>
-  readonly #status: () => string
-  readonly #clusterRefusal: () => string | null
+  readonly #sources: ConsoleSources
 
-  constructor(given: ConsoleSources) {
-    const sources = { ...given, cluster: given.cluster ?? clusterOfOne(given), queues: given.queues ?? NO_QUEUES }
+  constructor(options: ConsoleSources) {
+    const sources = {
+      ...options,
+      cluster: options.cluster ?? singleBrokerSource(options),
+      queues: options.queues ?? NO_QUEUES
+    }
     const { facts, cluster, history, wallMs } = sources
-    this.#status = () => facts.status()
-    this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
+    this.#sources = sources
     const topics = new Topics(sources)
     const records = new RecordsApi(sources)
     const deadLetters = new DeadLettersApi(sources)
     this.#handlers = new Map([
-      shows('home', () => homeOf(sources)),
-      shows('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
-      shows('group-graphs', async query => {
+      getRoute('home', () => homeOf(sources)),
+      getRoute('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
+      getRoute('group-graphs', async query => {
         const id = query.get('id') ?? ''
         // Also null if the ACLs hide the group.
         return existing(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
       }),
-      shows('groups', query => groupList(sources, query.get('find') ?? '')),
-      shows('group', query => groupPage(sources, query.get('id') ?? '')),
-      shows('queues', query => queueList(sources.queues, query.get('find') ?? '', ROWS_MAX)),
-      shows('queue', query => queuePage(sources.queues, query.get('id') ?? '')),
-      shows('topics', query => {
+      getRoute('groups', query => groupList(sources, query.get('find') ?? '')),
+      getRoute('group', query => groupPage(sources, query.get('id') ?? '')),
+      getRoute('queues', query => queueList(sources.queues, query.get('find') ?? '', ROWS_MAX)),
+      getRoute('queue', query => queuePage(sources.queues, query.get('id') ?? '')),
+      getRoute('topics', query => {
         const order = TOPIC_ORDERS.find(each => each === query.get('sort')) ?? 'name'
         return topics.list({ find: query.get('find') ?? '', order })
       }),
-      shows('topic', query => topics.page(query.get('name') ?? '')),
-      shows('names', async query => namesOf(sources, await sources.catalogue(), query.get('find') ?? '')),
-      shows('transactions', query => transactionList(cluster, query.get('find') ?? '', wallMs())),
-      shows('transaction', query => transactionPage(cluster, query.get('id') ?? '', wallMs())),
-      shows('subjects', async query =>
+      getRoute('topic', query => topics.page(query.get('name') ?? '')),
+      getRoute('names', async query => namesOf(sources, await sources.catalogue(), query.get('find') ?? '')),
+      getRoute('transactions', query => transactionList(cluster, query.get('find') ?? '', wallMs())),
+      getRoute('transaction', query => transactionPage(cluster, query.get('id') ?? '', wallMs())),
+      getRoute('subjects', async query =>
         subjectList(await sources.catalogue(), { find: query.get('find') ?? '', topic: query.get('topic') })
       ),
-      shows('subject', async query =>
+      getRoute('subject', async query =>
         subjectPage(await sources.catalogue(), query.get('name') ?? '', {
           old: Number(query.get('old') ?? Number.NaN),
           fresh: Number(query.get('fresh') ?? Number.NaN),
           hasTopic: name => facts.topic(name) !== null
         })
       ),
-      shows('cluster', () => clusterOf(facts, cluster, wallMs())),
+      getRoute('cluster', () => clusterOf(facts, cluster, wallMs())),
       ['GET access', forTrusted(({ query }) => accessPage(sources, query.get('find') ?? ''))],
       ['GET verdict', forTrusted(({ query }) => accessVerdict(sources, query))],
       ['GET records', forTrusted(request => records.search(request))],
@@ -108,35 +115,35 @@ export class ConsoleApi {
   }
 
   /** The page that a browser gets at `/`. */
-  page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
+  page(acceptEncoding: string | undefined): Promise<ConsoleResponse> {
     return this.#file('index.html', acceptEncoding)
   }
 
-  async handle(request: ConsoleRequest): Promise<ConsoleAnswer> {
+  async handle(request: ConsoleRequest): Promise<ConsoleResponse> {
     const { path, acceptEncoding } = request
     // The page's URLs are relative to the root.
-    if (path === `${FILES}index.html`)
-      return { ...refused(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
-    if (!path.startsWith(DATA)) return this.#file(path.slice(FILES.length), acceptEncoding)
-    // Half of a broker would look like one that has lost its topics.
-    const status = this.#status()
-    if (status !== 'running') return refused(DATA, 503, `The broker is ${status}.`)
-    const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
-    if (forbidden !== null) return refused(DATA, 403, forbidden)
-    const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
-    if (handler === undefined) return refused(DATA, 404, 'The console has no such route.')
+    if (path === `${ASSET_PREFIX}index.html`)
+      return { ...errorResponse(ASSET_PREFIX, 302, 'The console is at /.'), headers: { Location: '../' } }
+    if (!path.startsWith(API_PREFIX)) return this.#file(path.slice(ASSET_PREFIX.length), acceptEncoding)
+    // A broker that is starting or stopping would appear to have lost its topics.
+    const status = this.#sources.facts.status()
+    if (status !== 'running') return errorResponse(API_PREFIX, 503, `The broker is ${status}.`)
+    const denial = CLUSTER_ROUTES.has(path.slice(API_PREFIX.length)) ? (this.#sources.clusterRefusal?.() ?? null) : null
+    if (denial !== null) return errorResponse(API_PREFIX, 403, denial)
+    const handler = this.#handlers.get(`${request.method} ${path.slice(API_PREFIX.length)}`)
+    if (handler === undefined) return errorResponse(API_PREFIX, 404, 'The console has no such route.')
     try {
       return await handler(request)
     } catch (error) {
       if (error instanceof BrokersMissing || error instanceof RegistryUnreadable)
-        return refused(path, 503, error.message)
+        return errorResponse(path, 503, error.message)
       throw error
     }
   }
 
-  async #file(name: string, acceptEncoding = ''): Promise<ConsoleAnswer> {
+  async #file(name: string, acceptEncoding = ''): Promise<ConsoleResponse> {
     const asset = await this.#assets.find(name)
-    if (asset === null) return refused(FILES, 404, 'The console has no such file.')
+    if (asset === null) return errorResponse(ASSET_PREFIX, 404, 'The console has no such file.')
     const { contentType, plain, gzipped } = asset
     const isGzipped = /\bgzip\b/.test(acceptEncoding)
     const headers = { ...PAGE_HEADERS, Vary: 'Accept, Accept-Encoding' }
@@ -146,19 +153,19 @@ export class ConsoleApi {
       text: '',
       pieces: [isGzipped ? gzipped : plain],
       headers: isGzipped ? { ...headers, 'Content-Encoding': 'gzip' } : headers,
-      route: FILES
+      route: ASSET_PREFIX
     }
   }
 }
 
-/** Names and numbers, which the admin port shows to everybody. */
-function shows(name: string, look: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
-  const route = `${DATA}${name}`
+/** Defines a GET route that needs no trust check, because it returns only names and statistics. */
+function getRoute(name: string, read: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
+  const route = `${API_PREFIX}${name}`
   return [
     `GET ${name}`,
     async ({ query }) => {
-      const found = await look(query)
-      return found === null ? refused(route, 404, 'Not found. It may have been deleted.') : json(route, found)
+      const data = await read(query)
+      return data === null ? errorResponse(route, 404, 'Not found. It may have been deleted.') : json(route, data)
     }
   ]
 }

@@ -1,8 +1,8 @@
-// Derives the cluster's current problems, each with a next step. Pure.
-import type { ClusterFacts, GroupFacts, HangingFacts } from './broker-facts.ts'
+// Derives the cluster's current problems, each with a next step.
+import { durationText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
+import type { ClusterSummary, HangingFacts } from './broker-facts.ts'
 import { replicasOf } from './cluster.ts'
 import { type BrokerReportFacts, brokersText, type Completeness } from './cluster-source.ts'
-import { agoText, type LagReason } from './lag-reason.ts'
 import type { Points } from './ring.ts'
 
 export interface Finding {
@@ -11,9 +11,9 @@ export interface Finding {
   readonly title: string
   readonly text: string
   readonly next: string
-  /** A page of the console, such as '#/groups/billing'; null: none helps. */
+  /** The console page with details, such as '#/groups/billing'; null if there is none. */
   readonly page: string | null
-  /** The record that a group does not get past; null: it is not about one. */
+  /** The record at which a group is stuck; null if the finding concerns no record. */
   readonly record: LagReason['record']
 }
 
@@ -22,9 +22,9 @@ export interface ExplainedGroup {
   readonly reason: LagReason | null
 }
 
-export interface Situation extends Completeness {
+export interface ClusterSnapshot extends Completeness {
   readonly reports: readonly Pick<BrokerReportFacts, 'id' | 'checks' | 'led' | 'underReplicated' | 'underMinIsr'>[]
-  readonly brokers: ClusterFacts['brokers']
+  readonly brokers: ClusterSummary['brokers']
   /** Partitions without a leader. */
   readonly offline: number
   /** Free bytes of the fullest disk during the last hour. */
@@ -34,16 +34,16 @@ export interface Situation extends Completeness {
   readonly unknownGroups: readonly string[]
   readonly hanging: readonly HangingFacts[]
   /** The problems of job queues. */
-  readonly ofQueues?: readonly Finding[]
+  readonly queueFindings?: readonly Finding[]
 }
 
 /** A group that is merely slow becomes a finding at this lag. */
-const FAR_SECONDS = 60
+const HIGH_LAG_SECONDS = 60
 /** Below this headroom, retention is about to delete unread records. */
 export const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
 const FULL_ERROR_MS = 4 * 3_600_000
-/** A shorter history of free space gives no forecast. */
+/** The minimum span of free-space samples that a disk-full forecast needs. */
 const FREE_SPAN_MS_MIN = 10 * 60_000
 
 const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: string }>> = {
@@ -65,38 +65,38 @@ const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: s
   memory: { title: 'Memory is low', next: 'Give the process more memory, or spread the load.' }
 }
 
-/** Errors first. */
-export function findingsOf(situation: Situation): readonly Finding[] {
-  const { free, groups, hanging, offline, unknownGroups } = situation
-  const byNeed = groups.toSorted((a, b) => Number(standsStill(b)) - Number(standsStill(a)))
-  const found = [
-    ...ofOffline(offline),
-    ...ofChecks(situation),
-    ...ofBrokers(situation),
-    ...ofDisk(free),
-    ...ofHanging(hanging),
-    ...ofUnknownLag(unknownGroups),
-    ...byNeed.flatMap(ofGroup),
-    ...(situation.ofQueues ?? [])
+/** All findings, with errors before warnings. */
+export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
+  const { free, groups, hanging, offline, unknownGroups } = snapshot
+  const stalledFirst = groups.toSorted((a, b) => Number(isStalled(b)) - Number(isStalled(a)))
+  const allFindings = [
+    ...offlineFindings(offline),
+    ...healthFindings(snapshot),
+    ...brokerFindings(snapshot),
+    ...diskFindings(free),
+    ...hangingFindings(hanging),
+    ...unknownLagFindings(unknownGroups),
+    ...stalledFirst.flatMap(groupFindings),
+    ...(snapshot.queueFindings ?? [])
   ]
-  return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+  return allFindings.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }
 
 /** One finding for each failing check, however many brokers report it. */
-function ofChecks({ reports, brokers }: Situation): Finding[] {
-  const failing = reports.flatMap(({ id, checks }) =>
+function healthFindings({ reports, brokers }: ClusterSnapshot): Finding[] {
+  const failingChecks = reports.flatMap(({ id, checks }) =>
     checks.flatMap(check => (check.state === 'ok' ? [] : { ...check, id }))
   )
   return Array.from(
-    Map.groupBy(failing, ({ name }) => name),
-    ([name, all]) => {
+    Map.groupBy(failingChecks, ({ name }) => name),
+    ([name, results]) => {
       const sentences = Array.from(
-        Map.groupBy(all, ({ message }) => message.replace(/\.$/, '')),
-        ([message, same]) =>
-          brokers.length > 1 ? `${brokersText(same.map(({ id }) => id))}: ${message}.` : `${message}.`
+        Map.groupBy(results, ({ message }) => message.replace(/\.$/, '')),
+        ([message, sameMessage]) =>
+          brokers.length > 1 ? `${brokersText(sameMessage.map(({ id }) => id))}: ${message}.` : `${message}.`
       )
       return {
-        severity: all.some(({ state }) => state === 'error') ? 'error' : 'warning',
+        severity: results.some(({ state }) => state === 'error') ? 'error' : 'warning',
         ...(CHECKS[name] ?? { title: `The check “${name}” fails`, next: 'Check the broker’s log.' }),
         text: sentences.join(' '),
         page: name === 'storage' ? '#/topics?sort=size' : '#/cluster',
@@ -106,7 +106,7 @@ function ofChecks({ reports, brokers }: Situation): Finding[] {
   )
 }
 
-function ofOffline(count: number): Finding[] {
+function offlineFindings(count: number): Finding[] {
   if (count === 0) return []
   return [
     {
@@ -120,32 +120,34 @@ function ofOffline(count: number): Finding[] {
   ]
 }
 
-function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
-  const down = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
-  const silent = missingBrokers.filter(id => !down.includes(id))
+function brokerFindings({ brokers, reports, missingBrokers }: ClusterSnapshot): Finding[] {
+  const fencedIds = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
+  const unresponsiveIds = missingBrokers.filter(id => !fencedIds.includes(id))
   const { underReplicated, underMinIsr } = replicasOf(reports)
-  const common = { page: '#/cluster', record: null }
+  const commonFields = { page: '#/cluster', record: null }
   const findings: Finding[] = []
-  if (down.length > 0 || underReplicated > 0) {
-    const rejecting =
+  if (fencedIds.length > 0 || underReplicated > 0) {
+    const minIsrText =
       underMinIsr > 0 ? ` ${partitionsAre(underMinIsr)} below min.insync.replicas and reject acks=all.` : ''
     findings.push({
-      ...common,
+      ...commonFields,
       severity: underMinIsr > 0 ? 'error' : 'warning',
       title:
-        down.length > 0 ? `${brokersText(down)} ${down.length === 1 ? 'is' : 'are'} down` : 'Replicas are out of sync',
-      text: `${partitionsAre(underReplicated)} under-replicated.${rejecting}`,
+        fencedIds.length > 0
+          ? `${brokersText(fencedIds)} ${fencedIds.length === 1 ? 'is' : 'are'} down`
+          : 'Replicas are out of sync',
+      text: `${partitionsAre(underReplicated)} under-replicated.${minIsrText}`,
       next:
-        down.length > 0
+        fencedIds.length > 0
           ? 'Restart it with its data, or replace it.'
           : 'Followers catch up unless a disk or the network is too slow.'
     })
   }
-  if (silent.length > 0) {
+  if (unresponsiveIds.length > 0) {
     findings.push({
-      ...common,
+      ...commonFields,
       severity: 'warning',
-      title: `${brokersText(silent)} did not respond`,
+      title: `${brokersText(unresponsiveIds)} did not respond`,
       text: 'Groups, transactions, traffic and problems may be missing from this page.',
       next: 'This is normal during a restart or an upgrade. Otherwise check the broker’s log and the network.'
     })
@@ -153,7 +155,7 @@ function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
   return findings
 }
 
-function ofUnknownLag(groupIds: readonly string[]): Finding[] {
+function unknownLagFindings(groupIds: readonly string[]): Finding[] {
   const [first] = groupIds
   if (first === undefined) return []
   return [
@@ -172,26 +174,28 @@ function partitionsAre(count: number): string {
   return count === 1 ? '1 partition is' : `${count.toLocaleString('en')} partitions are`
 }
 
-/** How long until the fullest disk is full, as the last hour went; null: it does not fill up, or that is not known. */
+/**
+ * Extrapolates the time until the fullest disk is full. Null if free space is not shrinking, or samples are too few.
+ */
 export function fullInMs({ times, values }: Points): number | null {
-  const known = times.flatMap((timeMs, index) => {
+  const samples = times.flatMap((timeMs, index) => {
     const free = values[index]
     return free === null || free === undefined ? [] : [{ timeMs, free }]
   })
-  const first = known[0]
-  const last = known.at(-1)
+  const first = samples[0]
+  const last = samples.at(-1)
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < FREE_SPAN_MS_MIN) return null
-  const perMs = (first.free - last.free) / (last.timeMs - first.timeMs)
-  return perMs <= 0 ? null : last.free / perMs
+  const bytesPerMs = (first.free - last.free) / (last.timeMs - first.timeMs)
+  return bytesPerMs <= 0 ? null : last.free / bytesPerMs
 }
 
-function ofDisk(free: Points): Finding[] {
-  const leftMs = fullInMs(free)
-  if (leftMs === null || leftMs > FULL_WARNING_MS) return []
+function diskFindings(free: Points): Finding[] {
+  const remainingMs = fullInMs(free)
+  if (remainingMs === null || remainingMs > FULL_WARNING_MS) return []
   return [
     {
-      severity: leftMs < FULL_ERROR_MS ? 'error' : 'warning',
-      title: `A disk will be full in about ${agoText(leftMs)}`,
+      severity: remainingMs < FULL_ERROR_MS ? 'error' : 'warning',
+      title: `A disk will be full in about ${durationText(remainingMs)}`,
       text: 'The forecast uses the last hour. A broker with a full disk rejects producers.',
       next: 'Find the largest topic and shorten its retention, or add space.',
       page: '#/topics?sort=size',
@@ -200,7 +204,7 @@ function ofDisk(free: Points): Finding[] {
   ]
 }
 
-function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
+function hangingFindings(hanging: readonly HangingFacts[]): Finding[] {
   const first = hanging[0]
   if (first === undefined) return []
   const count = hanging.length === 1 ? 'A transaction is hanging' : `${hanging.length} transactions are hanging`
@@ -217,19 +221,19 @@ function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
 }
 
 /** The group will not recover by itself. A group without consumers is left out: it may be restarting. */
-function standsStill({ reason }: ExplainedGroup): boolean {
+function isStalled({ reason }: ExplainedGroup): boolean {
   return reason !== null && ['restarting', 'stuck', 'silent', 'neglected'].includes(reason.kind)
 }
 
-function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
+function groupFindings({ facts, reason }: ExplainedGroup): Finding[] {
   const { groupId } = facts.group
   const page = `#/groups/${encodeURIComponent(groupId)}`
-  const lost = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
-  if (lost > 0) {
+  const lostRecords = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
+  if (lostRecords > 0) {
     return [
       {
         severity: 'error',
-        title: `${groupId} has missed ${lost.toLocaleString('en')} records`,
+        title: `${groupId} has missed ${lostRecords.toLocaleString('en')} records`,
         text: 'They were deleted by retention before the group read them.',
         next: 'Raise the topic’s retention.ms, then fix what slows the group down.',
         page,
@@ -246,7 +250,7 @@ function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
     return [
       {
         severity: 'error',
-        title: `${groupId} loses records in about ${agoText(headroom * 1000)}`,
+        title: `${groupId} loses records in about ${durationText(headroom * 1000)}`,
         text: `${reason.text} Retention will then delete unread records.`,
         next: `${reason.next} Raise retention.ms of the topic to gain time.`.trim(),
         page,
@@ -254,18 +258,18 @@ function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
       }
     ]
   }
-  const stands = standsStill({ facts, reason })
-  const isFar = (facts.lagSeconds ?? 0) >= FAR_SECONDS && !['catching-up', 'rewound'].includes(reason.kind)
-  if (!stands && !isFar) return []
-  const behind = facts.lagSeconds === null ? '' : `, ${agoText(facts.lagSeconds * 1000)} behind`
+  const stalled = isStalled({ facts, reason })
+  const hasHighLag = (facts.lagSeconds ?? 0) >= HIGH_LAG_SECONDS && !['catching-up', 'rewound'].includes(reason.kind)
+  if (!stalled && !hasHighLag) return []
+  const lagText = facts.lagSeconds === null ? '' : `, ${durationText(facts.lagSeconds * 1000)} behind`
   return [
     {
       severity: 'warning',
-      title: `${groupId}: ${reason.label}${behind}`,
+      title: `${groupId}: ${reason.label}${lagText}`,
       text: reason.text,
       next: reason.next,
       page: reason.kind === 'waiting' ? '#/transactions' : page,
-      record: stands || reason.kind === 'stopped' ? reason.record : null
+      record: stalled || reason.kind === 'stopped' ? reason.record : null
     }
   ]
 }

@@ -1,12 +1,12 @@
 // The list of consumer groups, and one of them with its members, partitions and timeline.
-import type { GroupDetails, GroupEvent, GroupFacts } from './broker-facts.ts'
+import type { GroupDetails, GroupEvent, GroupFacts } from '@streambus/admin/lag'
 import { type ClusterSource, type Completeness, existing } from './cluster-source.ts'
 import type { History } from './history.ts'
-import { explain, furthest, type GroupLine, lineOf } from './home.ts'
+import { explain, type GroupRow, groupRowOf, mostLagging } from './home.ts'
 
-/** Rows of a list; a search finds the others. */
+/** The maximum number of rows in a list. A search finds the others. */
 export const ROWS_MAX = 200
-/** Explaining a group's lag costs an RPC to its coordinator. */
+/** The maximum number of groups whose lag is diagnosed. Each costs an RPC to its coordinator. */
 const EXPLAINED_MAX = 50
 
 export interface GroupSources {
@@ -16,13 +16,13 @@ export interface GroupSources {
 }
 
 export interface GroupList extends Completeness {
-  readonly groups: readonly GroupLine[]
-  /** With and without the search. */
+  readonly groups: readonly GroupRow[]
+  /** `found` counts the rows that match the search, and `total` counts all rows. */
   readonly found: number
   readonly total: number
 }
 
-export interface GroupPage extends GroupLine, Completeness {
+export interface GroupPage extends GroupRow, Completeness {
   readonly type: string
   readonly protocol: string
   readonly trend: GroupFacts['trend']
@@ -41,11 +41,11 @@ export interface GroupPage extends GroupLine, Completeness {
     /** Null: unknown, because the partition's leader did not respond. */
     readonly lag: number | null
     readonly lagSeconds: number | null
-    /** Null: retention takes nothing before it is read, as things are. */
+    /** Seconds until retention may delete an unread record; null if unknown, or if it currently never will. */
     readonly headroomSeconds: number | null
     readonly lost: number | null
     readonly status: string | null
-    /** The client that reads it; null: none. */
+    /** The client id of the assigned consumer; null if the partition is unassigned. */
     readonly consumer: string | null
   }[]
   /** Assigned partitions without a commit, whose lag is therefore unknown. */
@@ -54,27 +54,31 @@ export interface GroupPage extends GroupLine, Completeness {
   readonly events: readonly GroupEvent[]
 }
 
-/** Those whose id contains `find`, the furthest behind first. */
+/** The groups whose id contains `find`, by descending lag. */
 export async function groupList({ cluster, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
   const nowMs = wallMs()
-  const { value: all, missingBrokers } = await cluster.groups()
-  const wanted = find.toLowerCase()
-  const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(wanted))
-  const shown = furthest(found, ROWS_MAX)
-  const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs)))
-  const groups = shown.map((group, index) => lineOf(group, explained[index]?.reason ?? null, history, nowMs))
-  return { groups, found: found.length, total: all.length, missingBrokers }
+  const { value: allGroups, missingBrokers } = await cluster.groups()
+  const searchText = find.toLowerCase()
+  const matches = allGroups.filter(({ group }) => group.groupId.toLowerCase().includes(searchText))
+  const listedGroups = mostLagging(matches, ROWS_MAX)
+  const explanations = await Promise.all(
+    listedGroups.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs))
+  )
+  const groups = listedGroups.map((group, index) =>
+    groupRowOf(group, explanations[index]?.reason ?? null, history, nowMs)
+  )
+  return { groups, found: matches.length, total: allGroups.length, missingBrokers }
 }
 
 export async function groupPage({ cluster, history, wallMs }: GroupSources, id: string): Promise<GroupPage | null> {
   const result = await cluster.group(id)
-  const found = existing(result)
-  if (found === null) return null
+  const details = existing(result)
+  if (details === null) return null
   const nowMs = wallMs()
-  const { lag, description, events } = found
+  const { lag, description, events } = details
   const { reason } = await explain(cluster, lag, nowMs)
   return {
-    ...lineOf(lag, reason, history, nowMs),
+    ...groupRowOf(lag, reason, history, nowMs),
     missingBrokers: result.missingBrokers,
     type: description.type,
     protocol: description.protocol,
@@ -85,8 +89,8 @@ export async function groupPage({ cluster, history, wallMs }: GroupSources, id: 
       host: clientHost.replace(/^\//, ''),
       partitions: [...(owned ?? [])].map(([topic, partitions]) => ({ topic, partitions }))
     })),
-    offsets: offsetsOf(found),
-    uncommitted: uncommittedOf(found),
+    offsets: offsetsOf(details),
+    uncommitted: uncommittedOf(details),
     events: events.toReversed()
   }
 }
@@ -94,29 +98,31 @@ export async function groupPage({ cluster, history, wallMs }: GroupSources, id: 
 function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['offsets'] {
   return lag.partitions
     .toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
-    .map(of => {
-      const reader = members.find(({ owned }) => owned?.get(of.topic)?.includes(of.partition) === true)
+    .map(each => {
+      const owner = members.find(({ owned }) => owned?.get(each.topic)?.includes(each.partition) === true)
       return {
-        topic: of.topic,
-        partition: of.partition,
-        committed: of.committedOffset,
-        committedMs: of.commitMs,
-        end: of.endOffset,
-        lag: of.lag,
-        lagSeconds: of.lagSeconds,
-        headroomSeconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
-        lost: of.lostRecords,
-        status: of.status,
-        consumer: reader?.clientId ?? null
+        topic: each.topic,
+        partition: each.partition,
+        committed: each.committedOffset,
+        committedMs: each.commitMs,
+        end: each.endOffset,
+        lag: each.lag,
+        lagSeconds: each.lagSeconds,
+        headroomSeconds: each.headroomSeconds === Number.POSITIVE_INFINITY ? null : each.headroomSeconds,
+        lost: each.lostRecords,
+        status: each.status,
+        consumer: owner?.clientId ?? null
       }
     })
 }
 
 function uncommittedOf({ lag, description: { members } }: GroupDetails): GroupPage['uncommitted'] {
-  const committed = new Set(lag.partitions.map(({ topic, partition }) => `${topic} ${partition}`))
-  const owned = members.flatMap(member => [...(member.owned ?? [])])
-  return [...Map.groupBy(owned, ([topic]) => topic)].flatMap(([topic, its]) => {
-    const partitions = its.flatMap(([, indexes]) => indexes).filter(index => !committed.has(`${topic} ${index}`))
+  const committedKeys = new Set(lag.partitions.map(({ topic, partition }) => `${topic} ${partition}`))
+  const allAssignments = members.flatMap(member => [...(member.owned ?? [])])
+  return [...Map.groupBy(allAssignments, ([topic]) => topic)].flatMap(([topic, assignments]) => {
+    const partitions = assignments
+      .flatMap(([, indexes]) => indexes)
+      .filter(index => !committedKeys.has(`${topic} ${index}`))
     return partitions.length === 0 ? [] : [{ topic, partitions: partitions.toSorted((a, b) => a - b) }]
   })
 }

@@ -1,9 +1,31 @@
+export {
+  type Acl,
+  type AdminChange,
+  type AdminTasks,
+  type ChangeOf,
+  ChangeRejected,
+  type Plan,
+  type Reassignment,
+  type ReassignmentList
+} from '@streambus/admin/changes'
 export type { AccessFacts } from './access.ts'
-export { type AdminTasks, ChangeRejected, handleAdminRequest, type Plan } from './admin/admin-api.ts'
-export type { Acl, AdminChange, ChangeOf, Reassignment, ReassignmentList } from './admin/changes.ts'
-export type { ConsoleAnswer, ConsoleRequest, Trust } from './answer.ts'
-export type { CheckFacts, Totals } from './broker-facts.ts'
+export type {
+  BrokerFacts,
+  CheckFacts,
+  ClusterSummary,
+  DirectoryFacts,
+  ListenerFacts,
+  LogFacts,
+  PartitionFacts,
+  QuorumFacts,
+  TopicFacts,
+  Totals
+} from './broker-facts.ts'
+export { handleAdminRequest } from './changes/preview-api.ts'
+export type { BrokerReportFacts } from './cluster-source.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'
+export type { ConsoleAnswer } from './deprecated.ts'
+export type { ConsoleRequest, ConsoleResponse, Trust } from './http.ts'
 export type { LogSource, PartitionLog } from './records/log-source.ts'
 export type { NewRecord, RecordStore } from './records/record-store.ts'
 export type { AbortTarget } from './transactions.ts'

@@ -1,7 +1,6 @@
-// Finds whatever has a page by a part of its name, for the palette.
-import type { BrokerFacts } from './broker-facts.ts'
-import { type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
-import type { QueueSource } from './queues.ts'
+// Searches the names of topics, groups, queues, transactions and subjects, for the command palette.
+import { type Completeness, missingIn } from './cluster-source.ts'
+import type { HomeSources } from './home.ts'
 import type { SchemaFacts } from './schemas.ts'
 
 const NAMES_MAX = 12
@@ -11,17 +10,13 @@ export interface Names extends Completeness {
   readonly groups: readonly string[]
   readonly queues: readonly string[]
   readonly transactions: readonly string[]
-  /** Of the schema registry. */
+  /** Schema registry subjects. */
   readonly subjects: readonly string[]
 }
 
-/** Of each kind the best few: those that begin with `find`, then those that contain it. */
+/** The best matches of each resource type: names that begin with `find`, then names that contain it. */
 export async function namesOf(
-  {
-    facts,
-    cluster,
-    queues
-  }: { readonly facts: BrokerFacts; readonly cluster: ClusterSource; readonly queues: QueueSource },
+  { facts, cluster, queues }: Required<Pick<HomeSources, 'facts' | 'cluster' | 'queues'>>,
   schemas: SchemaFacts | null,
   find: string
 ): Promise<Names> {
@@ -35,20 +30,20 @@ export async function namesOf(
   const subjects = [...(schemas?.subjects ?? [])].filter(name => (schemas?.versions(name).length ?? 0) > 0).sort()
   return {
     missingBrokers: missingIn(allGroups, allQueues, allTransactions),
-    topics: best(facts.topicNames(), find),
-    groups: best(groups, find),
-    queues: best(
+    topics: bestMatches(facts.topicNames(), find),
+    groups: bestMatches(groups, find),
+    queues: bestMatches(
       allQueues.value.map(({ id }) => id),
       find
     ),
-    transactions: best(transactions, find),
-    subjects: best(subjects, find)
+    transactions: bestMatches(transactions, find),
+    subjects: bestMatches(subjects, find)
   }
 }
 
-function best(names: readonly string[], find: string): readonly string[] {
-  const wanted = find.toLowerCase()
-  const found = names.filter(name => name.toLowerCase().includes(wanted))
-  const isFirst = (name: string): boolean => name.toLowerCase().startsWith(wanted)
-  return [...found.filter(isFirst), ...found.filter(name => !isFirst(name))].slice(0, NAMES_MAX)
+function bestMatches(names: readonly string[], find: string): readonly string[] {
+  const searchText = find.toLowerCase()
+  const matches = names.filter(name => name.toLowerCase().includes(searchText))
+  const isPrefixMatch = (name: string): boolean => name.toLowerCase().startsWith(searchText)
+  return [...matches.filter(isPrefixMatch), ...matches.filter(name => !isPrefixMatch(name))].slice(0, NAMES_MAX)
 }

@@ -1,18 +1,19 @@
-// Numbers at regular times, the newest of them in a memory that never grows.
-/** How several values become one point of a graph. */
+// A fixed-size ring buffer for a time series.
+
+/** The aggregation that downsamples several values to one point. */
 export type Combine = 'mean' | 'max'
 
-/** The times of a graph's points, in milliseconds since 1970, and the values at them; null: there was none. */
+/** A time series: times in epoch milliseconds, and their values. A null value is a gap. */
 export interface Points {
   readonly times: readonly number[]
   readonly values: readonly (number | null)[]
 }
 
-/** Takes one value at a time and keeps the last `capacity`. NaN stands for "not known then". */
+/** Keeps the last `capacity` samples. NaN marks an unknown value. */
 export class Ring {
   readonly #times: Float64Array
   readonly #values: Float32Array
-  #added = 0
+  #addedCount = 0
 
   constructor(capacity: number) {
     this.#times = new Float64Array(capacity)
@@ -20,13 +21,13 @@ export class Ring {
   }
 
   get count(): number {
-    return Math.min(this.#added, this.#values.length)
+    return Math.min(this.#addedCount, this.#values.length)
   }
 
   add(timeMs: number, value: number): void {
-    const at = this.#added++ % this.#values.length
-    this.#times[at] = timeMs
-    this.#values[at] = value
+    const position = this.#addedCount++ % this.#values.length
+    this.#times[position] = timeMs
+    this.#values[position] = value
   }
 
   addAll({ times, values }: Points): void {
@@ -39,31 +40,35 @@ export class Ring {
     const times: number[] = []
     const values: (number | null)[] = []
     let slot = -1
-    let known = 0
+    let sampleCount = 0
     for (let index = 0; index < this.count; index++) {
-      const at = this.#at(index)
-      const timeMs = this.#times[at] as number
-      const value = this.#values[at] as number
+      const position = this.#positionOf(index)
+      const timeMs = this.#times[position] as number
+      const value = this.#values[position] as number
       if (timeMs < fromMs || timeMs > toMs) continue
-      const its = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
-      if (its !== slot) {
-        slot = its
-        known = 0
+      const sampleSlot = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
+      if (sampleSlot !== slot) {
+        slot = sampleSlot
+        sampleCount = 0
         times.push(timeMs)
         values.push(null)
       }
       if (Number.isNaN(value)) continue
-      const last = values.length - 1
-      const before = values[last] ?? 0
-      known++
-      values[last] =
-        combine === 'max' ? (known === 1 ? value : Math.max(before, value)) : before + (value - before) / known
+      const lastIndex = values.length - 1
+      const aggregate = values[lastIndex] ?? 0
+      sampleCount++
+      values[lastIndex] =
+        combine === 'max'
+          ? sampleCount === 1
+            ? value
+            : Math.max(aggregate, value)
+          : aggregate + (value - aggregate) / sampleCount
     }
     return { times, values }
   }
 
   /** Index 0 is the oldest. */
-  #at(index: number): number {
-    return (this.#added - this.count + index) % this.#values.length
+  #positionOf(index: number): number {
+    return (this.#addedCount - this.count + index) % this.#values.length
   }
 }

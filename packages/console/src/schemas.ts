@@ -19,7 +19,7 @@ export interface SchemaFacts {
   readonly subjects: Iterable<string>
   /** Oldest first. */
   versions(subject: string): readonly SchemaVersionFacts[]
-  /** Which changes a new version may bring: Kafka people know the names. */
+  /** The subject's effective compatibility level, such as BACKWARD. */
   levelOf(subject: string): string
   referrers(version: SchemaVersionFacts): readonly SchemaVersionFacts[]
   compare(subject: string, versions: { readonly reader: number; readonly writer: number }): Promise<readonly string[]>
@@ -42,9 +42,9 @@ export interface SubjectList {
   readonly problem?: string | undefined
 }
 
-/** Of one subject; `old` is null when there is one version only. */
+/** The data of a subject's page. `old` is null if there is no earlier version to compare with. */
 export interface SubjectPage extends SubjectRow {
-  /** That is named so, if it is there. */
+  /** The topic that the subject is named after; null if there is no such topic. */
   readonly topic: string | null
   /** Newest first. */
   readonly numbers: readonly number[]
@@ -56,21 +56,21 @@ export interface SubjectPage extends SubjectRow {
   readonly usedBy: readonly Pick<SchemaVersionFacts, 'subject' | 'version'>[]
 }
 
-/** Those whose name contains `find`, by name; of a topic, if one is given. */
+/** The subjects of `topic`, or else those whose name contains `find`, sorted by name. */
 export function subjectList(
   facts: SchemaFacts | null,
   { find, topic }: { readonly find: string; readonly topic: string | null }
 ): SubjectList {
-  const all = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
-  const wanted = find.toLowerCase()
-  const isFound = (name: string): boolean =>
-    topic === null ? name.toLowerCase().includes(wanted) : topicOf(name) === topic
-  const found = all.filter(isFound).toSorted()
-  const subjects = found.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
-  return { subjects, found: found.length, total: all.length, problem: facts?.problem }
+  const allNames = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
+  const searchText = find.toLowerCase()
+  const isMatch = (name: string): boolean =>
+    topic === null ? name.toLowerCase().includes(searchText) : topicOf(name) === topic
+  const matches = allNames.filter(isMatch).toSorted()
+  const subjects = matches.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
+  return { subjects, found: matches.length, total: allNames.length, problem: facts?.problem }
 }
 
-/** It is unknown whether a subject exists. */
+/** The schema registry cannot be read, so it is unknown whether a subject exists. */
 export class RegistryUnreadable extends Error {
   override readonly name = 'RegistryUnreadable'
 }
@@ -79,23 +79,23 @@ export class RegistryUnreadable extends Error {
 export async function subjectPage(
   facts: SchemaFacts | null,
   name: string,
-  { old: oldWanted, fresh: freshWanted, hasTopic }: Chosen
+  { old: oldVersion, fresh: newVersion, hasTopic }: VersionSelection
 ): Promise<SubjectPage | null> {
   if (facts?.problem !== undefined)
     throw new RegistryUnreadable(`The schema registry cannot be read: ${facts.problem.replace(/\.$/, '')}.`)
   const row = facts === null ? null : rowOf(facts, name)
   if (facts === null || row === null) return null
   const versions = facts.versions(name)
-  const fresh = versions.find(({ version }) => version === freshWanted) ?? versions.at(-1)
+  const fresh = versions.find(({ version }) => version === newVersion) ?? versions.at(-1)
   if (fresh === undefined) return null
-  const before = versions.findLast(({ version }) => version < fresh.version) ?? null
-  const old = versions.find(({ version }) => version === oldWanted && version !== fresh.version) ?? before
-  const between = (reader: number, writer: number): Promise<readonly string[]> =>
+  const previousVersion = versions.findLast(({ version }) => version < fresh.version) ?? null
+  const old = versions.find(({ version }) => version === oldVersion && version !== fresh.version) ?? previousVersion
+  const compare = (reader: number, writer: number): Promise<readonly string[]> =>
     facts.compare(name, { reader, writer })
   const [backward, forward] =
     old === null
       ? [[], []]
-      : await Promise.all([between(fresh.version, old.version), between(old.version, fresh.version)])
+      : await Promise.all([compare(fresh.version, old.version), compare(old.version, fresh.version)])
   const topic = topicOf(name)
   return {
     ...row,
@@ -109,14 +109,14 @@ export async function subjectPage(
   }
 }
 
-interface Chosen {
-  /** NaN: none is asked for. */
+interface VersionSelection {
+  /** The requested version numbers; NaN selects the default. */
   readonly old: number
   readonly fresh: number
   readonly hasTopic: (name: string) => boolean
 }
 
-/** As serializers name subjects. */
+/** The topic of a subject under the serializers' TopicNameStrategy. */
 function topicOf(subject: string): string | null {
   return /^(.+)-(?:key|value)$/.exec(subject)?.[1] ?? null
 }

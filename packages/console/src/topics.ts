@@ -1,5 +1,6 @@
-// The list of topics with what they hold, what arrives, and who reads them.
-import type { BrokerFacts, GroupFacts, SettingFacts } from './broker-facts.ts'
+// The data of the topic pages: size, produce rate, partitions, configs and consumer groups.
+import type { GroupFacts } from '@streambus/admin/lag'
+import type { BrokerFacts, RemoteLogFacts, SettingFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import {
   type ClusterPartitionFacts,
@@ -9,12 +10,11 @@ import {
   missingIn
 } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
-import type { RemoteLogFacts } from './remote-facts.ts'
-import { type ScanHost, turnsOf } from './turns.ts'
+import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
-export interface TopicReader {
+export interface TopicGroupLag {
   readonly id: string
-  /** Null: unknown. */
+  /** The group's lag in this topic, in records. Null if unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
 }
@@ -25,19 +25,19 @@ export interface TopicRow {
   readonly partitions: number
   /** Partitions without a leader that responds. `size` and `records` leave them out. */
   readonly offline: number
-  /** The sum of the leaders' logs. */
+  /** The total size of the leaders' logs in bytes. */
   readonly size: number
-  /** Between the first and the last offset: compaction may have removed some. */
+  /** The number of offsets in the logs, which exceeds the record count after compaction. */
   readonly records: number
   /** Records and bytes per second since the last request; null at the first, and while a partition is offline. */
   readonly rate: number | null
   readonly growth: number | null
   readonly lastAppendMs: number
-  readonly groups: readonly TopicReader[]
+  readonly groups: readonly TopicGroupLag[]
 }
 
 export interface TopicPage extends TopicRow, Completeness {
-  /** Where clients find the broker: host:port. */
+  /** The broker's advertised `host:port`. */
   readonly bootstrap: string
   readonly logs: readonly {
     readonly partition: number
@@ -52,16 +52,16 @@ export interface TopicPage extends TopicRow, Completeness {
       readonly end: number
       readonly size: number
       readonly lastAppendMs: number
-      /** Only if the partition is tiered. */
+      /** Present only if the partition uses tiered storage. */
       readonly remote?: RemoteLogFacts
     } | null
   }[]
   readonly settings: readonly {
     readonly name: string
     readonly value: string | null
-    /** The topic has a value of its own. */
+    /** Whether the topic overrides the config. */
     readonly isOwn: boolean
-    /** What it would be, or is, without; under the name that gives it, which may count in another unit. */
+    /** The value without a topic override, and the broker config that supplies it, which may use another unit. */
     readonly inherited: { readonly name: string; readonly value: string | null } | null
     readonly text: string
   }[]
@@ -71,18 +71,18 @@ export interface TopicList extends Completeness {
   readonly topics: readonly TopicRow[]
   readonly found: number
   readonly total: number
-  /** The sum over all topics. */
+  /** The total size of all topics in bytes. */
   readonly size: number
 }
 
 export const TOPIC_ORDERS = ['name', 'size', 'rate', 'records'] as const
 export type TopicOrder = (typeof TOPIC_ORDERS)[number]
 
-/** A rate over less time jumps. */
+/** The minimum interval for computing a rate. Shorter intervals are too noisy. */
 const RATE_SPAN_MS_MIN = 2_000
 
 /** The sums over a topic's partitions. */
-interface Extent {
+interface TopicTotals {
   readonly end: number
   readonly size: number
 }
@@ -92,84 +92,81 @@ const NO_RATES: Rates = { rate: null, growth: null }
 
 /** Each topic's growth between two requests. Costs nothing while no browser is open. */
 class TopicRates {
-  #extents: ReadonlyMap<string, Extent> = new Map()
+  #totals: ReadonlyMap<string, TopicTotals> = new Map()
   #atMs = Number.NEGATIVE_INFINITY
   #rates: ReadonlyMap<string, Rates> = new Map()
 
-  look(nowMs: number, extents: ReadonlyMap<string, Extent>): ReadonlyMap<string, Rates> {
+  update(nowMs: number, totals: ReadonlyMap<string, TopicTotals>): ReadonlyMap<string, Rates> {
     const spanMs = nowMs - this.#atMs
     if (spanMs < RATE_SPAN_MS_MIN) return this.#rates
-    const before = this.#extents
+    const previousTotals = this.#totals
     const perSecond = (now: number, then: number): number => (Math.max(0, now - then) / spanMs) * 1000
     this.#rates = new Map(
-      [...extents].flatMap(([name, { end, size }]) => {
-        const last = before.get(name)
+      [...totals].flatMap(([name, { end, size }]) => {
+        const last = previousTotals.get(name)
         return last === undefined
           ? []
           : [[name, { rate: perSecond(end, last.end), growth: perSecond(size, last.size) }] as const]
       })
     )
-    this.#extents = extents
+    this.#totals = totals
     this.#atMs = nowMs
     return this.#rates
   }
 }
 
-export interface TopicSources extends ScanHost {
+export interface TopicSources extends TimeSliceHost {
   readonly facts: BrokerFacts
   readonly cluster: ClusterSource
-  /** All settings of a topic with these of its own. */
-  readonly topicSettings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
+  /** The effective configs of a topic with the given overrides. */
+  readonly topicSettings: (overrides: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
 }
 
 export class Topics {
-  readonly #facts: BrokerFacts
-  readonly #cluster: ClusterSource
-  readonly #host: ScanHost
-  readonly #settings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
+  readonly #sources: TopicSources
   readonly #rates = new TopicRates()
 
   constructor(sources: TopicSources) {
-    this.#facts = sources.facts
-    this.#cluster = sources.cluster
-    this.#host = sources
-    this.#settings = sources.topicSettings
+    this.#sources = sources
   }
 
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
-    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics(this.#facts.topicNames())])
-    const [readers, all] = [readersOf(groups.value), topics.value]
-    const rest = turnsOf(this.#host)
-    const online = all.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
-    const rates = this.#rates.look(
-      this.#host.monotonicMs(),
-      new Map(online.map(topic => [topic.name, extentOf(topic)]))
+    const { cluster, facts } = this.#sources
+    const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics(facts.topicNames())])
+    const [readers, allTopics] = [readersOf(groups.value), topics.value]
+    const yieldIfDue = timeSlicer(this.#sources)
+    const onlineTopics = allTopics.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
+    const rates = this.#rates.update(
+      this.#sources.monotonicMs(),
+      new Map(onlineTopics.map(topic => [topic.name, totalsOf(topic)]))
     )
-    const wanted = find.toLowerCase()
+    const searchText = find.toLowerCase()
     const rows: TopicRow[] = []
     let size = 0
-    for (const topic of all) {
+    for (const topic of allTopics) {
       const { name } = topic
-      size += extentOf(topic).size
-      if (name.toLowerCase().includes(wanted))
+      size += totalsOf(topic).size
+      if (name.toLowerCase().includes(searchText))
         rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
-      await rest()
+      await yieldIfDue()
     }
     return {
-      topics: rows.toSorted(by(order)).slice(0, ROWS_MAX),
+      topics: rows.toSorted(comparatorFor(order)).slice(0, ROWS_MAX),
       found: rows.length,
-      total: all.length,
+      total: allTopics.length,
       size,
       missingBrokers: missingIn(groups, topics)
     }
   }
 
   async page(name: string): Promise<TopicPage | null> {
-    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics([name])])
+    const { cluster, facts } = this.#sources
+    const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics([name])])
     const [topic] = topics.value
     if (topic === undefined) return null
     const readers = readersOf(groups.value).get(name) ?? []
-    const settings = this.#settings(topic.configs, name).map(({ name: setting, value, documentation, synonyms }) => {
+    const configs = this.#sources.topicSettings(topic.configs, name)
+    const settings = configs.map(({ name: setting, value, documentation, synonyms }) => {
       const isOwn = topic.configs.has(setting)
       return {
         name: setting,
@@ -179,13 +176,13 @@ export class Topics {
         text: documentation ?? ''
       }
     })
-    const bootstrap = bootstrapOf(this.#facts)
-    const logs = topic.partitions.map(partition => logOf(partition, this.#facts.brokerId))
+    const bootstrap = bootstrapOf(facts)
+    const logs = topic.partitions.map(partition => logOf(partition, facts.brokerId))
     return { ...rowOf(topic, NO_RATES, readers), bootstrap, logs, settings, missingBrokers: missingIn(groups, topics) }
   }
 }
 
-function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates, groups: TopicReader[]): TopicRow {
+function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates, groups: TopicGroupLag[]): TopicRow {
   const row = { offline: 0, size: 0, records: 0, lastAppendMs: 0 }
   for (const { log } of partitions) {
     if (log === null) row.offline++
@@ -196,10 +193,11 @@ function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates
   return { name, isInternal, partitions: partitions.length, ...row, ...rates, groups }
 }
 
-function by(order: TopicOrder): (a: TopicRow, b: TopicRow) => number {
+function comparatorFor(order: TopicOrder): (a: TopicRow, b: TopicRow) => number {
   // Application topics come first. By convention, the topics of tools start with an underscore.
-  const isOwn = ({ isInternal, name }: TopicRow): boolean => !isInternal && !name.startsWith('_')
-  const byName = (a: TopicRow, b: TopicRow): number => Number(isOwn(b)) - Number(isOwn(a)) || (a.name < b.name ? -1 : 1)
+  const isUserTopic = ({ isInternal, name }: TopicRow): boolean => !isInternal && !name.startsWith('_')
+  const byName = (a: TopicRow, b: TopicRow): number =>
+    Number(isUserTopic(b)) - Number(isUserTopic(a)) || (a.name < b.name ? -1 : 1)
   return order === 'name' ? byName : (a, b) => (b[order] ?? 0) - (a[order] ?? 0) || byName(a, b)
 }
 
@@ -207,41 +205,42 @@ function logOf(
   { index, leader, replicas, isr, log }: ClusterPartitionFacts,
   brokerId: number
 ): TopicPage['logs'][number] {
-  const shown = log && {
+  const logSummary = log && {
     start: log.logStartOffset,
     end: log.highWatermark,
     size: log.sizeBytes,
     lastAppendMs: log.lastAppendMs,
     ...(log.remote && { remote: log.remote })
   }
-  return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: shown }
+  return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: logSummary }
 }
 
-function extentOf({ partitions }: ClusterTopicFacts): Extent {
-  const extent = { end: 0, size: 0 }
+function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
+  const total = { end: 0, size: 0 }
   for (const { log } of partitions) {
-    extent.end += log?.highWatermark ?? 0
-    extent.size += log?.sizeBytes ?? 0
+    total.end += log?.highWatermark ?? 0
+    total.size += log?.sizeBytes ?? 0
   }
-  return extent
+  return total
 }
 
-/** By topic, the groups that have committed offsets of it, the furthest behind first. */
-function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
-  const readers = new Map<string, TopicReader[]>()
+/** The groups with committed offsets in each topic, by descending lag. */
+function readersOf(groups: readonly GroupFacts[]): Map<string, TopicGroupLag[]> {
+  const readers = new Map<string, TopicGroupLag[]>()
   for (const { group, partitions } of groups) {
-    for (const [topic, its] of Map.groupBy(partitions, partition => partition.topic)) {
-      const seconds = its.map(({ lagSeconds }) => lagSeconds)
+    for (const [topic, lags] of Map.groupBy(partitions, partition => partition.topic)) {
+      const seconds = lags.map(({ lagSeconds }) => lagSeconds)
       const reader = {
         id: group.groupId,
-        lag: its.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
+        lag: lags.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
         lagSeconds: seconds.includes(null) ? null : Math.max(...seconds.map(Number))
       }
-      const others = readers.get(topic)
-      if (others === undefined) readers.set(topic, [reader])
-      else others.push(reader)
+      const existingReaders = readers.get(topic)
+      if (existingReaders === undefined) readers.set(topic, [reader])
+      else existingReaders.push(reader)
     }
   }
-  for (const of of readers.values()) of.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
+  for (const topicReaders of readers.values())
+    topicReaders.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
   return readers
 }

@@ -1,9 +1,10 @@
 // The list of transactional ids and hanging transactions, and one transaction with its partitions.
 import type { HangingFacts, TransactionFacts } from './broker-facts.ts'
-import { type ClusterSource, type Completeness, existing, type Gathered, missingIn } from './cluster-source.ts'
+import { type ClusterResult, type ClusterSource, type Completeness, existing, missingIn } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
+import { isNonNegativeInteger, parseJsonObject } from './http.ts'
 
-/** What a person has seen of a transaction, so that no later one is aborted in its place. */
+/** Identifies the transaction that the user has seen, so that a later one is not aborted by mistake. */
 export type AbortTarget =
   | { readonly kind: 'known'; readonly id: string; readonly producerId: number; readonly producerEpoch: number }
   | ({ readonly kind: 'hanging' } & Omit<HangingFacts, 'lastTimestampMs'>)
@@ -11,20 +12,20 @@ export type AbortTarget =
 export interface TransactionRow {
   readonly id: string
   readonly state: string
-  /** How long it has been open; null: nothing is. */
+  /** The age of the open transaction; null if none is open. */
   readonly openMs: number | null
   readonly timeoutMs: number
-  /** Of its present transaction. */
+  /** The number of partitions in the current transaction. */
   readonly partitions: number
   /** Wall time of its last change. */
   readonly updatedMs: number
 }
 
 /** A partition, and how many of its records `read_committed` consumers wait for. */
-export interface WaitingPlace {
+export interface BlockedPartition {
   readonly topic: string
   readonly partition: number
-  /** The last stable offset. Both are null while the partition's leader is missing. */
+  /** The last stable offset. This field and `waiting` are null while the partition's leader is unavailable. */
   readonly undecided: number | null
   readonly waiting: number | null
 }
@@ -34,13 +35,13 @@ export interface TransactionList extends Completeness {
   readonly found: number
   readonly total: number
   readonly open: number
-  readonly hanging: readonly (HangingFacts & Pick<WaitingPlace, 'waiting'>)[]
+  readonly hanging: readonly (HangingFacts & Pick<BlockedPartition, 'waiting'>)[]
 }
 
 export interface TransactionPage extends TransactionRow, Completeness {
   readonly producerId: number
   readonly producerEpoch: number
-  readonly places: readonly WaitingPlace[]
+  readonly places: readonly BlockedPartition[]
 }
 
 const OPEN_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort'])
@@ -49,19 +50,19 @@ const HANGING_MAX = 100
 /** The ids that contain `find`: the longest open first, then the most recently updated. */
 export async function transactionList(cluster: ClusterSource, find: string, nowMs: number): Promise<TransactionList> {
   const transactions = await cluster.transactions()
-  const all = transactions.value.all.map(each => rowOf(each, nowMs))
-  const wanted = find.toLowerCase()
-  const found = all.filter(({ id }) => id.toLowerCase().includes(wanted))
-  found.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
+  const rows = transactions.value.all.map(each => rowOf(each, nowMs))
+  const searchText = find.toLowerCase()
+  const matches = rows.filter(({ id }) => id.toLowerCase().includes(searchText))
+  matches.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
   const hanging = transactions.value.hanging.slice(0, HANGING_MAX)
-  const places = await placesOf(cluster, hanging)
+  const blockedPartitions = await blockedPartitionsOf(cluster, hanging)
   return {
-    missingBrokers: missingIn(transactions, places),
-    transactions: found.slice(0, ROWS_MAX),
-    found: found.length,
-    total: all.length,
-    open: all.filter(({ openMs }) => openMs !== null).length,
-    hanging: hanging.map((each, at) => ({ ...each, waiting: places.value[at]?.waiting ?? null }))
+    missingBrokers: missingIn(transactions, blockedPartitions),
+    transactions: matches.slice(0, ROWS_MAX),
+    found: matches.length,
+    total: rows.length,
+    open: rows.filter(({ openMs }) => openMs !== null).length,
+    hanging: hanging.map((each, index) => ({ ...each, waiting: blockedPartitions.value[index]?.waiting ?? null }))
   }
 }
 
@@ -76,30 +77,41 @@ export async function transactionPage(
   if (transaction === null) return null
   const { producerId, producerEpoch, partitions } = transaction
   const row = rowOf(transaction, nowMs)
-  const written = [...partitions].flatMap(([topic, indexes]) => [...indexes].map(partition => ({ topic, partition })))
+  const topicPartitions = [...partitions].flatMap(([topic, indexes]) =>
+    [...indexes].map(partition => ({ topic, partition }))
+  )
   // A completed transaction blocks no consumer.
-  const places = await placesOf(cluster, row.openMs === null ? [] : written)
-  return { ...row, producerId, producerEpoch, places: places.value, missingBrokers: places.missingBrokers }
-}
-
-function rowOf({ transactionalId, state, partitions, ...of }: TransactionFacts, nowMs: number): TransactionRow {
+  const blockedPartitions = await blockedPartitionsOf(cluster, row.openMs === null ? [] : topicPartitions)
   return {
-    id: transactionalId,
-    state,
-    openMs: OPEN_STATES.has(state) ? Math.max(0, nowMs - of.startedMs) : null,
-    timeoutMs: of.timeoutMs,
-    partitions: [...partitions.values()].reduce((sum, indexes) => sum + indexes.size, 0),
-    updatedMs: of.updatedMs
+    ...row,
+    producerId,
+    producerEpoch,
+    places: blockedPartitions.value,
+    missingBrokers: blockedPartitions.missingBrokers
   }
 }
 
-async function placesOf(
+function rowOf(
+  { transactionalId, state, partitions, ...transaction }: TransactionFacts,
+  nowMs: number
+): TransactionRow {
+  return {
+    id: transactionalId,
+    state,
+    openMs: OPEN_STATES.has(state) ? Math.max(0, nowMs - transaction.startedMs) : null,
+    timeoutMs: transaction.timeoutMs,
+    partitions: [...partitions.values()].reduce((sum, indexes) => sum + indexes.size, 0),
+    updatedMs: transaction.updatedMs
+  }
+}
+
+async function blockedPartitionsOf(
   cluster: ClusterSource,
-  places: readonly Pick<WaitingPlace, 'topic' | 'partition'>[]
-): Promise<Gathered<WaitingPlace[]>> {
-  const { value: topics, missingBrokers } = await cluster.topics([...new Set(places.map(({ topic }) => topic))])
+  targets: readonly Pick<BlockedPartition, 'topic' | 'partition'>[]
+): Promise<ClusterResult<BlockedPartition[]>> {
+  const { value: topics, missingBrokers } = await cluster.topics([...new Set(targets.map(({ topic }) => topic))])
   const byName = new Map(topics.map(({ name, partitions }) => [name, partitions]))
-  const value = places.map(({ topic, partition }) => {
+  const value = targets.map(({ topic, partition }) => {
     const log = byName.get(topic)?.[partition]?.log ?? null
     const waiting = log && Math.max(0, log.highWatermark - log.lastStableOffset)
     return { topic, partition, undecided: log?.lastStableOffset ?? null, waiting }
@@ -107,21 +119,18 @@ async function placesOf(
   return { value, missingBrokers }
 }
 
-/** What a page has sent; null when it is nothing of that kind. */
+/** Parses the body of an abort request; null if it is invalid. */
 export function readAbortTarget(text: string): AbortTarget | null {
-  let target: Partial<Record<string, unknown>> | null
-  try {
-    target = JSON.parse(text) as typeof target
-  } catch {
-    return null
-  }
-  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } = target ?? {}
-  if (!isWhole(producerId) || !isWhole(producerEpoch)) return null
+  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } =
+    parseJsonObject<Record<string, unknown>>(text)
+  if (!isNonNegativeInteger(producerId) || !isNonNegativeInteger(producerEpoch)) return null
   if (kind === 'known') return typeof id === 'string' ? { kind, id, producerId, producerEpoch } : null
-  if (kind !== 'hanging' || typeof topic !== 'string' || !isWhole(partition) || !isWhole(firstOffset)) return null
+  if (
+    kind !== 'hanging' ||
+    typeof topic !== 'string' ||
+    !isNonNegativeInteger(partition) ||
+    !isNonNegativeInteger(firstOffset)
+  )
+    return null
   return { kind, topic, partition, producerId, producerEpoch, firstOffset }
-}
-
-function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= 0
 }

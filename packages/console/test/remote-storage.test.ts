@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { AUTHORIZER, cli } from './admin/admin-client.ts'
+import { AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
 const POLL = { timeout: 30_000, interval: 200 }

@@ -1,21 +1,19 @@
-// All metrics of one broker: collects computed values before a scrape, and renders and caches the answer.
+// All metrics of one broker: collects computed values before a scrape, and renders and caches the response.
 import { type Clock, unreachable } from '@streambus/base'
 import { buckets } from './buckets.ts'
 import { type Cells, catalogue, type MetricKey } from './catalogue.ts'
-import { type Cell, Counter, Gauge, Histogram, Summary } from './cells.ts'
+import { type Cell, Counter, disableCell, Gauge, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
-import { CONTENT_TYPES, type Format, negotiate } from './exposition/format.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 import { type MetricSnapshot, Snapshots } from './exposition/snapshot.ts'
-import { writeSnapshot } from './exposition/write.ts'
+import { CONTENT_TYPES, type Format, negotiate, writeSnapshot } from './exposition/write.ts'
 import { Family } from './family.ts'
-import { stilled } from './still-cells.ts'
 
-/** Lines written in one turn of the event loop: 0.6 ms, and 5 ms when they are written for the first time. */
+/** The lines rendered per event loop turn: 0.6 ms, or 5 ms before their label strings are cached. */
 const LINES_PER_TURN = 2_500
 
-/** One scrape, prepared: the same numbers in whatever format it is asked for. */
-interface Prepared {
+/** The values of one scrape, with their text in each format that has been requested. */
+interface Scrape {
   readonly takenMs: number
   readonly metrics: readonly MetricSnapshot[]
   readonly texts: Map<Format, Promise<readonly string[]>>
@@ -23,23 +21,23 @@ interface Prepared {
 
 /** The metrics of one broker. Brokers in one process have one each and share nothing. */
 export class BrokerMetrics {
-  /** Of what `render` gives unless it is asked for another format. */
+  /** The content type of the default format of `render`. */
   readonly contentType = CONTENT_TYPES.text
   readonly cells: Cells
-  /** False: all cells stay at zero, and nobody is to be asked for numbers. */
+  /** If false, all metrics stay at zero, and callers should not register collectors. */
   readonly isEnabled: boolean
   readonly #clock: Clock | null
   readonly #snapshots: Snapshots
   readonly #preparations: (() => Promise<void>)[] = []
   readonly #collectors: (() => void)[] = []
   #isCompatible: () => boolean = () => true
-  #preparing: Promise<Prepared> | null = null
-  #refreshing: Promise<void> | null = null
+  #pendingScrape: Promise<Scrape> | null = null
+  #pendingRefresh: Promise<void> | null = null
   #cacheMs: () => number = () => 0
-  /** The last scrape, for who asks again soon. */
-  #cached: Prepared | null = null
+  /** The last scrape, which is reused for the time given to `cacheFor`. */
+  #cachedScrape: Scrape | null = null
 
-  /** `clock`: for long scrapes, which are then written in turns of the event loop. */
+  /** With a clock, long scrapes are rendered over several event loop turns. */
   constructor(clock: Clock | null = null, isEnabled = true) {
     this.isEnabled = isEnabled
     this.cells = createCells(isEnabled)
@@ -47,32 +45,33 @@ export class BrokerMetrics {
     this.#snapshots = new Snapshots(this.cells)
   }
 
-  /** Whether names of other software are served; asked at each scrape. */
+  /** `isServed` decides at each scrape whether the compatibility metric names are included. */
   serveCompatibility(isServed: () => boolean): void {
     this.#isCompatible = isServed
   }
 
-  /** `cacheMs`: for so long `expose` answers with what it has; asked at each scrape. Needs a clock. */
+  /** `cacheMs` returns how long `expose` reuses a scrape. Caching requires a clock. */
   cacheFor(cacheMs: () => number): void {
     this.#cacheMs = cacheMs
   }
 
   /**
-   * `collect` runs before each render and sets what is computed rather than counted. All collectors run in one
-   * turn of the event loop, so their gauges belong to one moment. Must not throw and must not block.
+   * Registers a collector, which sets computed gauges before each render. All collectors run in one event loop turn, so
+   * their values are consistent. A collector must not throw or block.
    */
   beforeRender(collect: () => void): void {
     this.#collectors.push(collect)
   }
 
-  /** `prepare` runs before the collectors of each render and may take many turns; its results are for a collector. */
+  /** Registers asynchronous work that completes before the collectors of each render run. */
   beforeCollect(prepare: () => Promise<void>): void {
     this.#preparations.push(prepare)
   }
 
   /**
-   * What an `Accept` header asks for, in pieces: 4 MB in one piece stop the event loop for 10 ms on their way out. Who
-   * asks again within the time of `cacheFor` gets the same array, whoever asked first and in whatever format.
+   * Renders a scrape in the format that the `Accept` header prefers. The text is split into pieces, because sending 4
+   * MB at once blocks the event loop for 10 ms. Within the cache time, all callers get the same values, and for the
+   * same format the same array.
    */
   async expose(
     accept: string | undefined
@@ -87,42 +86,42 @@ export class BrokerMetrics {
     return (await this.#pieces(format)).join('')
   }
 
-  /** All metrics at one moment, for who prints them in another way. Who asks while they are prepared gets the same. */
+  /** A snapshot of all metrics, for callers that format it themselves. Concurrent callers share one snapshot. */
   async snapshot(): Promise<readonly MetricSnapshot[]> {
-    this.#preparing ??= this.#prepare()
-    const prepared = this.#preparing
+    this.#pendingScrape ??= this.#prepare()
+    const pendingScrape = this.#pendingScrape
     try {
-      return (await prepared).metrics
+      return (await pendingScrape).metrics
     } finally {
-      if (this.#preparing === prepared) this.#preparing = null
+      if (this.#pendingScrape === pendingScrape) this.#pendingScrape = null
     }
   }
 
   async #cachedPieces(format: Format): Promise<readonly string[] | null> {
-    const prepared = this.#cached
-    if (prepared === null || this.#clock === null) return null
-    if (this.#clock.monotonicMs() - prepared.takenMs < this.#cacheMs()) return this.#textOf(prepared, format)
-    this.#cached = null
+    const cachedScrape = this.#cachedScrape
+    if (cachedScrape === null || this.#clock === null) return null
+    if (this.#clock.monotonicMs() - cachedScrape.takenMs < this.#cacheMs()) return this.#textOf(cachedScrape, format)
+    this.#cachedScrape = null
     return null
   }
 
-  #textOf({ metrics, texts }: Prepared, format: Format): Promise<readonly string[]> {
-    let writing = texts.get(format)
-    if (writing === undefined) texts.set(format, (writing = this.#write(metrics, format)))
-    return writing
+  #textOf({ metrics, texts }: Scrape, format: Format): Promise<readonly string[]> {
+    let text = texts.get(format)
+    if (text === undefined) texts.set(format, (text = this.#write(metrics, format)))
+    return text
   }
 
   async #pieces(format: Format): Promise<readonly string[]> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
-    this.#preparing ??= this.#prepare()
-    const prepared = this.#preparing
+    this.#pendingScrape ??= this.#prepare()
+    const pendingScrape = this.#pendingScrape
     let pieces: readonly string[]
     try {
-      const taken = await prepared
-      this.#cached = this.#cacheMs() > 0 ? taken : null
-      pieces = await this.#textOf(taken, format)
+      const scrape = await pendingScrape
+      this.#cachedScrape = this.#cacheMs() > 0 ? scrape : null
+      pieces = await this.#textOf(scrape, format)
     } finally {
-      if (this.#preparing === prepared) this.#preparing = null
+      if (this.#pendingScrape === pendingScrape) this.#pendingScrape = null
     }
     if (this.#clock !== null) {
       this.cells.metricsRender.child(format).observe((this.#clock.monotonicMs() - startedMs) / 1000)
@@ -136,15 +135,15 @@ export class BrokerMetrics {
     this.#countSeries()
   }
 
-  /** `collect` with all that it takes many turns to compute, as for a scrape. Who asks meanwhile gets the same. */
+  /** Runs the `beforeCollect` work and then `collect`, as a scrape does. Concurrent callers share one run. */
   refresh(): Promise<void> {
-    this.#refreshing ??= this.#refresh().finally(() => {
-      this.#refreshing = null
+    this.#pendingRefresh ??= this.#refresh().finally(() => {
+      this.#pendingRefresh = null
     })
-    return this.#refreshing
+    return this.#pendingRefresh
   }
 
-  /** How many lines with a value a scrape has now. */
+  /** The number of series that a scrape would have now. */
   seriesCount(): number {
     let count = 0
     const isCompatible = this.#isCompatible()
@@ -162,11 +161,11 @@ export class BrokerMetrics {
   async #prepareAll(): Promise<void> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
     await Promise.all(this.#preparations.map(prepare => prepare()))
-    // The turn in which the last of them was ready has done its share.
-    if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await turnOf(this.#clock)
+    // Yield first, because the last preparation has already used this event loop turn.
+    if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await nextTurn(this.#clock)
   }
 
-  async #prepare(): Promise<Prepared> {
+  async #prepare(): Promise<Scrape> {
     await this.refresh()
     const takenMs = this.#clock?.monotonicMs() ?? 0
     return { takenMs, metrics: this.#snapshots.take(this.#isCompatible()), texts: new Map() }
@@ -176,7 +175,7 @@ export class BrokerMetrics {
     const clock = this.#clock
     const pieces: string[] = []
     for (const piece of writeSnapshot(metrics, format, LINES_PER_TURN)) {
-      if (clock !== null && pieces.length > 0) await turnOf(clock)
+      if (clock !== null && pieces.length > 0) await nextTurn(clock)
       pieces.push(piece)
     }
     return pieces
@@ -198,7 +197,7 @@ export class BrokerMetrics {
   }
 }
 
-function turnOf(clock: Clock): Promise<void> {
+function nextTurn(clock: Clock): Promise<void> {
   return new Promise(resolve => void clock.after(0, resolve))
 }
 
@@ -206,15 +205,15 @@ export function createBrokerMetrics(clock: Clock | null = null, isEnabled = true
   return new BrokerMetrics(clock, isEnabled)
 }
 
-function seriesOf({ type, buckets: set, whenEmpty }: Definition, holder: Cell | Family<Cell>): number {
-  const own = holder instanceof Family ? holder.size : 1
-  const cells = own === 0 && whenEmpty !== null ? 1 : own
-  if (type === 'histogram') return cells * ((set === null ? 0 : buckets[set].length) + 3)
+function seriesOf({ type, buckets: bucketSet, whenEmpty }: Definition, holder: Cell | Family<Cell>): number {
+  const cellCount = holder instanceof Family ? holder.size : 1
+  const cells = cellCount === 0 && whenEmpty !== null ? 1 : cellCount
+  if (type === 'histogram') return cells * ((bucketSet === null ? 0 : buckets[bucketSet].length) + 3)
   return type === 'summary' ? cells * (SUMMARY_QUANTILES.length + 2) : cells
 }
 
 function createCells(isEnabled: boolean): Cells {
-  const create = isEnabled ? createCell : (definition: Definition): Cell => stilled(createCell(definition))
+  const create = isEnabled ? createCell : (definition: Definition): Cell => disableCell(createCell(definition))
   const holders = Object.entries(catalogue).map(([key, definition]) => [key, createHolder(definition, create)])
   // The catalogue's types decide the type of each holder; `createHolder` follows the same rule at run time.
   return Object.fromEntries(holders) as Cells
@@ -226,22 +225,53 @@ function createHolder(definition: Definition, create: (definition: Definition) =
     : new Family(definition.labels, () => create(definition), definition.childrenMax ?? limitOf(definition))
 }
 
-/** Those of topics and partitions are limited by who fills them, to settings of the broker. */
+/** Per-topic and per-partition families have no limit here: the broker limits them according to its settings. */
 function limitOf({ cardinality }: Definition): number | undefined {
   return cardinality === 'T' || cardinality === 'P' ? Number.POSITIVE_INFINITY : undefined
 }
 
-function createCell({ type, buckets: set }: Definition): Cell {
+function createCell({ type, buckets: bucketSet }: Definition): Cell {
   switch (type) {
     case 'counter':
       return new Counter()
     case 'gauge':
       return new Gauge()
     case 'histogram':
-      return new Histogram(set === null ? [] : buckets[set])
+      return new Histogram(bucketSet === null ? [] : buckets[bucketSet])
     case 'summary':
       return new Summary()
     default:
       return unreachable(type)
+  }
+}
+
+/** The kinds of series that share the budget, in order of priority. */
+const SERIES_KINDS = ['queues', 'groups', 'partitions'] as const
+export type SeriesUser = (typeof SERIES_KINDS)[number]
+
+/**
+ * Divides `metrics.series.max`. Before a scrape, each kind of series reads its allowance, and afterwards reports its
+ * usage. Series of lower priority count as available, because their allowance is recomputed too.
+ */
+export class SeriesBudget {
+  readonly #metrics: BrokerMetrics
+  readonly #seriesMax: () => number
+  readonly #seriesCounts = new Map<SeriesUser, number>()
+
+  constructor(metrics: BrokerMetrics, seriesMax: () => number) {
+    this.#metrics = metrics
+    this.#seriesMax = seriesMax
+  }
+
+  /** The number of series that `user` may have; negative if the others already exceed the limit. */
+  roomFor(user: SeriesUser): number {
+    let allowance = this.#seriesMax() - this.#metrics.seriesCount()
+    for (const each of SERIES_KINDS.slice(SERIES_KINDS.indexOf(user))) allowance += this.#seriesCounts.get(each) ?? 0
+    return allowance
+  }
+
+  /** Records how many series `user` has now. */
+  serve(user: SeriesUser, seriesCount: number): void {
+    this.#seriesCounts.set(user, seriesCount)
   }
 }

@@ -1,28 +1,21 @@
 // The catalogue of all metrics, put together from its sections; the types of their cells follow from it.
-import { accessMetrics } from './catalogue/access.ts'
 import { adminMetrics } from './catalogue/admin.ts'
 import { brokerMetrics } from './catalogue/broker.ts'
-import { compactionMetrics } from './catalogue/compaction.ts'
-import { compatMetrics } from './catalogue/compat.ts'
 import { connectionMetrics } from './catalogue/connections.ts'
 import { groupMetrics } from './catalogue/groups.ts'
-import { hostMetrics } from './catalogue/host.ts'
-import { logDirectoryMetrics } from './catalogue/log-directories.ts'
 import { metadataMetrics } from './catalogue/metadata.ts'
 import { produceMetrics } from './catalogue/produce.ts'
 import { queueMetrics } from './catalogue/queues.ts'
 import { remoteMetrics } from './catalogue/remote.ts'
 import { replicationMetrics } from './catalogue/replication.ts'
-import { requestMetrics } from './catalogue/requests.ts'
-import { runtimeMetrics } from './catalogue/runtime.ts'
+import { requestMetrics, waitMetrics } from './catalogue/requests.ts'
+import { compatMetrics, hostMetrics, runtimeMetrics } from './catalogue/runtime.ts'
 import { schemaMetrics } from './catalogue/schemas.ts'
-import { securityMetrics } from './catalogue/security.ts'
-import { storageMetrics } from './catalogue/storage.ts'
-import { tlsMetrics } from './catalogue/tls.ts'
+import { accessMetrics, securityMetrics, tlsMetrics } from './catalogue/security.ts'
+import { compactionMetrics, logDirectoryMetrics, storageMetrics } from './catalogue/storage.ts'
 import { topicMetrics } from './catalogue/topics.ts'
 import { totalMetrics } from './catalogue/totals.ts'
 import { transactionMetrics } from './catalogue/transactions.ts'
-import { waitMetrics } from './catalogue/waits.ts'
 import type { CellOf, Definition } from './definition.ts'
 
 /**
@@ -86,5 +79,5 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
 
 export type MetricKey = keyof typeof catalogue
 
-/** The cells of one broker, by the keys of the catalogue. */
+/** The metrics of one broker, by catalogue key. A cell is the counter, gauge, histogram or summary of one label set. */
 export type Cells = { readonly [Key in MetricKey]: CellOf<(typeof catalogue)[Key]> }

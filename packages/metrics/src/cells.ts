@@ -1,6 +1,6 @@
-// Counters, gauges, histograms and summaries: the objects that hold numbers between scrapes and are cheap to update.
-// Nothing here looks up a label, builds a string or allocates; exposition/ does that at scrape.
-/** Only grows. `add` must not be given a negative count: a falling counter reads as a restart. */
+// Cells: the counters, gauges, histograms and summaries that hold a metric's values between scrapes.
+// Updating a cell looks up no label, builds no string and allocates nothing; exposition/ does that at a scrape.
+/** Never pass a negative count to `add`: Prometheus treats a decrease as a restart. */
 export class Counter {
   value = 0
 
@@ -21,24 +21,23 @@ export class Gauge {
   }
 }
 
-/** One observation that can be looked up elsewhere: a trace, and the span in it that was observed. */
+/** Links one histogram observation to the trace and span that it came from. */
 export interface Exemplar {
-  /** As it was observed. */
   readonly value: number
-  /** In hexadecimal. */
+  /** Both ids are hexadecimal. */
   readonly traceId: string
   readonly spanId: string
-  /** Wall time. */
+  /** The time of the observation in epoch milliseconds. */
   readonly timeMs: number
 }
 
 /** Counts per bucket, cumulated only at scrape. Bounds are inclusive upper bounds, ascending, without +Inf. */
 export class Histogram {
   readonly bounds: readonly number[]
-  /** One more than `bounds`: the last counts what is above every bound. */
+  /** Has one more element than `bounds`, for the +Inf bucket. */
   readonly counts: number[]
   sum = 0
-  /** The last of each bucket; null until there is one. */
+  /** The latest exemplar of each bucket. Allocated on first use. */
   #exemplars: (Exemplar | undefined)[] | null = null
 
   constructor(bounds: readonly number[]) {
@@ -46,10 +45,7 @@ export class Histogram {
     this.counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 
-  /**
-   * Most observations are small, so the scan from the first bound stops after a few steps (11 ns for all of 11
-   * bounds).
-   */
+  /** Finds the bucket by linear search, which ends early for typical small values (11 ns for all of 11 bounds). */
   observe(value: number): void {
     // A NaN would stay in the sum for ever.
     if (Number.isNaN(value)) return
@@ -58,7 +54,7 @@ export class Histogram {
     this.sum += value
   }
 
-  /** Keeps what was observed, beside `observe`, until another of its bucket comes. For the few that are traced. */
+  /** Replaces the exemplar of the value's bucket. Call in addition to `observe`, for traced requests. */
   setExemplar(exemplar: Exemplar): void {
     if (Number.isNaN(exemplar.value)) return
     this.#exemplars ??= []
@@ -83,30 +79,30 @@ export class Histogram {
   }
 }
 
-/** How many of the latest values the quantiles of a summary look at; Go's runtime keeps the same number of pauses. */
+/** The number of recent values that a summary's quantiles cover. Go's runtime keeps the same number of GC pauses. */
 export const SUMMARY_WINDOW = 256
 
-/** Count and sum of everything, quantiles of the latest values. For rare events only (garbage collections). */
+/** Tracks the count and sum of all values, and quantiles of recent ones. Only for rare events, such as GC pauses. */
 export class Summary {
-  readonly #latest: number[] = []
+  readonly #recentValues: number[] = []
   count = 0
   sum = 0
 
   observe(value: number): void {
     if (Number.isNaN(value)) return
-    this.#latest[this.count % SUMMARY_WINDOW] = value
+    this.#recentValues[this.count % SUMMARY_WINDOW] = value
     this.count++
     this.sum += value
   }
 
   /** The latest value; 0 before the first. */
   get last(): number {
-    return this.#latest[(this.count - 1) % SUMMARY_WINDOW] ?? 0
+    return this.#recentValues[(this.count - 1) % SUMMARY_WINDOW] ?? 0
   }
 
   /** Nearest-rank values for `quantiles` (0 … 1), in their order; zeros before the first observation. */
   quantiles(quantiles: readonly number[]): number[] {
-    const sorted = this.#latest.toSorted((a, b) => a - b)
+    const sorted = this.#recentValues.toSorted((a, b) => a - b)
     return quantiles.map(quantile => {
       const rank = Math.max(0, Math.ceil(quantile * sorted.length) - 1)
       return sorted[rank] ?? 0
@@ -115,3 +111,14 @@ export class Summary {
 }
 
 export type Cell = Counter | Gauge | Histogram | Summary
+
+const ALWAYS_ZERO: PropertyDescriptor = { get: () => 0, set() {} }
+const VALUE_FIELDS = ['value', 'sum', 'count']
+const UPDATE_METHODS = ['add', 'set', 'observe', 'setExemplar']
+
+/** Makes a cell ignore all updates and stay at zero, for disabled metrics. */
+export function disableCell<C extends Cell>(cell: C): C {
+  for (const name of VALUE_FIELDS) if (Object.hasOwn(cell, name)) Object.defineProperty(cell, name, ALWAYS_ZERO)
+  for (const name of UPDATE_METHODS) if (name in cell) Object.defineProperty(cell, name, { value: () => {} })
+  return cell
+}

@@ -13,13 +13,13 @@ export type Unit = 'seconds' | 'bytes' | null
  */
 export type Scope = 'local' | 'cluster' | 'owner'
 
-/** 'seed' is a total, which never changes; 'compat' serves queries written for other runtimes. */
+/** 'seed' marks a core metric, whose name and type never change; 'compat' serves queries written for other runtimes. */
 export type Stability = 'seed' | 'stable' | 'compat'
 
 /**
  * How many series a metric can have. 'A': a number that the configuration bounds. 'T', 'G', 'P': one for each topic,
- * consumer group, partition, within `metrics.topics.max`, `metrics.groups.max` and `metrics.series.max`; what is beyond
- * goes to the label value `__other__`.
+ * consumer group, partition, within `metrics.topics.max`, `metrics.groups.max` and `metrics.series.max`; further series
+ * are aggregated under the label value `__other__`.
  */
 export type Cardinality = 'A' | 'T' | 'G' | 'P'
 
@@ -35,13 +35,13 @@ export interface Definition<
   readonly stability: Stability
   readonly help: string
   readonly cardinality: Cardinality
-  /** Who feeds it. */
+  /** The source file that updates the metric; see owners.ts. */
   readonly owner: Owner
   /** Histograms only. */
   readonly buckets: BucketSet | null
-  /** Label values of the zero that is served while the family has no child, so that a query is never empty. */
+  /** The label values of a zero-valued series that is served while the metric has no others, so queries get data. */
   readonly whenEmpty: readonly string[] | null
-  /** Cells at most; null: as many as a family has by default. */
+  /** The maximum number of label sets; null selects the default of Family. */
   readonly childrenMax: number | null
 }
 
@@ -61,7 +61,6 @@ export type CellOf<D> =
     : never
 
 export interface DefinitionOptions<Labels extends readonly string[]> {
-  readonly unit?: Unit
   readonly labels?: Labels
   /** Default 'local'. */
   readonly scope?: Scope
@@ -75,13 +74,19 @@ export interface DefinitionOptions<Labels extends readonly string[]> {
 
 type Shape<Type extends MetricType> = Pick<Definition<Type>, 'type' | 'name' | 'help' | 'buckets'>
 
+/** By Prometheus convention, a name ends in its unit, which only a counter's `_total` may follow. */
+function unitOf(name: string): Unit {
+  if (/_seconds(_total)?$/.test(name)) return 'seconds'
+  return /_bytes(_total)?$/.test(name) ? 'bytes' : null
+}
+
 function define<Type extends MetricType, const Labels extends readonly string[]>(
   shape: Shape<Type>,
   options: DefinitionOptions<Labels>
 ): Definition<Type, Labels> {
   return {
     ...shape,
-    unit: options.unit ?? null,
+    unit: unitOf(shape.name),
     // Without `labels` the type parameter is inferred as the empty tuple.
     labels: options.labels ?? ([] as unknown as Labels),
     scope: options.scope ?? 'local',
@@ -117,7 +122,7 @@ export function histogram<const Labels extends readonly string[] = readonly []>(
   return define({ type: 'histogram', name, help, buckets: options.buckets }, options)
 }
 
-/** Without labels: the only summaries are compatibility names. */
+/** Defines a summary. It takes no labels, because only compatibility metrics are summaries. */
 export function summary(
   name: string,
   help: string,
@@ -127,8 +132,8 @@ export function summary(
 }
 
 /**
- * The same definitions with who feeds them. `D` is not bound to definitions, because that would tell the compiler to
- * take the label names inside as any strings; the catalogue as a whole is checked.
+ * Sets the owner of each definition. `D` is not constrained to definitions, because the compiler would then widen the
+ * label names to `string`. The catalogue as a whole is type-checked.
  */
 export function ownedBy<D extends object>(owner: Owner, definitions: D): D {
   const entries = Object.entries(definitions).map(([key, definition]) => [key, { ...definition, owner }])

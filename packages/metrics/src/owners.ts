@@ -3,10 +3,10 @@
 export type Awaited = 'security'
 
 export interface Source {
-  /** Below `packages/`; null while there is none. */
+  /** The path relative to `packages/`; null if the metric is not implemented. */
   readonly file: string | null
   readonly moment: string
-  /** Not null: nothing feeds these metrics before it is there. */
+  /** The unimplemented feature that the metric depends on, if any. */
   readonly awaits: Awaited | null
 }
 
@@ -14,72 +14,69 @@ function source(file: string | null, moment: string, awaits: Awaited | null = nu
   return { file, moment, awaits }
 }
 
-/**
- * Who feeds a metric: the source file in which its cell is set, below `packages/`, and the moment. Tests look for the
- * cell in that file, and the reference page of metrics is written from here.
- */
+/** The source file that updates each group of metrics, and when. Tests check it, and docs/METRICS.md uses it. */
 export const owners = {
-  broker: source('broker/src/observability/bind-state.ts', 'at a scrape'),
-  limits: source('broker/src/observability/bind-limits.ts', 'at a scrape'),
-  health: source('broker/src/observability/bind-health.ts', 'before a scrape and on a health request'),
-  http: source('broker/src/admin/server.ts', 'after each HTTP response'),
-  logging: source('broker/src/observability/bind-log-lines.ts', 'when a line is logged'),
-  tracing: source('broker/src/observability/open-tracing.ts', 'when spans are sent'),
+  broker: source('broker/src/observability/metrics/broker.ts', 'at a scrape'),
+  limits: source('broker/src/observability/metrics/broker.ts', 'at a scrape'),
+  health: source('broker/src/observability/metrics/broker.ts', 'before a scrape and on a health request'),
+  http: source('broker/src/http/server.ts', 'after each HTTP response'),
+  logging: source('broker/src/observability/metrics/broker.ts', 'when a line is logged'),
+  tracing: source('broker/src/observability/traces/tracing.ts', 'when spans are sent'),
   self: source('metrics/src/broker-metrics.ts', 'at a scrape'),
-  requests: source('broker/src/observability/bind-requests.ts', 'after each request'),
-  connections: source('broker/src/observability/bind-connections.ts', 'on socket events'),
-  sockets: source('broker/src/observability/bind-sockets.ts', 'at a scrape'),
-  waits: source('broker/src/observability/bind-waits.ts', 'when a wait ends; sizes at a scrape'),
-  partitions: source('broker/src/observability/bind-partitions.ts', 'when a batch or a request is handled'),
-  fetchSessions: source('broker/src/observability/bind-fetch-sessions.ts', 'when the cache changes'),
-  topics: source('broker/src/observability/topic-series.ts', 'when a batch or a request is handled'),
-  topicState: source('broker/src/observability/partition-gauges.ts', 'at a scrape, time-sliced'),
-  replicas: source('broker/src/observability/bind-replicas.ts', 'at a scrape'),
+  requests: source('broker/src/observability/metrics/requests.ts', 'after each request'),
+  connections: source('broker/src/observability/metrics/connections.ts', 'on socket events'),
+  sockets: source('broker/src/observability/metrics/connections.ts', 'at a scrape'),
+  waits: source('broker/src/observability/metrics/requests.ts', 'when a wait ends; sizes at a scrape'),
+  partitions: source('broker/src/observability/metrics/traffic.ts', 'when a batch or a request is handled'),
+  fetchSessions: source('broker/src/observability/metrics/traffic.ts', 'when the cache changes'),
+  topics: source('broker/src/observability/metrics/traffic.ts', 'when a batch or a request is handled'),
+  topicState: source('broker/src/observability/metrics/partitions.ts', 'at a scrape, time-sliced'),
+  replicas: source('broker/src/observability/metrics/cluster.ts', 'at a scrape'),
   replication: source(
-    'broker/src/observability/bind-replication.ts',
+    'broker/src/observability/metrics/cluster.ts',
     'when replicas and voters report; states at a scrape'
   ),
-  metadata: source('broker/src/observability/bind-metadata.ts', 'when metadata is written; states at a scrape'),
-  elections: source('broker/src/observability/bind-metadata.ts', 'when a leader is elected'),
-  groups: source('broker/src/observability/bind-groups.ts', 'when a group changes or commits'),
-  lag: source('broker/src/observability/lag-series.ts', 'at a scrape, time-sliced'),
-  lagState: source('broker/src/observability/bind-lag.ts', 'at a scrape'),
-  queues: source('broker/src/observability/queue-gauges.ts', 'at a scrape'),
-  queueEvents: source('broker/src/observability/bind-queue-events.ts', 'when a job is delivered or acknowledged'),
-  log: source('broker/src/observability/bind-log.ts', 'on log I/O'),
-  logState: source('broker/src/observability/bind-log-state.ts', 'at a scrape'),
-  disks: source('broker/src/observability/bind-disks.ts', 'once a second'),
-  io: source('broker/src/observability/measured-disk.ts', 'when a disk operation ends'),
-  clock: source('broker/src/observability/bind-retention-clock.ts', 'on each retention check'),
-  cleaner: source('broker/src/observability/bind-cleaner.ts', 'when compaction plans or ends a round'),
-  remote: source('broker/src/observability/bind-remote.ts', 'when a store request, an upload or a cut ends'),
-  remoteState: source('broker/src/observability/bind-remote-state.ts', 'at a scrape'),
-  remoteTopics: source('broker/src/observability/remote-gauges.ts', 'at a scrape'),
-  transactions: source('broker/src/observability/bind-transactions.ts', 'when a transaction changes'),
-  authorization: source(
-    'broker/src/observability/bind-authorization.ts',
-    'on each decision; the ACL count at a scrape'
-  ),
+  metadata: source('broker/src/observability/metrics/cluster.ts', 'when metadata is written; states at a scrape'),
+  elections: source('broker/src/observability/metrics/cluster.ts', 'when a leader is elected'),
+  groups: source('broker/src/observability/metrics/coordinators.ts', 'when a group changes or commits'),
+  lag: source('broker/src/observability/metrics/lag.ts', 'at a scrape, time-sliced'),
+  lagState: source('broker/src/observability/metrics/lag.ts', 'at a scrape'),
+  queues: source('broker/src/observability/metrics/queues.ts', 'at a scrape'),
+  queueEvents: source('broker/src/observability/metrics/queues.ts', 'when a job is delivered or acknowledged'),
+  log: source('broker/src/observability/metrics/storage.ts', 'on log I/O'),
+  logState: source('broker/src/observability/metrics/storage.ts', 'at a scrape'),
+  disks: source('broker/src/observability/metrics/storage.ts', 'once a second'),
+  io: source('broker/src/observability/metrics/measured-disk.ts', 'when a disk operation ends'),
+  clock: source('broker/src/observability/metrics/storage.ts', 'on each retention check'),
+  cleaner: source('broker/src/observability/metrics/storage.ts', 'when compaction plans or ends a round'),
+  remote: source('broker/src/observability/metrics/remote.ts', 'when a store request, an upload or a cut ends'),
+  remoteState: source('broker/src/observability/metrics/remote-gauges.ts', 'at a scrape'),
+  remoteTopics: source('broker/src/observability/metrics/remote-gauges.ts', 'at a scrape'),
+  transactions: source('broker/src/observability/metrics/coordinators.ts', 'when a transaction changes'),
+  authorization: source('broker/src/observability/metrics/security.ts', 'on each decision; the ACL count at a scrape'),
   authentication: source(
-    'broker/src/observability/bind-authentication.ts',
+    'broker/src/observability/metrics/security.ts',
     'when an authentication ends; users at a scrape'
   ),
   tls: source(
-    'broker/src/observability/bind-tls.ts',
+    'broker/src/observability/metrics/security.ts',
     'when a handshake ends, a connection closes or a certificate is read'
   ),
   security: source(null, 'never', 'security'),
-  audit: source('broker/src/observability/bind-audit.ts', 'when an event is written or lost'),
-  auditEvents: source('broker/src/observability/audit-trail.ts', 'on each audited event'),
-  quotas: source('broker/src/observability/bind-quotas.ts', 'when a client is throttled; the quota count at a scrape'),
+  audit: source('broker/src/observability/audit/audit-trail.ts', 'when an event is written or lost'),
+  auditEvents: source('broker/src/observability/audit/audit-trail.ts', 'on each audited event'),
+  quotas: source(
+    'broker/src/observability/metrics/security.ts',
+    'when a client is throttled; the quota count at a scrape'
+  ),
   schemas: source(
-    'broker/src/observability/bind-schemas.ts',
+    'broker/src/http/schema-registry/metrics.ts',
     'after a registry request or a batch validation; counts at a scrape'
   ),
   process: source('metrics/src/process-collectors.ts', "at a scrape, from prom-client's collectors"),
   runtime: source('metrics/src/runtime.ts', 'at a scrape; delays and pauses when they happen'),
   host: source('metrics/src/host.ts', 'at a scrape, from /proc and /sys'),
-  compat: source('metrics/src/compat.ts', 'with the metric that it copies')
+  compat: source('metrics/src/runtime.ts', 'with the metric that it copies')
 } as const satisfies Record<string, Source>
 
 export type Owner = keyof typeof owners

@@ -1,16 +1,16 @@
-// Puts the metrics of a broker into a registry of prom-client, for a service that has one.
-// All series become objects at each scrape: with many thousands of them, scrape the admin port, which prints text.
+// Adds a broker's metrics to the prom-client registry of an embedding service.
+// Each scrape allocates an object per series, so with many thousands of series, scrape the admin port instead.
 import type { Metric, Registry, RegistryContentType } from 'prom-client'
 import type { BrokerMetrics } from './broker-metrics.ts'
-import { spellBound } from './buckets.ts'
+import { formatBound } from './buckets.ts'
 import { catalogue } from './catalogue.ts'
 import { type Cell, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 
-/** One line of a scrape, as prom-client has it. */
+/** One line of a scrape, in prom-client's representation. */
 export interface Sample {
-  /** When it differs from the name of the metric. */
+  /** Set if the sample's name differs from the metric's, as with `_bucket`. */
   readonly metricName?: string
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
@@ -19,37 +19,37 @@ export interface Sample {
 type Collect = (name: string) => Promise<readonly Sample[]>
 
 /**
- * Registers all metrics, or those alone that are StreamBus's: `collectDefaultMetrics` of the registry's owner tells of
- * the process. Returns what takes them out again. Throws, and leaves the registry as it was, when a name is taken.
+ * Registers all metrics or, with 'own', only `streambus_*`, for registries that use `collectDefaultMetrics`. Returns a
+ * function that unregisters them. If a name is taken, it throws and leaves the registry unchanged.
  */
 export function registerIn(
   registry: Registry<RegistryContentType>,
   metrics: BrokerMetrics,
-  which: 'all' | 'own'
+  scope: 'all' | 'own'
 ): () => void {
-  return registerSamples(registry, name => samplesOf(metrics, name), which)
+  return registerSamples(registry, name => samplesOf(metrics, name), scope)
 }
 
 /** As `registerIn`, for metrics that are collected elsewhere, such as in another process. */
 export function registerSamples(
   registry: Registry<RegistryContentType>,
   collect: Collect,
-  which: 'all' | 'own'
+  scope: 'all' | 'own'
 ): () => void {
-  const registered: string[] = []
+  const registeredNames: string[] = []
   const remove = (): void => {
-    for (const name of registered.splice(0)) registry.removeSingleMetric(name)
+    for (const name of registeredNames.splice(0)) registry.removeSingleMetric(name)
   }
   for (const definition of Object.values<Definition>(catalogue)) {
     const { name } = definition
-    if (which === 'own' && !name.startsWith('streambus_')) continue
+    if (scope === 'own' && !name.startsWith('streambus_')) continue
     try {
       registry.registerMetric(familyOf(definition, collect))
     } catch (error) {
       remove()
       throw error
     }
-    registered.push(name)
+    registeredNames.push(name)
   }
   return remove
 }
@@ -67,7 +67,7 @@ export async function samplesOf(metrics: BrokerMetrics, name: string): Promise<S
 
 function familyOf({ name, help, type, labels }: Definition, collect: Collect): Metric {
   const family = {
-    // For OpenMetrics the registry takes the `_total` off, here, and puts it behind the samples.
+    // For OpenMetrics, the registry strips `_total` from this field and appends it to the samples.
     name,
     help,
     type,
@@ -77,23 +77,26 @@ function familyOf({ name, help, type, labels }: Definition, collect: Collect): M
       const values = await collect(name)
       return { name: family.name, help, type, values, aggregator: 'sum' }
     },
-    /** `registry.resetMetrics()` is for what its owner counts; a broker's counters go on. */
+    /** `registry.resetMetrics()` must not reset the broker's counters. */
     reset() {}
   }
   return family as unknown as Metric
 }
 
-/** In the order in which a snapshot has the numbers of a cell. */
+/** The names and labels of a cell's lines, in the order of the snapshot's values. */
 function linesOf(name: string, labels: Sample['labels'], cell: Cell): readonly Omit<Sample, 'value'>[] {
-  const ends = [
+  const sumAndCount = [
     { metricName: `${name}_sum`, labels },
     { metricName: `${name}_count`, labels }
   ]
   if (cell instanceof Histogram) {
-    const bounds = [...cell.bounds.map(spellBound), '+Inf']
-    return [...bounds.map(le => ({ metricName: `${name}_bucket`, labels: { ...labels, le } })), ...ends]
+    const bounds = [...cell.bounds.map(formatBound), '+Inf']
+    return [...bounds.map(le => ({ metricName: `${name}_bucket`, labels: { ...labels, le } })), ...sumAndCount]
   }
   if (cell instanceof Summary)
-    return [...SUMMARY_QUANTILES.map(quantile => ({ labels: { ...labels, quantile: String(quantile) } })), ...ends]
+    return [
+      ...SUMMARY_QUANTILES.map(quantile => ({ labels: { ...labels, quantile: String(quantile) } })),
+      ...sumAndCount
+    ]
   return [{ labels }]
 }

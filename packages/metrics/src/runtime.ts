@@ -4,10 +4,9 @@ import { getHeapStatistics } from 'node:v8'
 import type { Clock, Timer } from '@streambus/base'
 import type { BrokerMetrics } from './broker-metrics.ts'
 import type { Cells } from './catalogue.ts'
-import { Compatibility } from './compat.ts'
 import { ProcessCollectors } from './process-collectors.ts'
 
-/** Fifty ticks a second cost nothing measurable and see every stall that a client could notice. */
+/** The sampling interval of event loop delay. Its cost is negligible, and it detects any stall that clients notice. */
 const TICK_MS = 20
 
 const GC_KINDS: ReadonlyMap<number, string> = new Map([
@@ -17,7 +16,7 @@ const GC_KINDS: ReadonlyMap<number, string> = new Map([
   [constants.NODE_PERFORMANCE_GC_WEAKCB, 'weak_callbacks']
 ])
 
-/** What an entry of type 'gc' is; the general type of entries does not say so. */
+/** A performance entry of type 'gc'. Node's generic entry type omits `detail`. */
 interface Pause {
   readonly duration: number
   readonly detail?: { readonly kind?: number }
@@ -42,14 +41,14 @@ export class RuntimeMonitor {
   readonly #isEnabled: boolean
   readonly #options: RuntimeOptions
   readonly #observer: PerformanceObserver
-  readonly #compatibility: Compatibility
+  readonly #compatibility: CompatibilityMetrics
   #timer: Timer | null = null
 
   constructor(metrics: BrokerMetrics, options: RuntimeOptions) {
     this.#cells = metrics.cells
     this.#isEnabled = metrics.isEnabled
     this.#options = options
-    this.#compatibility = new Compatibility(metrics.cells)
+    this.#compatibility = new CompatibilityMetrics(metrics.cells)
     this.#observer = new PerformanceObserver(list => this.#onPauses(list.getEntries()))
     for (const kind of GC_KINDS.values()) this.#cells.gcDuration.child(kind)
     const collectors = new ProcessCollectors(metrics.cells)
@@ -61,24 +60,24 @@ export class RuntimeMonitor {
   start(): void {
     if (!this.#isEnabled) return
     this.#observer.observe({ entryTypes: ['gc'] })
-    this.#plan()
+    this.#scheduleTick()
   }
 
-  /** Leaves no timer and no observer behind. */
+  /** Cancels the timer and disconnects the GC observer. */
   stop(): void {
     this.#observer.disconnect()
     this.#timer?.cancel()
     this.#timer = null
   }
 
-  #plan(): void {
+  #scheduleTick(): void {
     const { clock } = this.#options
     const expectedMs = clock.monotonicMs() + TICK_MS
     this.#timer = clock.after(TICK_MS, () => {
       const delay = Math.max(0, clock.monotonicMs() - expectedMs) / 1000
       this.#cells.eventLoopDelay.observe(delay)
       this.#compatibility.delayed(delay)
-      this.#plan()
+      this.#scheduleTick()
     })
   }
 
@@ -97,9 +96,54 @@ export class RuntimeMonitor {
     if (maxDescriptors !== undefined) cells.processMaxDescriptors.set(maxDescriptors ?? Number.NaN)
     cells.arrayBuffers.set(process.memoryUsage().arrayBuffers)
     cells.heapLimit.set(getHeapStatistics().heap_size_limit)
-    this.#compatibility.show()
+    this.#compatibility.collect()
     const { active, idle } = performance.eventLoopUtilization()
     cells.eventLoopTime.child('active').value = active / 1000
     cells.eventLoopTime.child('idle').value = idle / 1000
+  }
+}
+
+/** Five seconds of event loop delay samples. */
+const WINDOW_SAMPLES = 250
+
+/** Copies runtime metrics to the names that dashboards for other software expect. */
+class CompatibilityMetrics {
+  readonly #cells: Cells
+  readonly #delays: number[] = []
+  #count = 0
+
+  constructor(cells: Cells) {
+    this.#cells = cells
+  }
+
+  delayed(seconds: number): void {
+    this.#delays[this.#count % WINDOW_SAMPLES] = seconds
+    this.#count++
+  }
+
+  collected(seconds: number): void {
+    this.#cells.goGcDuration.observe(seconds)
+  }
+
+  collect(): void {
+    const cells = this.#cells
+    cells.memoryRss.set(cells.processResidentMemory.value)
+    cells.memoryHeapTotal.set(cells.heapTotal.value)
+    cells.memoryHeapUsed.set(cells.heapUsed.value)
+    cells.memoryExternal.set(cells.externalMemory.value)
+    cells.memoryArrayBuffers.set(cells.arrayBuffers.value)
+    const lastDelay = this.#delays[(this.#count - 1) % WINDOW_SAMPLES] ?? 0
+    cells.eventLoopLag.set(lastDelay)
+    cells.eventLoopLagMs.set(lastDelay * 1000)
+    const sortedDelays = this.#delays.toSorted((a, b) => a - b)
+    const quantile = (fraction: number): number =>
+      sortedDelays[Math.max(0, Math.ceil(fraction * sortedDelays.length) - 1)] ?? 0
+    const sum = sortedDelays.reduce((total, delay) => total + delay, 0)
+    cells.eventLoopLagMin.set(quantile(0))
+    cells.eventLoopLagMax.set(quantile(1))
+    cells.eventLoopLagMean.set(sortedDelays.length === 0 ? 0 : sum / sortedDelays.length)
+    cells.eventLoopLagP50.set(quantile(0.5))
+    cells.eventLoopLagP90.set(quantile(0.9))
+    cells.eventLoopLagP99.set(quantile(0.99))
   }
 }

@@ -1,18 +1,18 @@
-// What is measured of a cluster of three processes, whoever made it.
+// The measurements of a three-process cluster, for any Raft implementation.
 
 export interface Contender {
   readonly name: string
-  /** True when it is committed. */
+  /** Resolves with true if the write was committed. */
   put(process: number, key: string): Promise<boolean>
   leader(): Promise<number>
-  /** All three run and take part. */
+  /** Resolves when all three nodes are running and caught up. */
   settled(): Promise<void>
   kill(process: number): Promise<void>
   startProcess(process: number): void
   stop(): Promise<void>
 }
 
-const ASK_AGAIN_MS = 5
+const RETRY_MS = 5
 
 /** Committed proposals per second on the leader, `inflight` at a time. */
 export async function proposalRate(cluster: Contender, inflight: number, seconds: number): Promise<number> {
@@ -27,18 +27,18 @@ export async function proposalRate(cluster: Contender, inflight: number, seconds
   return (count * 1_000) / (performance.now() - beganMs)
 }
 
-/** From the kill of the leader to the next committed proposal at another process. */
-export async function gapMs(cluster: Contender): Promise<number> {
+/** The failover time: from killing the leader to the next committed proposal on another node. */
+export async function failoverMs(cluster: Contender): Promise<number> {
   await cluster.settled()
   const leader = await cluster.leader()
   const others = [0, 1, 2].filter(i => i !== leader)
   const killedMs = performance.now()
   const ended = cluster.kill(leader)
-  // Each is asked again and again: etcd holds a question that finds no leader for seconds, and then refuses it.
+  // Keep sending requests, because etcd holds a request without a leader for seconds and then rejects it.
   let isOver = false
   while (!isOver) {
     for (const i of others) void cluster.put(i, 'after').then(isDone => (isOver ||= isDone))
-    await new Promise(resolve => setTimeout(resolve, ASK_AGAIN_MS))
+    await new Promise(resolve => setTimeout(resolve, RETRY_MS))
   }
   const gap = performance.now() - killedMs
   await ended

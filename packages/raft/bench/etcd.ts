@@ -20,7 +20,7 @@ function putRequest(key: string, value: string): Buffer {
 /** StatusRequest is empty. */
 const EMPTY = Buffer.alloc(5)
 
-/** Null: no answer, or one with an error. */
+/** Resolves with null if there is no response, or an error response. */
 function call(session: http2.ClientHttp2Session, method: string, message: Buffer): Promise<Buffer | null> {
   return new Promise(resolve => {
     if (session.closed || session.destroyed) return resolve(null)
@@ -105,14 +105,14 @@ export class EtcdCluster implements Contender {
     return (await call(this.#session(i), '/etcdserverpb.KV/Put', putRequest(key, key))) !== null
   }
 
-  /** Of StatusResponse: field 4 is the leader; of its header, field 1 is who answers. */
+  /** In StatusResponse, field 4 is the leader. Field 1 is the header, which identifies the responding member. */
   async leader(): Promise<number> {
     for (;;) {
       for (const i of NAMES.keys()) {
-        const answer = await call(this.#session(i), '/etcdserverpb.Maintenance/Status', EMPTY)
-        if (answer === null) continue
-        const header = numbersIn(answer.subarray(2, 2 + (answer[1] ?? 0)))
-        const leader = numbersIn(answer).get(4)
+        const response = await call(this.#session(i), '/etcdserverpb.Maintenance/Status', EMPTY)
+        if (response === null) continue
+        const header = numbersIn(response.subarray(2, 2 + (response[1] ?? 0)))
+        const leader = numbersIn(response).get(4)
         if (leader !== undefined && leader === header.get(2)) return i
       }
       await new Promise(resolve => setTimeout(resolve, 10))

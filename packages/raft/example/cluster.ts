@@ -16,10 +16,10 @@ export interface Status {
   readonly appliedIndex: number
 }
 
-/** One connection; any number of questions may be under way. All of them fail when it ends. */
+/** A client connection with any number of requests in flight. All of them fail when it closes. */
 export class Connection {
   readonly #socket: net.Socket
-  readonly #waiting = new Map<number, (answer: string | null) => void>()
+  readonly #waiting = new Map<number, (response: string | null) => void>()
   #count = 0
 
   constructor(port: number) {
@@ -43,8 +43,8 @@ export class Connection {
     return !this.#socket.destroyed
   }
 
-  /** Null: nobody knows whether it was done. */
-  ask(text: string): Promise<string | null> {
+  /** Resolves with the response, or with null if the outcome is unknown. */
+  request(text: string): Promise<string | null> {
     if (!this.isOpen) return Promise.resolve(null)
     const id = this.#count++
     return new Promise(resolve => {
@@ -105,11 +105,11 @@ export class ExampleCluster {
   }
 
   async status(i: number): Promise<Status | null> {
-    const answer = await this.connection(i).ask('status')
-    return answer === null ? null : (JSON.parse(answer) as Status)
+    const response = await this.connection(i).request('status')
+    return response === null ? null : (JSON.parse(response) as Status)
   }
 
-  /** Which process leads; waits until one does. */
+  /** Waits for a leader, and returns the index of its process. */
   async leader(): Promise<number> {
     for (;;) {
       const all = await Promise.all(NAMES.map((_, i) => this.status(i)))

@@ -1,17 +1,15 @@
-// The public API of a Raft node.
+// The public API of a standalone Raft node, and its errors.
 import type { Clock } from '@streambus/base'
 import type { Member, NodeId } from './core/entry.ts'
 import type { MembershipChange } from './core/membership.ts'
-import type { Role } from './core/raft.ts'
-import { RaftError } from './errors.ts'
-import { changeMembers } from './node/change-members.ts'
-import type { Driver } from './node/driver.ts'
-import type { Outcome } from './node/outcome.ts'
+import type { Rejection, Role } from './core/raft.ts'
+import { changeMembers, type Driver } from './node/driver.ts'
+import type { Outcome } from './node/pending-requests.ts'
 import type { TcpTransport } from './transport/tcp-transport.ts'
 
 const RETRY_MS = 50
-/** How long a clean stop waits for somebody else to lead. */
-const HAND_OVER_MS = 1_000
+/** How long a graceful shutdown waits for the leadership transfer. */
+const TRANSFER_TIMEOUT_MS = 1_000
 
 export interface RaftStatus {
   readonly id: NodeId
@@ -23,7 +21,7 @@ export interface RaftStatus {
   readonly learners: readonly Member[]
   readonly commitIndex: number
   readonly appliedIndex: number
-  /** It has lost entries and does not vote before a leader has sent them again. */
+  /** Whether the node has lost durable entries. It does not vote until a leader has resent them. */
   readonly isRecovering: boolean
 }
 
@@ -33,94 +31,94 @@ export interface RaftNodeParts<Result> {
   readonly clock: Clock
   readonly address: string
   readonly tickMs: number
-  /** Closes what the node has open. */
+  /** Closes the node's transport and storage. */
   close(): Promise<void>
 }
 
-/** `startRaftNode` makes one. Everything that can be refused rejects with RaftError. */
+/** A standalone Raft node, created by `startRaftNode`. A request that Raft rejects fails with RaftError. */
 export class RaftNode<Result> {
-  readonly #parts: RaftNodeParts<Result>
+  readonly #components: RaftNodeParts<Result>
   #isStopped = false
 
   constructor(parts: RaftNodeParts<Result>) {
-    this.#parts = parts
+    this.#components = parts
     this.#tick()
   }
 
   get status(): RaftStatus {
-    const { raft } = this.#parts.driver
+    const { raft } = this.#components.driver
     const { role, term, commitIndex, appliedIndex, isRecovering } = raft
     const { voters, learners } = raft.membership
     const leader = [...voters, ...learners].find(({ id }) => id === raft.leader) ?? null
-    const { address } = this.#parts
+    const { address } = this.#components
     return { id: raft.id, address, role, term, leader, voters, learners, commitIndex, appliedIndex, isRecovering }
   }
 
   /** Resolves with what the state machine returned, when the command is durable on a majority and applied here. */
   propose(command: Uint8Array): Promise<Result> {
     return new Promise((resolve, reject) => {
-      this.#parts.driver.propose(command, outcome => this.#settle(outcome, resolve, reject))
+      this.#components.driver.propose(command, outcome => this.#settle(outcome, resolve, reject))
     })
   }
 
   /**
-   * Resolves when this node's state machine has everything that was committed before the call, proven by a majority:
-   * what is read from it then, without another `await`, is not stale.
+   * A linearizable read barrier. Resolves when a majority has confirmed the leadership and all entries committed before
+   * the call are applied. Read the state machine then, without another `await`.
    */
   read(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#parts.driver.read(outcome => this.#settle(outcome, () => resolve(), reject))
+      this.#components.driver.read(outcome => this.#settle(outcome, () => resolve(), reject))
     })
   }
 
-  /** The node at `address` gets the log and then votes. Resolves with its id when it does. Only on the leader. */
+  /** Adds the node at `address` as a learner, promotes it to voter, and resolves with its id. Leader only. */
   async addMember(address: string): Promise<NodeId> {
-    const { id } = await this.#parts.transport.meet(address)
+    const { id } = await this.#components.transport.handshake(address)
     const { voters, learners } = this.status
     if (voters.some(voter => voter.id === id)) return id
     if (!learners.some(learner => learner.id === id)) {
-      await this.#change({ kind: 'add-learner', member: { id, address } })
+      await this.#changeMembership({ kind: 'add-learner', member: { id, address } })
     }
-    await this.#change({ kind: 'promote', id })
+    await this.#changeMembership({ kind: 'promote', id })
     return id
   }
 
-  /** Only on the leader, which may remove itself. Resolves when it is committed. */
+  /** Removes a member, which may be the leader itself, and resolves when the change is committed. Leader only. */
   async removeMember(id: NodeId): Promise<void> {
-    await this.#change({ kind: 'remove', id })
+    await this.#changeMembership({ kind: 'remove', id })
   }
 
-  /** Another voter leads, `to` or the one that has most; resolves when this node does not lead any more. */
-  async handOver(to: NodeId | null = null): Promise<void> {
-    const { driver } = this.#parts
-    const refusal = driver.raft.handOver(to)
+  /** Transfers leadership to voter `to`, or to one that the leader picks. Resolves when this node has stepped down. */
+  async transferLeadership(to: NodeId | null = null): Promise<void> {
+    const { driver } = this.#components
+    const rejection = driver.raft.transferLeadership(to)
     driver.work()
-    if (refusal !== null) throw this.#error(refusal)
-    while (driver.raft.role === 'leader' && driver.raft.isHandingOver) await this.#pause()
+    if (rejection !== null) throw this.#error(rejection)
+    while (driver.raft.role === 'leader' && driver.raft.isTransferringLeadership) await this.#waitBeforeRetry()
     if (driver.raft.role === 'leader') throw this.#error('handing-over')
   }
 
-  /** A leader lets somebody else lead first, so that nobody has to notice that it is gone. */
+  /** Shuts down gracefully. A leader first transfers its leadership, so that no failure detection is needed. */
   async stop(): Promise<void> {
     if (this.#isStopped) return
-    const { driver, clock } = this.#parts
-    const untilMs = clock.monotonicMs() + HAND_OVER_MS
-    if (driver.raft.role === 'leader' && driver.raft.handOver() === null) {
+    const { driver, clock } = this.#components
+    const deadlineMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
+    if (driver.raft.role === 'leader' && driver.raft.transferLeadership() === null) {
       driver.work()
-      while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) await this.#pause()
+      while (driver.raft.role === 'leader' && clock.monotonicMs() < deadlineMs) await this.#waitBeforeRetry()
     }
     this.#isStopped = true
     driver.stop()
-    await this.#parts.close()
+    await this.#components.close()
   }
 
-  async #change(change: MembershipChange): Promise<void> {
-    const { driver, clock } = this.#parts
+  async #changeMembership(change: MembershipChange): Promise<void> {
+    const { driver, clock } = this.#components
     for (;;) {
-      const refusal = await changeMembers(driver, change, clock)
-      if (refusal === null) return
-      if (refusal !== 'not-caught-up') throw this.#error(refusal)
-      await this.#pause()
+      const rejection = await changeMembers(driver, change, clock)
+      if (rejection === null) return
+      if (rejection !== 'not-caught-up') throw this.#error(rejection)
+      await this.#waitBeforeRetry()
     }
   }
 
@@ -134,16 +132,51 @@ export class RaftNode<Result> {
     return new RaftError(code, leader === null || leader.id === id ? null : leader.address)
   }
 
-  #pause(): Promise<void> {
-    return new Promise(resolve => this.#parts.clock.after(RETRY_MS, resolve))
+  #waitBeforeRetry(): Promise<void> {
+    return new Promise(resolve => this.#components.clock.after(RETRY_MS, resolve))
   }
 
   #tick(): void {
-    const { clock, driver, tickMs } = this.#parts
+    const { clock, driver, tickMs } = this.#components
     clock.after(tickMs, () => {
       if (this.#isStopped) return
       driver.tick()
       this.#tick()
     })
   }
+
+  /** @deprecated Use `transferLeadership`. */
+  handOver(to: NodeId | null = null): Promise<void> {
+    return this.transferLeadership(to)
+  }
+}
+
+/**
+ * A failed proposal, read or membership change. With code `not-leader`, retry at `leader`. With `unknown`, this node
+ * lost leadership or shut down, and the command may or may not be applied. `Rejection` explains the other codes.
+ */
+export class RaftError extends Error {
+  override readonly name = 'RaftError'
+  readonly code: Rejection | 'unknown'
+  /** The leader's address, or null if no leader is known. */
+  readonly leader: string | null
+
+  constructor(code: Rejection | 'unknown', leader: string | null) {
+    super(`${ERROR_MESSAGES[code]}${leader === null ? '' : `; the leader is ${leader}`}`)
+    this.code = code
+    this.leader = leader
+  }
+}
+
+const ERROR_MESSAGES: Readonly<Record<RaftError['code'], string>> = {
+  'not-leader': 'this node is not the leader',
+  'handing-over': 'a leadership transfer is in progress; try again',
+  busy: 'too many uncommitted proposals; try again',
+  'too-large': 'the command is larger than commandBytesMax',
+  'no-room': 'the disk of the leader is full; free space and try again',
+  'not-ready': 'the leader has not committed an entry in its term yet; try again',
+  'change-pending': 'another membership change is in progress; try again',
+  'not-caught-up': 'the new member is too far behind to become a voter; try again',
+  senseless: 'the membership change has no effect, or would leave no voter',
+  unknown: 'this node lost leadership before the command was committed: it may or may not be applied'
 }

@@ -1,11 +1,11 @@
-// Starts a Raft node with the real clock, disk and sockets.
+// Starts a standalone Raft node with the real clock, disk and sockets, and bootstraps a new cluster.
 
 import { type Clock, type Disk, makeDurableDirectory, type Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { inNextTurn } from '@streambus/base/timers'
+import type { Member } from './core/entry.ts'
 import type { RaftLimits } from './core/options.ts'
 import type { StoredState } from './core/raft.ts'
-import { firstMembers } from './founding.ts'
 import { Driver } from './node/driver.ts'
 import type { StateMachine } from './node/interfaces.ts'
 import { RaftNode } from './raft-node.ts'
@@ -14,39 +14,41 @@ import type { SnapshotDatabase } from './storage/snapshot-store.ts'
 import { plainSockets, type Sockets } from './transport/sockets.ts'
 import { TcpTransport, type TransportLimits } from './transport/tcp-transport.ts'
 
+const HANDSHAKE_RETRY_MS = 100
+
 export interface RaftNodeOptions<Result> {
-  /** Nodes of other clusters are refused. */
+  /** The cluster id. Connections from nodes of other clusters are rejected. */
   readonly cluster: string
-  /** For people. The node's id has it, and a part that is new for each new disk. */
+  /** A readable name. The node id is this name plus a random suffix that is generated for each new disk. */
   readonly name: string
-  /** Belongs to this node alone, and is created when it is missing. */
+  /** The node's exclusive data directory. It is created if missing. */
   readonly directory: string
-  /** `host:port`; port 0 is any free one. */
+  /** The `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string
-  /** Where others reach this node, if not there. */
+  /** The address that peers connect to, if it differs from `listen`. */
   readonly advertised?: string
   /**
-   * For the first start of a new cluster: the addresses of its first members, the same list on each, or one for a
-   * cluster of one. A node that belongs to a cluster ignores it. Without it, a new node waits to be added.
+   * The addresses of the initial voters, to bootstrap a new cluster. Every node must have the same list. A node that
+   * already belongs to a cluster ignores it. Without it, a new node waits to be added.
    */
   readonly founders?: readonly string[]
   readonly machine: StateMachine<Result>
-  /** `new Level(path)`, or another `abstract-level` database that nobody else uses. Default: files in `directory`. */
+  /** A dedicated `abstract-level` database for snapshots, such as `new Level(path)`. Default: files in `directory`. */
   readonly snapshots?: SnapshotDatabase
-  /** A snapshot is taken after so many bytes of log. Default: 16 MiB. */
+  /** A snapshot is taken after this many bytes of log. Default: 16 MiB. */
   readonly snapshotAfterBytes?: number
   readonly limits?: Partial<RaftLimits>
   readonly transportLimits?: Partial<TransportLimits>
-  /** How often the node looks at the time; `limits` counts in these. Default: 100. */
+  /** The tick interval, which is the unit of the timeouts in `limits`. Default: 100. */
   readonly tickMs?: number
   /** Default: plain TCP. See `tlsSockets`. */
   readonly sockets?: Sockets
-  /** This node leads and has applied everything that was committed before. */
+  /** Called when this node is leader and has applied all entries of earlier terms. */
   readonly onLeading?: (term: number) => void
   readonly onDeposed?: () => void
-  /** The disk has failed: the process has to end, and not to try again. Default: the error is thrown uncaught. */
+  /** Called after a disk failure. The process must exit, not retry. Default: the error is thrown uncaught. */
   readonly onFatal?: (error: Error) => void
-  /** Something durable was damaged. The node fetches it again; the damaged files are kept. */
+  /** Called when durable data is corrupt. The node fetches the data again, and keeps the corrupt files. */
   readonly onDamage?: (what: string) => void
   readonly clock?: Clock
   readonly disk?: Disk
@@ -54,8 +56,8 @@ export interface RaftNodeOptions<Result> {
 }
 
 /**
- * Resolves when the node runs. The first founder of a new cluster waits for the others until then. Rejects when the
- * directory is in use or cannot be read, or the address is taken.
+ * Starts a node. In a new cluster, the first of the initial voters waits until the others are reachable. Rejects if the
+ * directory is locked or unreadable, or the address is in use.
  */
 export async function startRaftNode<Result>(options: RaftNodeOptions<Result>): Promise<RaftNode<Result>> {
   const { disk = nodeDisk, directory } = options
@@ -70,7 +72,7 @@ export async function startRaftNode<Result>(options: RaftNodeOptions<Result>): P
   }
 }
 
-/** How to close what is open, in the order in which it was opened. */
+/** The close functions of the open resources, in the order of opening. */
 type Closers = (() => Promise<void> | void)[]
 
 async function closeAll(closers: Closers): Promise<void> {
@@ -79,7 +81,7 @@ async function closeAll(closers: Closers): Promise<void> {
 
 async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Closers): Promise<RaftNode<Result>> {
   const { clock = nodeClock, disk = nodeDisk, prng = nodePrng, cluster, name } = options
-  const identity = { cluster, id: `${name}-${hexOf(prng, 4)}` }
+  const identity = { cluster, id: `${name}-${randomHex(prng, 4)}` }
   const onFatal = options.onFatal ?? throwUncaught
   const opened = await DiskStorage.open({ ...options, disk, clock, identity, onFatal })
   closers.push(() => opened.storage.close())
@@ -88,7 +90,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     cluster,
     clock,
     id: opened.identity.id,
-    incarnation: hexOf(prng, 8),
+    incarnation: randomHex(prng, 8),
     advertised: options.advertised,
     sockets: options.sockets ?? plainSockets(),
     limits: options.transportLimits ?? {},
@@ -99,7 +101,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
   })
   closers.push(() => transport.close())
   const address = await transport.listen(options.listen)
-  const stored = await foundIfWanted(options, { opened, transport, address, clock })
+  const stored = await bootstrapIfNew(options, { opened, transport, address, clock })
   if (opened.pieces.length > 0) options.machine.restore(opened.pieces)
   driver = new Driver({
     ...options,
@@ -111,34 +113,61 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     keepEntries: 1_000,
     send: message => transport.send(message),
     defer: inNextTurn,
-    onMembership: ({ voters, learners }) => transport.follow([...voters, ...learners])
+    onMembership: ({ voters, learners }) => transport.setMembers([...voters, ...learners])
   })
   const close = (): Promise<void> => closeAll(closers)
   return new RaftNode({ driver, transport, clock, address, tickMs: options.tickMs ?? 100, close })
 }
 
-interface Beginning {
+interface BootstrapContext {
   readonly opened: OpenedStorage
   readonly transport: TcpTransport
   readonly address: string
   readonly clock: Clock
 }
 
-async function foundIfWanted<Result>(
+async function bootstrapIfNew<Result>(
   { founders = [], machine }: RaftNodeOptions<Result>,
-  { opened, transport, address, clock }: Beginning
+  { opened, transport, address, clock }: BootstrapContext
 ): Promise<StoredState> {
   if (!isNew(opened)) return opened.stored
   const self = { id: opened.identity.id, address }
-  const voters = await firstMembers({ founders, self, clock, meet: each => transport.meet(each) })
-  return voters === null ? opened.stored : opened.storage.found({ voters, learners: [] }, machine.snapshot())
+  const voters = await discoverInitialVoters(founders, self, transport, clock)
+  return voters === null ? opened.stored : opened.storage.bootstrap({ voters, learners: [] }, machine.snapshot())
+}
+
+/**
+ * Returns the initial voters if this node should bootstrap the cluster, which only the first in the list does. Waits
+ * for a handshake with all others. If one already belongs to a cluster, this node has lost its disk and must be added
+ * again, so the result is null.
+ */
+async function discoverInitialVoters(
+  voterAddresses: readonly string[],
+  self: Member,
+  transport: TcpTransport,
+  clock: Clock
+): Promise<readonly Member[] | null> {
+  if (voterAddresses.length === 0) return null
+  if (voterAddresses.length === 1) return [self]
+  if (voterAddresses[0] !== self.address) return null
+  const peers = await Promise.all(
+    voterAddresses.slice(1).map(async address => {
+      for (;;) {
+        const response = await transport.handshake(address).catch(() => null)
+        if (response !== null) return { id: response.id, address, isNew: response.isNew }
+        await new Promise<void>(resolve => clock.after(HANDSHAKE_RETRY_MS, resolve))
+      }
+    })
+  )
+  if (peers.some(peer => !peer.isNew)) return null
+  return [self, ...peers.map(({ id, address }) => ({ id, address }))]
 }
 
 function isNew({ stored }: OpenedStorage): boolean {
   return stored.snapshot.membership.voters.length === 0 && stored.entries.length === 0
 }
 
-function hexOf(prng: Prng, bytes: number): string {
+function randomHex(prng: Prng, bytes: number): string {
   return Buffer.from(prng.bytes(bytes)).toString('hex')
 }
 

@@ -1,6 +1,5 @@
 // The state that the records of `_schemas` produce, with the indexes that requests need. Only `apply` changes it.
-import { guidOf } from './log/guid.ts'
-import type { Mode, RegistryRecord, StoredSchema } from './log/records.ts'
+import { guidOf, type Mode, type RegistryRecord, type StoredSchema } from './log/records.ts'
 import type { JsonObject } from './schema/json-text.ts'
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, GLOBAL_CONTEXT, parseSubject, relativeTo } from './subject-name.ts'
 
@@ -13,11 +12,11 @@ export interface SchemaVersion extends StoredSchema {
 }
 
 /** The ids of one context. Contexts do not share ids. */
-interface Ids {
+interface ContextIds {
   max: number
-  /** From the last `max-id` record. */
+  /** The id in the last `max-id` record. */
   recordedMax: number
-  /** By id, the versions that have it; several subjects may have the same schema. */
+  /** The versions by id and subject; several subjects may have the same schema. */
   readonly versions: Map<number, Map<string, SchemaVersion>>
   readonly byGuid: Map<string, number>
 }
@@ -31,8 +30,8 @@ export interface SchemaCounts {
 export class RegistryState {
   readonly #subjects = new Map<string, Map<number, SchemaVersion>>()
   /** A cache of sorted versions; a change to a subject invalidates its entry. */
-  readonly #ordered = new Map<string, readonly SchemaVersion[]>()
-  readonly #ids = new Map<string, Ids>()
+  readonly #sortedVersionCache = new Map<string, readonly SchemaVersion[]>()
+  readonly #ids = new Map<string, ContextIds>()
   readonly #referrers = new Map<string, Set<SchemaVersion>>()
   readonly #configs = new Map<string | null, JsonObject>()
   readonly #modes = new Map<string | null, Mode>()
@@ -50,15 +49,15 @@ export class RegistryState {
     return this.#subjects.keys()
   }
 
-  /** Oldest first, soft-deleted ones included. */
+  /** All versions of a subject, oldest first, including soft-deleted versions. */
   versions(subject: string): readonly SchemaVersion[] {
-    const known = this.#ordered.get(subject)
-    if (known !== undefined) return known
+    const cachedVersions = this.#sortedVersionCache.get(subject)
+    if (cachedVersions !== undefined) return cachedVersions
     const versions = this.#subjects.get(subject)
     if (versions === undefined) return []
-    const ordered = [...versions.values()].toSorted((left, right) => left.version - right.version)
-    this.#ordered.set(subject, ordered)
-    return ordered
+    const sortedVersions = [...versions.values()].toSorted((left, right) => left.version - right.version)
+    this.#sortedVersionCache.set(subject, sortedVersions)
+    return sortedVersions
   }
 
   version(subject: string, version: number): SchemaVersion | undefined {
@@ -69,14 +68,19 @@ export class RegistryState {
     return this.versions(subject).findLast(({ isDeleted }) => !isDeleted)
   }
 
-  /** If `text` names only a context, true if that context has any subject. */
+  /** Like `version`, but −1 selects the latest live version. */
+  resolveVersion(subject: string, version: number): SchemaVersion | undefined {
+    return version === -1 ? this.latest(subject) : this.version(subject, version)
+  }
+
+  /** Whether the subject exists. If `text` names only a context, whether that context has any subject. */
   hasSubject(text: string, withDeleted: boolean): boolean {
-    const isThere = (subject: string): boolean =>
+    const exists = (subject: string): boolean =>
       this.versions(subject).some(({ isDeleted }) => withDeleted || !isDeleted)
     const { context, subject } = parseSubject(text)
-    if (subject !== '') return isThere(text)
+    if (subject !== '') return exists(text)
     return [...this.#subjects.keys()].some(
-      name => (context === GLOBAL_CONTEXT || contextOf(name) === context) && isThere(name)
+      name => (context === GLOBAL_CONTEXT || contextOf(name) === context) && exists(name)
     )
   }
 
@@ -102,7 +106,7 @@ export class RegistryState {
     return [...(this.#referrers.get(referenceKey(subject, version)) ?? [])]
   }
 
-  /** Undefined where nothing is set; null is the default context. */
+  /** Undefined if the subject has no config of its own. A null subject is the default context. */
   config(subject: string | null): JsonObject | undefined {
     return this.#configs.get(subject)
   }
@@ -112,15 +116,15 @@ export class RegistryState {
   }
 
   /** Subjects and contexts with a mode of their own. */
-  get withMode(): readonly string[] {
+  get scopesWithMode(): readonly string[] {
     return [...this.#modes.keys()].filter(subject => subject !== null)
   }
 
   count(): SchemaCounts {
     const schemas = new Map<string, number>()
     for (const { versions } of this.#ids.values()) {
-      for (const sharing of versions.values()) {
-        const [first] = sharing.values()
+      for (const versionsWithId of versions.values()) {
+        const [first] = versionsWithId.values()
         if (first !== undefined) schemas.set(first.schemaType, (schemas.get(first.schemaType) ?? 0) + 1)
       }
     }
@@ -140,9 +144,9 @@ export class RegistryState {
               guid: guidOf(record.value)
             })
       case 'config':
-        return set(this.#configs, record.subject, record.value)
+        return setOrDelete(this.#configs, record.subject, record.value)
       case 'mode':
-        return set(this.#modes, record.subject, record.value)
+        return setOrDelete(this.#modes, record.subject, record.value)
       case 'delete-subject':
         for (const version of this.versions(record.subject)) {
           if (version.version <= record.version && !version.isDeleted) this.#put({ ...version, isDeleted: true })
@@ -157,7 +161,7 @@ export class RegistryState {
         return
       }
       case 'context':
-        if (record.isThere && record.context !== DEFAULT_CONTEXT) this.#contexts.add(record.context)
+        if (record.exists && record.context !== DEFAULT_CONTEXT) this.#contexts.add(record.context)
         else this.#contexts.delete(record.context)
     }
   }
@@ -165,19 +169,19 @@ export class RegistryState {
   #put(schema: SchemaVersion): void {
     const { subject, version, id, guid } = schema
     const ids = this.#idsOf(contextOf(subject))
-    const [other] = ids.versions.get(id)?.values() ?? []
+    const [idOwner] = ids.versions.get(id)?.values() ?? []
     // An id never changes its schema. If two concurrent registries assigned it twice, the first record wins.
-    if (other !== undefined && other.schema !== schema.schema) return
+    if (idOwner !== undefined && idOwner.schema !== schema.schema) return
     this.#remove(subject, version)
-    this.#ordered.delete(subject)
-    getOr(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
-    const sharing = getOr(ids.versions, id, () => new Map<string, SchemaVersion>())
-    if ((sharing.get(subject)?.version ?? 0) <= version) sharing.set(subject, schema)
+    this.#sortedVersionCache.delete(subject)
+    getOrCreate(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
+    const versionsWithId = getOrCreate(ids.versions, id, () => new Map<string, SchemaVersion>())
+    if ((versionsWithId.get(subject)?.version ?? 0) <= version) versionsWithId.set(subject, schema)
     ids.byGuid.set(guid, id)
     ids.max = Math.max(ids.max, id)
     for (const reference of schema.references) {
       const key = referenceKey(relativeTo(subject, reference.subject), reference.version)
-      getOr(this.#referrers, key, () => new Set<SchemaVersion>()).add(schema)
+      getOrCreate(this.#referrers, key, () => new Set<SchemaVersion>()).add(schema)
     }
   }
 
@@ -185,15 +189,15 @@ export class RegistryState {
     const versions = this.#subjects.get(subject)
     const schema = versions?.get(version)
     if (versions === undefined || schema === undefined) return
-    this.#ordered.delete(subject)
+    this.#sortedVersionCache.delete(subject)
     versions.delete(version)
     if (versions.size === 0) this.#subjects.delete(subject)
     const ids = this.#idsOf(contextOf(subject))
-    const sharing = ids.versions.get(schema.id)
-    if (sharing?.get(subject) === schema) {
-      set(sharing, subject, latestWith(schema.id, versions.values()))
+    const versionsWithId = ids.versions.get(schema.id)
+    if (versionsWithId?.get(subject) === schema) {
+      setOrDelete(versionsWithId, subject, latestWithId(schema.id, versions.values()))
     }
-    if (sharing?.size === 0) {
+    if (versionsWithId?.size === 0) {
       ids.versions.delete(schema.id)
       if (ids.byGuid.get(schema.guid) === schema.id) ids.byGuid.delete(schema.guid)
     }
@@ -206,29 +210,31 @@ export class RegistryState {
   }
 
   #clear(scope: string | null): void {
-    const { context, subject: only } = parseSubject(scope ?? '')
+    const { context, subject: scopeSubject } = parseSubject(scope ?? '')
     for (const subject of this.#subjects.keys()) {
-      const isMeant = only === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
-      if (!isMeant) continue
+      const isInScope =
+        scopeSubject === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
+      if (!isInScope) continue
       for (const { version, isDeleted } of this.versions(subject)) if (isDeleted) this.#remove(subject, version)
     }
   }
 
-  #idsOf(context: string): Ids {
-    return getOr(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
+  #idsOf(context: string): ContextIds {
+    return getOrCreate(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
   }
 }
 
 /** The scopes that a subject's settings come from, nearest first. */
 export function scopesOf(subject: string | null): readonly (string | null)[] {
   const context = subject === null ? DEFAULT_CONTEXT : contextOf(subject)
-  const whole = context === DEFAULT_CONTEXT ? null : contextPrefix(context)
-  return [...new Set([subject, whole, contextPrefix(GLOBAL_CONTEXT)])]
+  const contextScope = context === DEFAULT_CONTEXT ? null : contextPrefix(context)
+  return [...new Set([subject, contextScope, contextPrefix(GLOBAL_CONTEXT)])]
 }
 
-function latestWith(id: number, versions: Iterable<SchemaVersion>): SchemaVersion | null {
+function latestWithId(id: number, versions: Iterable<SchemaVersion>): SchemaVersion | null {
   let latest: SchemaVersion | null = null
-  for (const each of versions) if (each.id === id && each.version > (latest?.version ?? 0)) latest = each
+  for (const candidate of versions)
+    if (candidate.id === id && candidate.version > (latest?.version ?? 0)) latest = candidate
   return latest
 }
 
@@ -236,15 +242,15 @@ function referenceKey(subject: string, version: number): string {
   return `${version} ${subject}`
 }
 
-function getOr<K, V>(map: Map<K, V>, key: K, create: () => V): V {
-  const known = map.get(key)
-  if (known !== undefined) return known
-  const created = create()
-  map.set(key, created)
-  return created
+function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+  const existingValue = map.get(key)
+  if (existingValue !== undefined) return existingValue
+  const newValue = create()
+  map.set(key, newValue)
+  return newValue
 }
 
-function set<K, V>(map: Map<K, V>, key: K, value: V | null): void {
+function setOrDelete<K, V>(map: Map<K, V>, key: K, value: V | null): void {
   if (value === null) map.delete(key)
   else map.set(key, value)
 }

@@ -1,14 +1,18 @@
-// Checks and fsyncs a log after a crash, so that opening it afterwards is quick. It may run in another thread;
-// nobody else may use the log meanwhile.
-import { DiskError } from '@streambus/base'
-import { isShortage } from './errors.ts'
+// Runs crash recovery ahead of opening a log, and estimates its cost. It may run in another thread, and no other
+// code may use the log meanwhile.
+import { type Disk, DiskError } from '@streambus/base'
+import { LOG_CONFIG_DEFAULTS } from './config.ts'
+import { isResourceExhausted } from './errors.ts'
+import { parseLogFileName } from './file-names.ts'
 import { Log } from './log.ts'
 import { REPLAY_BYTES_MAX } from './log-layout.ts'
 import type { LogOptions } from './log-options.ts'
+import { OpenFiles } from './segment/open-files.ts'
+import { openSegment } from './segment/segment-lifecycle.ts'
 
-/** A log that opens with a few small reads when `LogOptions` get this, and `cleanStart`. */
+/** Pass these fields to `Log.open` together with `cleanStart`, and the log opens with a few small reads. */
 export interface CheckedLog {
-  /** Everything below is durable. */
+  /** All records below this offset are durable. */
   readonly recoveryPoint: number
   readonly checkedMs: number
 }
@@ -21,10 +25,36 @@ export function checkLog(options: LogOptions): CheckedLog {
     log.saveCaches()
     if (log.activeSegment.sizeBytes > REPLAY_BYTES_MAX) log.snapshotProducers()
   } catch (error) {
-    // Then the next opening walks.
-    if (!(error instanceof DiskError && isShortage(error))) throw error
+    // If the caches cannot be written, the next open scans the segment instead.
+    if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   } finally {
     log.closeUnclean()
   }
   return { recoveryPoint: log.logEndOffset, checkedMs: options.clock.monotonicMs() - startedMs }
+}
+
+/**
+ * Estimates from the indexes how many bytes of the last segment are above `recoveryPoint`. For a large segment it
+ * includes the bytes since the last producer snapshot. Costs a few small reads. Throws DiskError.
+ */
+export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: number): number {
+  let baseOffset = -1
+  let snapshotOffset = -1
+  for (const { name } of disk.list(directory)) {
+    const file = parseLogFileName(name)
+    if (file?.kind === 'log') baseOffset = Math.max(baseOffset, file.baseOffset)
+    if (file?.kind === 'snapshot') snapshotOffset = Math.max(snapshotOffset, file.baseOffset)
+  }
+  if (baseOffset < 0) return 0
+  const { indexIntervalBytes } = LOG_CONFIG_DEFAULTS
+  const noopCallbacks = { onIndexRebuilt() {}, onSyncNeeded() {} }
+  const context = { disk, directory, indexIntervalBytes, openFiles: new OpenFiles(1), ...noopCallbacks }
+  const segment = openSegment(context, { baseOffset, nextBaseOffset: -1, nowMs: 0 })
+  try {
+    const { sizeBytes } = segment
+    const needsReplay = sizeBytes > REPLAY_BYTES_MAX && snapshotOffset < recoveryPoint
+    return sizeBytes - segment.beginReplay(needsReplay ? snapshotOffset : recoveryPoint)
+  } finally {
+    segment.release()
+  }
 }

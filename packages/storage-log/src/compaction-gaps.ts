@@ -11,9 +11,9 @@ export interface SegmentExtent {
 }
 
 /**
- * Tells a gap that compaction left at the end of a segment from lost records. The seal in `.txnindex` says the same,
- * but index files may be deleted; either source suffices. Checkpoint format, one line "baseOffset sizeBytes endOffset"
- * per segment. Every method throws DiskError.
+ * Distinguishes a gap that compaction left at the end of a segment from lost records. The footer of `.txnindex` records
+ * the same, but index files may be deleted; either source suffices. Checkpoint format, one line "baseOffset sizeBytes
+ * endOffset" per segment. Every method throws DiskError.
  */
 export class CompactionGaps {
   readonly path: string
@@ -24,7 +24,7 @@ export class CompactionGaps {
   readonly #disk: Disk
   #extents: readonly SegmentExtent[]
 
-  /** `names`: the directory's listing. */
+  /** Loads the file if it appears in `names`, the listing of the partition directory. */
   constructor(disk: Disk, directory: string, names: readonly string[]) {
     this.#disk = disk
     this.path = `${directory}/${COMPACTION_GAPS_FILE}`
@@ -38,28 +38,32 @@ export class CompactionGaps {
     }))
   }
 
-  /** Entries for this base offset: two if a swap was the last change, for the old and the new data file. */
-  of(baseOffset: number): readonly SegmentExtent[] {
+  /** The entries for a base offset. After a segment swap there are two, for the old and the new data file. */
+  extentsAt(baseOffset: number): readonly SegmentExtent[] {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
 
   /** Whether the latest entry for this segment's base offset describes another file. */
   isReplaced({ baseOffset, sizeBytes }: SegmentExtent): boolean {
-    const latest = this.#extents.findLast(extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset)
-    return latest !== undefined && (latest.baseOffset !== baseOffset || latest.sizeBytes !== sizeBytes)
+    const latestExtent = this.#extents.findLast(
+      extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset
+    )
+    return (
+      latestExtent !== undefined && (latestExtent.baseOffset !== baseOffset || latestExtent.sizeBytes !== sizeBytes)
+    )
   }
 
   /** Adds entries and drops those that match none of `segments`. Durable when it returns. */
-  record(added: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
-    const current = new Set(segments.map(rowOf))
-    const extents = [...this.#extents.filter(extent => current.has(rowOf(extent))), ...added]
+  record(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
+    const currentRows = new Set(segments.map(rowOf))
+    const extents = [...this.#extents.filter(extent => currentRows.has(rowOf(extent))), ...newExtents]
     this.#write(extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset })))
   }
 
   /** After a truncation, new segments may reuse the base offsets above `endOffset`. Durable when it returns. */
   truncateFromEnd(endOffset: number): void {
-    const kept = this.#extents.filter(extent => extent.endOffset <= endOffset)
-    if (kept.length < this.#extents.length) this.#write(kept)
+    const retainedExtents = this.#extents.filter(extent => extent.endOffset <= endOffset)
+    if (retainedExtents.length < this.#extents.length) this.#write(retainedExtents)
   }
 
   #write(extents: readonly SegmentExtent[]): void {

@@ -5,38 +5,37 @@ export interface LogConfig {
   readonly segmentBytes: number
   /** Roll when the active segment's first record is older than this [segment.ms]. */
   readonly segmentMs: number
-  /** A shorter `segmentMs` from local retention, for segments that are worth an upload. Default: none. */
+  /** A shorter `segmentMs` derived from local retention, for segments large enough to upload to tiered storage. */
   readonly localSegmentMs?: number
-  /** Up to this much is taken off segmentMs, so that partitions do not roll together [segment.jitter.ms]. Default 0. */
+  /** The maximum jitter subtracted from segmentMs, to stagger segment rolls [segment.jitter.ms]. Default: 0. */
   readonly segmentJitterMs?: number
   /** One index entry per this many bytes of batches [index.interval.bytes]. */
   readonly indexIntervalBytes: number
   /** Roll when an index would pass this size [segment.index.bytes]. */
   readonly indexBytesMax: number
-  /** −1: no limit [retention.bytes]. */
+  /** The log size above which old segments are deleted; −1 means no limit [retention.bytes]. */
   readonly retentionBytes: number
-  /** −1: no limit [retention.ms]. */
+  /** The age above which segments are deleted; −1 means no limit [retention.ms]. */
   readonly retentionMs: number
-  /** A larger batch is refused with MESSAGE_TOO_LARGE [max.message.bytes]. */
+  /** A larger batch is rejected with MESSAGE_TOO_LARGE [max.message.bytes]. */
   readonly maxMessageBytes: number
-  /** A sync is asked for after this many records [flush.messages]. */
+  /** An fsync is requested after this many records [flush.messages]. */
   readonly flushMessages: number
-  /** A sync is asked for when the oldest unsynced record is older than this [flush.ms]. */
+  /** An fsync is requested when the oldest unsynced record is older than this [flush.ms]. */
   readonly flushMs: number
   /**
-   * What the layer above waits for: `synced` a completed fdatasync, `os` the page cache. The log itself treats both
-   * alike.
+   * Whether the broker acknowledges after an fdatasync (`synced`) or after the write (`os`). The log itself ignores it.
    */
   readonly flushPolicy: 'synced' | 'os'
-  /** Compaction leaves records alone that are younger [min.compaction.lag.ms]. */
+  /** Records younger than this are not compacted [min.compaction.lag.ms]. */
   readonly minCompactionLagMs: number
-  /** Dirty records that are older make a compaction due whatever the dirty ratio [max.compaction.lag.ms]. */
+  /** A dirty record older than this triggers compaction regardless of the dirty ratio [max.compaction.lag.ms]. */
   readonly maxCompactionLagMs: number
   /** A compaction is due above this share of dirty bytes, 0 … 1 [min.cleanable.dirty.ratio]. */
   readonly minCleanableDirtyRatio: number
-  /** Tombstones and markers stay this long after the compaction that came up to them [delete.retention.ms]. */
+  /** Tombstones and markers are kept this long after compaction first reaches them [delete.retention.ms]. */
   readonly deleteRetentionMs: number
-  /** Producer state is forgotten this long after the last write [producer.id.expiration.ms]. */
+  /** Producer state expires this long after the last write [producer.id.expiration.ms]. */
   readonly producerIdExpirationMs: number
 }
 
@@ -60,7 +59,7 @@ export const LOG_CONFIG_DEFAULTS: LogConfig = {
   producerIdExpirationMs: 24 * 3_600_000
 }
 
-/** segment.ms of one log: `jitterShare` (0 … 1) of the jitter is taken off, so that partitions do not roll together. */
+/** A log's effective segment.ms: subtracts `jitterShare` (0 to 1) of the jitter, to stagger segment rolls. */
 export function segmentMsOf(config: LogConfig, jitterShare: number): number {
   return config.segmentMs - Math.floor((config.segmentJitterMs ?? 0) * jitterShare)
 }

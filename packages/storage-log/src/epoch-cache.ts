@@ -1,40 +1,40 @@
-// Remembers which leader epoch wrote which offsets of a log (leader-epoch-checkpoint).
-import { assert, type Disk, readWhole } from '@streambus/base'
-import { checkpointBytes, parseCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
+// Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log has a second
+// copy (compacted-epochs), because its batches no longer show where each epoch began.
+import { assert, type Disk, readWhole, withFile } from '@streambus/base'
+import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
+import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
 
 export interface EpochEnd {
   readonly epoch: number
   readonly endOffset: number
 }
 
-interface EpochBatch {
-  readonly leaderEpoch: number
-  readonly baseOffset: number
-  /** Default: no gap follows. */
+interface EpochBatch extends EpochStart {
+  /** The batch's last offset. If omitted, the next epoch starts at its own first batch, even after a gap. */
   readonly lastOffset?: number
 }
 
-const UNDEFINED: EpochEnd = { epoch: -1, endOffset: -1 }
+const UNDEFINED_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 }
 
 /**
- * Which leader epoch each offset was written under, as (epoch, first offset) pairs that rise in both (KIP-101).
- * File `leader-epoch-checkpoint`: Kafka's text format and a checksum line, one line "epoch startOffset" per pair. Every
- * change but `announce` and `follow` is durable before the method returns; changes are as rare as leader changes.
- * Without a file a start reads the epochs from the batches.
+ * The leader epoch cache (KIP-101): pairs of epoch and start offset, both increasing. The file
+ * `leader-epoch-checkpoint` has Kafka's format, one line "epoch startOffset" per pair, plus a checksum line. Changes
+ * are as rare as leader changes, and are durable on return unless a method states otherwise. Without the file, recovery
+ * reads the epochs from the batches.
  */
 export class EpochCache {
   readonly #disk: Disk
   readonly #path: string
   #epochs: readonly number[] = []
-  #starts: readonly number[] = []
-  /** The latest one in the file. */
+  #startOffsets: readonly number[] = []
+  /** The latest epoch in the checkpoint file. */
   #savedEpoch = -1
-  /** The latest one with a batch, as far as is known. */
+  /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
-  /** False when the file was missing or damaged: then the pairs have to be read from the batches again. */
+  /** Whether the file was present and valid. If not, the cache must be rebuilt from the batches. */
   readonly wasIntact: boolean
-  /** Why the file is not believed; null when it is, and when it was missing. */
+  /** Why the file is invalid, or null if it is valid or missing. */
   readonly problem: string | null
 
   constructor(disk: Disk, path: string) {
@@ -47,139 +47,146 @@ export class EpochCache {
     this.problem = problem ?? (this.wasIntact || !this.#hasFile ? null : 'its epochs and offsets do not increase')
   }
 
-  /** −1 when nothing was ever written. */
+  /** The latest leader epoch, or −1 if the cache is empty. */
   get latestEpoch(): number {
     return this.#epochs.at(-1) ?? -1
   }
 
-  /** Where the epochs begin that only their batches tell; Infinity: there are none. */
+  /** The start offset of the first epoch that has batches but is missing from the file, or Infinity. */
   get unsavedOffset(): number {
     if (!this.#hasFile || this.#writtenEpoch <= this.#savedEpoch) return Number.POSITIVE_INFINITY
-    return this.#starts[this.#epochs.findIndex(epoch => epoch > this.#savedEpoch)] ?? Number.POSITIVE_INFINITY
+    return this.#startOffsets[this.#epochs.findIndex(epoch => epoch > this.#savedEpoch)] ?? Number.POSITIVE_INFINITY
   }
 
   get entries(): readonly { epoch: number; startOffset: number }[] {
-    return this.#epochs.map((epoch, i) => ({ epoch, startOffset: this.#starts[i] as number }))
+    return this.#epochs.map((epoch, i) => ({ epoch, startOffset: this.#startOffsets[i] as number }))
   }
 
-  /** A pair that does not rise over the last one is ignored: the epoch is known already. */
+  /** Durably records the start offset of an epoch. Ignores an epoch that is already saved, or older than the latest. */
   assign(epoch: number, startOffset: number): void {
     if (epoch <= this.#savedEpoch || epoch < this.latestEpoch) return
-    const { epochs, starts } = this.#with(epoch, startOffset)
-    this.#change(epochs, starts)
+    const { epochs, starts } = this.#entriesWith(epoch, startOffset)
+    this.#persist(epochs, starts)
   }
 
-  /** As `assign`, but in memory only: an epoch without records may be forgotten. */
-  announce(epoch: number, startOffset: number): void {
+  /** Like `assign`, but in memory only. Losing an epoch without records in a crash is harmless. */
+  assignInMemory(epoch: number, startOffset: number): void {
     if (epoch <= this.latestEpoch) return
-    const { epochs, starts } = this.#with(epoch, startOffset)
+    const { epochs, starts } = this.#entriesWith(epoch, startOffset)
     this.#epochs = epochs
-    this.#starts = starts
+    this.#startOffsets = starts
   }
 
   /**
-   * For a batch that is written next, or that a start has read: the first records of thousands of partitions cost no
-   * syncs. `save` has to come before a start after a crash would no longer read the batch.
+   * Records the epoch of an appended or recovered batch in memory, so that a failover of thousands of partitions costs
+   * no fsyncs. `save` must run before the recovery point passes the batch.
    */
-  follow(epoch: number, startOffset: number): void {
+  recordBatch(epoch: number, startOffset: number): void {
     if (epoch <= this.#writtenEpoch) return
-    this.announce(epoch, startOffset)
+    this.assignInMemory(epoch, startOffset)
     this.#writtenEpoch = epoch
   }
 
   /**
-   * Puts on the disk what `follow` has not. The first file is not synced: what a power cut leaves of it is whole, or
-   * blank and counts as none.
+   * Writes the epochs added by `recordBatch`. A new file is not fsynced: after a power loss it is either complete, or
+   * blank and treated as missing.
    */
   save(): void {
     if (this.#writtenEpoch <= this.#savedEpoch) return
-    if (this.#hasFile) return this.#change(this.#epochs, this.#starts)
-    const file = this.#disk.open(this.#path, { create: true })
-    try {
+    if (this.#hasFile) return this.#persist(this.#epochs, this.#startOffsets)
+    withFile(this.#disk, this.#path, { create: true }, file => {
       file.truncate(0)
-      file.write([checkpointBytes(rowsOf(this.#epochs, this.#starts))], 0)
-    } finally {
-      file.close()
-    }
-    this.#saved()
+      file.write([checkpointBytes(rowsOf(this.#epochs, this.#startOffsets))], 0)
+    })
+    this.#markSaved()
   }
 
   /** The epoch that wrote `offset`; −1 when it is older than the first pair. */
   epochOf(offset: number): number {
-    let i = this.#starts.length - 1
-    while (i >= 0 && (this.#starts[i] as number) > offset) i--
+    let i = this.#startOffsets.length - 1
+    while (i >= 0 && (this.#startOffsets[i] as number) > offset) i--
     return this.#epochs[i] ?? -1
   }
 
   /**
-   * OffsetForLeaderEpoch. For the current epoch (epoch, log end); for an older known one (largest epoch ≤ asked, start
-   * of the next); older than all (asked, start of the first); newer than all or nothing known (−1, −1).
+   * Implements OffsetForLeaderEpoch. The result depends on the requested epoch:
+   * - the latest: that epoch and the log end offset;
+   * - an older one: the largest epoch not above it, and the start of the next epoch;
+   * - older than all: the requested epoch, and the start of the first epoch;
+   * - newer than all, or the cache is empty: (−1, −1).
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
-    if (epoch < 0 || epoch > this.latestEpoch) return UNDEFINED
+    if (epoch < 0 || epoch > this.latestEpoch) return UNDEFINED_EPOCH_END
     if (epoch === this.latestEpoch) return { epoch, endOffset: logEndOffset }
-    let next = 0
-    while ((this.#epochs[next] as number) <= epoch) next++
-    return { epoch: next === 0 ? epoch : (this.#epochs[next - 1] as number), endOffset: this.#starts[next] as number }
+    let nextIndex = 0
+    while ((this.#epochs[nextIndex] as number) <= epoch) nextIndex++
+    return {
+      epoch: nextIndex === 0 ? epoch : (this.#epochs[nextIndex - 1] as number),
+      endOffset: this.#startOffsets[nextIndex] as number
+    }
   }
 
-  /** Forgets the pairs that start at or after `endOffset`. */
+  /** Removes the epochs that start at or after `endOffset`. */
   truncateFromEnd(endOffset: number): void {
-    const kept = this.#countBelow(endOffset)
-    if (kept < this.#starts.length) this.#change(this.#epochs.slice(0, kept), this.#starts.slice(0, kept))
+    const retainedCount = this.#countBelow(endOffset)
+    if (retainedCount < this.#startOffsets.length)
+      this.#persist(this.#epochs.slice(0, retainedCount), this.#startOffsets.slice(0, retainedCount))
   }
 
   /**
-   * Forgets what lies wholly below `startOffset`; the pair that covers it now starts there. In memory only: a start
-   * does the same to what the file still says.
+   * Removes the epochs that end before `startOffset`, and moves the first remaining epoch's start there. In memory
+   * only, because recovery does the same after loading the file.
    */
   truncateFromStart(startOffset: number): void {
-    let covering = this.#starts.length - 1
-    while (covering > 0 && (this.#starts[covering] as number) > startOffset) covering--
-    if (covering < 0 || (this.#starts[covering] as number) >= startOffset) return
-    this.#epochs = this.#epochs.slice(covering)
-    this.#starts = [startOffset, ...this.#starts.slice(covering + 1)]
+    let epochIndex = this.#startOffsets.length - 1
+    while (epochIndex > 0 && (this.#startOffsets[epochIndex] as number) > startOffset) epochIndex--
+    if (epochIndex < 0 || (this.#startOffsets[epochIndex] as number) >= startOffset) return
+    this.#epochs = this.#epochs.slice(epochIndex)
+    this.#startOffsets = [startOffset, ...this.#startOffsets.slice(epochIndex + 1)]
   }
 
   /**
-   * For a log that follows from now on: an epoch that wrote nothing must not claim what is written next, which may be
-   * older. Durable only where the file has it.
+   * Removes the epochs without records when the replica becomes a follower, because the next batches may have an older
+   * epoch. Rewrites the file only if it lists such an epoch.
    */
-  retract(endOffset: number): void {
-    const kept = this.#countBelow(endOffset)
-    if (kept === this.#starts.length) return
-    if ((this.#epochs[kept] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
-    this.#epochs = this.#epochs.slice(0, kept)
-    this.#starts = this.#starts.slice(0, kept)
+  removeEmpty(endOffset: number): void {
+    const retainedCount = this.#countBelow(endOffset)
+    if (retainedCount === this.#startOffsets.length) return
+    if ((this.#epochs[retainedCount] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
+    this.#epochs = this.#epochs.slice(0, retainedCount)
+    this.#startOffsets = this.#startOffsets.slice(0, retainedCount)
     this.#writtenEpoch = Math.min(this.#writtenEpoch, this.latestEpoch)
   }
 
   /**
-   * All pairs as the batches have them. A file that was not believed does not stay; the new one is whole at once,
-   * because the next start may read only the batches that were not durable. An epoch that follows a compaction gap
-   * starts where the gap does: a later start would let followers keep uncommitted records of the epoch before.
+   * Rebuilds the cache from the batches. An invalid file is replaced immediately, because the next recovery may read
+   * only the batches that were not durable. An epoch that follows a compaction gap starts where the gap does: a later
+   * start would let followers keep uncommitted records of the epoch before.
    */
   rebuild(batches: Iterable<EpochBatch>): void {
     this.#epochs = []
-    this.#starts = []
+    this.#startOffsets = []
     this.#writtenEpoch = -1
     let endOffset: number | undefined
     for (const { leaderEpoch, baseOffset, lastOffset } of batches) {
-      this.follow(leaderEpoch, endOffset ?? baseOffset)
+      this.recordBatch(leaderEpoch, endOffset ?? baseOffset)
       endOffset = lastOffset === undefined ? undefined : lastOffset + 1
     }
-    if (this.#hasFile) this.#change(this.#epochs, this.#starts)
+    if (this.#hasFile) this.#persist(this.#epochs, this.#startOffsets)
   }
 
-  #with(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
+  #entriesWith(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
     // An epoch that never wrote a record has no range of its own.
-    const kept = this.#countBelow(startOffset)
-    return { epochs: [...this.#epochs.slice(0, kept), epoch], starts: [...this.#starts.slice(0, kept), startOffset] }
+    const retainedCount = this.#countBelow(startOffset)
+    return {
+      epochs: [...this.#epochs.slice(0, retainedCount), epoch],
+      starts: [...this.#startOffsets.slice(0, retainedCount), startOffset]
+    }
   }
 
   #countBelow(startOffset: number): number {
-    let count = this.#starts.length
-    while (count > 0 && (this.#starts[count - 1] as number) >= startOffset) count--
+    let count = this.#startOffsets.length
+    while (count > 0 && (this.#startOffsets[count - 1] as number) >= startOffset) count--
     return count
   }
 
@@ -189,26 +196,26 @@ export class EpochCache {
     for (const [epochText, startText] of rows) {
       const epoch = Number(epochText)
       const startOffset = Number(startText)
-      const rises = epoch > (epochs.at(-1) ?? -1) && startOffset > (starts.at(-1) ?? -1)
-      if (!rises || !Number.isSafeInteger(epoch) || !Number.isSafeInteger(startOffset)) return false
+      const isIncreasing = epoch > (epochs.at(-1) ?? -1) && startOffset > (starts.at(-1) ?? -1)
+      if (!isIncreasing || !Number.isSafeInteger(epoch) || !Number.isSafeInteger(startOffset)) return false
       epochs.push(epoch)
       starts.push(startOffset)
     }
     this.#epochs = epochs
-    this.#starts = starts
-    this.#saved()
+    this.#startOffsets = starts
+    this.#markSaved()
     return true
   }
 
-  /** In memory only when it is on the disk: a change that found no room has to be made again. */
-  #change(epochs: readonly number[], starts: readonly number[]): void {
+  /** Updates memory only after the write, so that a change that failed on a full disk is retried. */
+  #persist(epochs: readonly number[], starts: readonly number[]): void {
     writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, starts))
     this.#epochs = epochs
-    this.#starts = starts
-    this.#saved()
+    this.#startOffsets = starts
+    this.#markSaved()
   }
 
-  #saved(): void {
+  #markSaved(): void {
     this.#hasFile = true
     this.#savedEpoch = this.latestEpoch
     this.#writtenEpoch = this.latestEpoch
@@ -220,7 +227,38 @@ function rowsOf(epochs: readonly number[], starts: readonly number[]): string[] 
   return epochs.map((epoch, i) => `${epoch} ${starts[i]}`)
 }
 
-/** What a power cut leaves of a new file that was not synced. */
+/** Whether a file is empty or all zeros, as a new, unsynced file can be after a power loss. */
 export function isBlank(bytes: Uint8Array): boolean {
   return bytes.every(byte => byte === 0)
+}
+
+export interface EpochStart {
+  readonly leaderEpoch: number
+  readonly baseOffset: number
+}
+
+/** Returns no epochs if the file is missing or corrupt. Same format as `leader-epoch-checkpoint`. Throws DiskError. */
+export function readCompactedEpochs(disk: Disk, directory: string): EpochStart[] {
+  const { rows } = readCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, 2)
+  return rows.map(([epoch, offset]) => ({ leaderEpoch: Number(epoch), baseOffset: Number(offset) }))
+}
+
+/**
+ * Call before compaction removes batches. Writes only after a leader change. Durable when it returns. Throws DiskError.
+ */
+export function saveCompactedEpochs(disk: Disk, directory: string, epochs: readonly EpochStart[]): void {
+  const rows = epochs.map(rowOf)
+  if (readCompactedEpochs(disk, directory).map(rowOf).join() === rows.join()) return
+  writeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, rows)
+}
+
+/** Call before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
+export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
+  const savedEpochs = readCompactedEpochs(disk, directory)
+  const retainedEpochs = savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
+  if (retainedEpochs.length < savedEpochs.length) saveCompactedEpochs(disk, directory, retainedEpochs)
+}
+
+function rowOf({ leaderEpoch, baseOffset }: EpochStart): string {
+  return `${leaderEpoch} ${baseOffset}`
 }

@@ -1,8 +1,8 @@
-// Errors of the log, such as AppendRefused, OffsetOutOfRange and LogCorrupt.
+// Errors of the log, such as AppendError, OffsetOutOfRange and LogCorrupt.
 import { DiskError } from '@streambus/base'
 
-/** Error names of the protocol that an append can end with; `@streambus/protocol` has their codes. */
-export type AppendRefusal =
+/** Error names of the protocol that an append can fail with; `@streambus/protocol` has their codes. */
+export type AppendErrorName =
   | 'CORRUPT_MESSAGE'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   | 'INVALID_PRODUCER_EPOCH'
@@ -13,11 +13,12 @@ export type AppendRefusal =
   | 'KAFKA_STORAGE_ERROR'
 
 /** The batch was not appended and nothing changed. */
-export class AppendRefused extends Error {
+export class AppendError extends Error {
+  // Callers may match on this released name.
   override readonly name = 'AppendRefused'
-  readonly errorName: AppendRefusal
+  readonly errorName: AppendErrorName
 
-  constructor(errorName: AppendRefusal, message: string, cause?: unknown) {
+  constructor(errorName: AppendErrorName, message: string, cause?: unknown) {
     super(message, { cause })
     this.errorName = errorName
   }
@@ -39,8 +40,8 @@ export class OffsetOutOfRange extends Error {
 }
 
 /**
- * Bytes that were durable once are no longer what was written. Nothing was cut: the file keeps its bytes (under
- * `quarantined` when it was renamed) and the partition stays offline until someone decides.
+ * Durable data is corrupt. The file is not truncated; `quarantined` is its new path if it was renamed. The partition
+ * then stays offline until an operator intervenes.
  */
 export class LogCorrupt extends Error {
   override readonly name = 'LogCorrupt'
@@ -49,15 +50,15 @@ export class LogCorrupt extends Error {
   readonly reason: string
   readonly quarantined: string | null
 
-  /** `way`: what to do about it, where it is not the same as for every log. */
+  /** `way` replaces the default remedy in the error message. */
   constructor(options: { path: string; position: number; reason: string; quarantined: string | null; way?: string }) {
     const { quarantined } = options
-    const usualWay =
+    const defaultRemedy =
       quarantined === null
         ? 'Its records cannot be served; restore the segment from a copy, or delete the records up to its end'
         : `The file is kept as ${quarantined} and the partition stays offline; restore the segment from a copy, ` +
           'or move the .corrupt file away to accept the loss of its records'
-    super(`${options.path} is corrupt at byte ${options.position}: ${options.reason}. ${options.way ?? usualWay}`)
+    super(`${options.path} is corrupt at byte ${options.position}: ${options.reason}. ${options.way ?? defaultRemedy}`)
     this.path = options.path
     this.position = options.position
     this.reason = options.reason
@@ -65,9 +66,7 @@ export class LogCorrupt extends Error {
   }
 }
 
-/**
- * A segment that could not be read a moment ago. It is tried again after a while; nothing of it is served until then.
- */
+/** A recent read of this segment failed. Its records are not served until a later retry succeeds. */
 export class SegmentOffline extends Error {
   override readonly name = 'SegmentOffline'
   readonly path: string
@@ -78,7 +77,7 @@ export class SegmentOffline extends Error {
   }
 }
 
-/** What was to be read later has been cut off the log meanwhile. */
+/** The records of a deferred read were truncated before they could be read. */
 export class RecordsGone extends Error {
   override readonly name = 'RecordsGone'
 
@@ -87,25 +86,28 @@ export class RecordsGone extends Error {
   }
 }
 
-/** The records are not readable now, whatever the reason; the log may be fine elsewhere. */
+/** Whether an error means that the requested records are unreadable. Other parts of the log may be intact. */
 export function isUnreadable(error: unknown): error is LogCorrupt | DiskError | SegmentOffline {
   return error instanceof LogCorrupt || error instanceof DiskError || error instanceof SegmentOffline
 }
 
-/** No space or no descriptors: the disk itself works. A failed cut, rename or sync is never only a shortage. */
-export function isShortage(error: DiskError): boolean {
-  const isShort = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
-  return isShort && (error.operation === 'write' || error.operation === 'open')
+/**
+ * Whether a write or open failed only for lack of disk space or file descriptors. A failed truncate, rename or fsync
+ * always counts as a disk failure.
+ */
+export function isResourceExhausted(error: DiskError): boolean {
+  const isExhaustionCode = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
+  return isExhaustionCode && (error.operation === 'write' || error.operation === 'open')
 }
 
 export function isOutOfDescriptors(error: unknown): boolean {
   return error instanceof DiskError && ['EMFILE', 'ENFILE'].includes(error.code)
 }
 
-const TAKES_ROOM = ['write', 'open', 'lock', 'mkdir']
+const ALLOCATING_OPERATIONS = ['write', 'open', 'lock', 'mkdir']
 
-/** The disk has no room, and only that: what was tried may be tried again when something was dropped. */
+/** Whether an operation failed only because the disk is full, so that it can be retried once space is freed. */
 export function isDiskFull(error: unknown): boolean {
-  if (!(error instanceof DiskError) || !TAKES_ROOM.includes(error.operation)) return false
+  if (!(error instanceof DiskError) || !ALLOCATING_OPERATIONS.includes(error.operation)) return false
   return error.code === 'ENOSPC' || error.code === 'EDQUOT'
 }

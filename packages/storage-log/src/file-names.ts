@@ -1,7 +1,10 @@
 // Builds and parses Kafka's names of log files and partition directories.
 export type LogFileKind = 'log' | 'index' | 'timeindex' | 'txnindex' | 'snapshot'
 
-const PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
+export const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
+/** The kinds of files that make up a segment, the data file first. */
+export const SEGMENT_KINDS = ['log', ...INDEX_KINDS] as const
+const LOG_FILE_NAME_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const LOG_START_FILE = 'log-start-offset'
@@ -9,30 +12,30 @@ export const LOG_START_COPY = 'log-start-offset.copy'
 export const COMPACTION_GAPS_FILE = 'compaction-gaps'
 export const COMPACTED_EPOCHS_FILE = 'compacted-epochs'
 export const LOST_RANGES_FILE = 'lost-ranges'
-/** Leftovers of an interrupted replace or delete; they hold nothing that is not elsewhere or unwanted. */
+/** The suffixes of files left by an interrupted replacement or deletion. They are safe to delete. */
 export const LEFTOVER_SUFFIXES = ['.tmp', '.part', '.cleaned', '.deleted'] as const
-/** A segment that failed its checks and waits for a decision. */
+/** The suffix of a quarantined segment, which an operator must restore or remove. */
 export const CORRUPT_SUFFIX = '.corrupt'
 
-/** In a log directory: the one log that is no partition's, and what lies beside it. */
+/** The subdirectory of a log directory that holds the metadata log, its snapshots and the Raft vote. */
 export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
-/** In a log directory: the console's history, which may be deleted and is not backed up. */
+/** The subdirectory of a log directory that holds the console's history. It may be deleted and is not backed up. */
 export const HISTORY_DIRECTORY = '.history'
 
-/** Kafka's name: the base offset in 20 digits, so that names sort like offsets. */
+/** Builds a file name as Kafka does: the base offset is padded to 20 digits, so that names sort by offset. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {
   return `${String(baseOffset).padStart(20, '0')}.${kind}`
 }
 
-/** What a recovery cut off although whole batches were in it, kept for whoever misses them. */
+/** The name of the file in which recovery saves a truncated tail, for inspection by an operator. */
 export function tornFileName(baseOffset: number, position: number): string {
   return `${logFileName(baseOffset, 'log')}.${position}.torn`
 }
 
-/** Null for a name that is none of ours. */
+/** Returns null unless the name is that of a segment, index or producer snapshot file. */
 export function parseLogFileName(name: string): { baseOffset: number; kind: LogFileKind } | null {
-  const match = PATTERN.exec(name)
+  const match = LOG_FILE_NAME_PATTERN.exec(name)
   if (match === null) return null
   const baseOffset = Number(match[1])
   return Number.isSafeInteger(baseOffset) ? { baseOffset, kind: match[2] as LogFileKind } : null

@@ -1,4 +1,4 @@
-// Checks what a follower has fetched from its leader, and fills the gaps that compaction has left there.
+// Validates the batches that a follower fetched from its leader, and fills compaction gaps with empty batches.
 import {
   BASE_TIMESTAMP_AT,
   computeCrc,
@@ -15,56 +15,56 @@ import {
   recomputeCrc,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
-import { AppendRefused } from './errors.ts'
+import { AppendError } from './errors.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
-/** The offsets of one batch are relative to its first in 32 bits. */
+/** The most offsets that one filler batch can span, because the last offset delta is an int32. */
 const GAP_MAX = 2 ** 31 - 1
 
 export interface RunLimits {
-  /** Where the log ends that they are for. */
+  /** The follower's log end offset. */
   readonly endOffset: number
   /** Epoch of the leader that sent the bytes; no batch in its log is newer. */
   readonly leaderEpoch: number
   /** Leader epoch of the preceding batch. */
   readonly latestEpoch: number
-  /** A run takes no more, unless its first batch does. */
+  /** The maximum size of a run of batches. Its first batch may exceed it. */
   readonly bytesMax: number
   readonly offsetMax: number
 }
 
 /**
- * Where the batches end that can be written as one piece from `start` on: they follow each other without a gap.
- * `first` becomes the header of the first one. Throws AppendRefused for bytes that no leader can have in its log.
+ * Returns the end of the run that begins at `start`. A run is a series of batches without offset gaps, appended in one
+ * write. Reads the first batch's header into `first`. Throws AppendError if a batch is invalid.
  */
 export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits: RunLimits): number {
-  let end = checkedEnd(bytes, start, first, limits.latestEpoch)
-  if (first.baseOffset < limits.endOffset) throw refused(`offset ${first.baseOffset} is below ${limits.endOffset}`)
+  let end = validatedBatchEnd(bytes, start, first, limits.latestEpoch)
+  if (first.baseOffset < limits.endOffset) throw appendError(`offset ${first.baseOffset} is below ${limits.endOffset}`)
   const batch = new StoredBatch()
   let { leaderEpoch, lastOffset } = first
   while (end < bytes.length) {
-    const next = checkedEnd(bytes, end, batch, leaderEpoch)
-    if (batch.baseOffset <= lastOffset) throw refused(`offset ${batch.baseOffset} comes after ${lastOffset}`)
-    const isNext = batch.baseOffset === lastOffset + 1
-    if (!isNext || next - start > limits.bytesMax || batch.lastOffset > limits.offsetMax) break
+    const nextEnd = validatedBatchEnd(bytes, end, batch, leaderEpoch)
+    if (batch.baseOffset <= lastOffset) throw appendError(`offset ${batch.baseOffset} comes after ${lastOffset}`)
+    const isContiguous = batch.baseOffset === lastOffset + 1
+    if (!isContiguous || nextEnd - start > limits.bytesMax || batch.lastOffset > limits.offsetMax) break
     leaderEpoch = batch.leaderEpoch
     lastOffset = batch.lastOffset
-    end = next
+    end = nextEnd
   }
-  if (leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${leaderEpoch} is newer than its leader's`)
+  if (leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${leaderEpoch} is newer than its leader's`)
   return end
 }
 
 /**
- * The leader's filler may begin below the end of the follower's log. Returns the part of it that the follower lacks,
- * and null if `bytes` begin with any other batch. Throws AppendRefused as `runEnd` does.
+ * The leader's filler batch (see `fillerFor`) may begin below the follower's log end offset. Returns the part that the
+ * follower lacks, or null if `bytes` begin with any other batch. Throws AppendError as `runEnd` does.
  */
 export function restOfFiller(bytes: Buffer, limits: Omit<RunLimits, 'bytesMax' | 'offsetMax'>): Buffer | null {
   if (bytes.length < HEADER_BYTES || !isFiller(bytes) || readBaseOffset(bytes, 0) >= limits.endOffset) return null
   const batch = new StoredBatch()
-  checkedEnd(bytes, 0, batch, limits.latestEpoch)
+  validatedBatchEnd(bytes, 0, batch, limits.latestEpoch)
   if (batch.lastOffset < limits.endOffset) return null
-  if (batch.leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${batch.leaderEpoch} is newer than its leader's`)
+  if (batch.leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${batch.leaderEpoch} is newer than its leader's`)
   return fillerFor(limits.endOffset, batch.lastOffset + 1, batch.leaderEpoch)
 }
 
@@ -72,23 +72,24 @@ function isFiller(bytes: Buffer): boolean {
   return readSizeInBytes(bytes, 0) === HEADER_BYTES && readProducerId(bytes, 0) < 0
 }
 
-function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: number): number {
-  if (bytes.length - at < HEADER_BYTES) throw refused('a batch header is truncated')
-  batch.read(bytes, at)
-  const end = at + batch.sizeBytes
-  if (!batch.isPlausible || end > bytes.length) throw refused('the bytes are not a whole batch')
-  if (batch.leaderEpoch < epochMin) throw refused(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
-  if (computeCrc(bytes, at, end) !== batch.crc) throw refused(`the batch at offset ${batch.baseOffset} is corrupt`)
+function validatedBatchEnd(bytes: Buffer, position: number, batch: StoredBatch, epochMin: number): number {
+  if (bytes.length - position < HEADER_BYTES) throw appendError('a batch header is truncated')
+  batch.read(bytes, position)
+  const end = position + batch.sizeBytes
+  if (!batch.isPlausible || end > bytes.length) throw appendError('the bytes are not a whole batch')
+  if (batch.leaderEpoch < epochMin) throw appendError(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
+  if (computeCrc(bytes, position, end) !== batch.crc)
+    throw appendError(`the batch at offset ${batch.baseOffset} is corrupt`)
   return end
 }
 
-function refused(what: string): AppendRefused {
-  return new AppendRefused('CORRUPT_MESSAGE', `from the leader: ${what}`)
+function appendError(reason: string): AppendError {
+  return new AppendError('CORRUPT_MESSAGE', `from the leader: ${reason}`)
 }
 
 /**
- * An empty batch for the offsets [from, until), as far as one can reach, as compaction leaves it where it has to. A
- * start after a crash can then still tell damage by offsets that do not follow each other.
+ * Builds a filler: an empty batch that spans the offsets [from, until), or as many as one batch can. It closes a
+ * compaction gap, so that crash recovery can still treat non-consecutive offsets as corruption.
  */
 export function fillerFor(from: number, until: number, leaderEpoch: number): Buffer {
   const bytes = Buffer.alloc(HEADER_BYTES)
@@ -96,7 +97,7 @@ export function fillerFor(from: number, until: number, leaderEpoch: number): Buf
   bytes.writeInt32BE(HEADER_BYTES - PREFIX_BYTES, LENGTH_AT)
   bytes.writeInt8(MAGIC, MAGIC_AT)
   bytes.writeInt32BE(Math.min(until - from, GAP_MAX) - 1, LAST_OFFSET_DELTA_AT)
-  // No timestamps, and no producer.
+  // Set the timestamps and the producer fields to −1.
   bytes.fill(0xff, BASE_TIMESTAMP_AT, RECORD_COUNT_AT)
   recomputeCrc(bytes, 0, bytes.length)
   return bytes

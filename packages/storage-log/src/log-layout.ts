@@ -1,41 +1,40 @@
-// Changes the files of a log (new segments, deletion, truncation, snapshots) so that a crash does no harm.
+// Crash-safe changes to a log's files: segment rolls, deletion, truncation and producer snapshots.
 import { assert, type Clock, type DiskWork } from '@streambus/base'
-import { saveCompactedEpochs, truncateCompactedEpochs } from './compacted-epochs.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
-import type { EpochCache } from './epoch-cache.ts'
+import { type EpochCache, saveCompactedEpochs, truncateCompactedEpochs } from './epoch-cache.ts'
 import { LogCorrupt } from './errors.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRanges } from './lost-ranges.ts'
 import { findAborted, loadProducerState, type ReplayOptions } from './producer/producer-replay.ts'
+import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
-import type { SnapshotFiles } from './producer/snapshot-files.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
-import { createSegment, deleteSegment, listTorn } from './segment/segment-life.ts'
+import { createSegment, deleteSegment, listTornFiles } from './segment/segment-lifecycle.ts'
 import { SegmentList } from './segment/segment-list.ts'
 
 /**
- * So much of a log may be replayed for the producer state at a start after a crash, besides what came since the last
- * checkpoint: it is soon walked, and a snapshot costs syncs.
+ * A checkpoint writes a producer snapshot only after the log has grown by this much. Replaying less after a crash is
+ * fast, whereas a snapshot costs fsyncs.
  */
 export const REPLAY_BYTES_MAX = 4 * 1024 * 1024
 
-/** A start reads so much of a log in less time than a stop needs to sync a snapshot. */
-const REPLAYED_BYTES = 64 * 1024
+/** Replaying this much of a log at startup is faster than fsyncing a producer snapshot at shutdown. */
+const CLEAN_REPLAY_BYTES_MAX = 64 * 1024
 
 export interface LogLayoutOptions {
   readonly clock: Clock
-  /** Called before the end of the log moves below what may be checkpointed as durable. */
+  /** Called before the log end offset may drop below the checkpointed recovery point. */
   readonly lowerRecoveryPoint: (offset: number) => void
   readonly expirationMs: () => number
 }
 
 /**
- * What a log consists of on disk, and every change of it that is not an append: each is durable when it returns, and
- * a crash in the middle leaves the state before or after it. Throws DiskError.
+ * A log's files, and all changes to them except appends. Each change is durable when it returns, and a crash during it
+ * leaves the old or the new state. Methods throw DiskError.
  */
 export class LogLayout {
   readonly segments: SegmentList
@@ -48,11 +47,11 @@ export class LogLayout {
   readonly #gaps: CompactionGaps
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
-  readonly #start: LogStart
-  /** Asked for once: only a start makes more of them. */
-  #torn: readonly string[] | null = null
+  readonly #logStart: LogStart
+  /** The names of the `.torn` files. They are listed only once, because only recovery creates them. */
+  #tornFileNames: readonly string[] | null = null
   #sizeAtSnapshot: number
-  /** So much of the active segment the newest snapshot covers at least. */
+  /** A lower bound of the active segment's bytes that the latest producer snapshot covers. */
   #snapshotBytes = 0
 
   constructor(context: SegmentContext, recovered: RecoveredLog, options: LogLayoutOptions) {
@@ -64,26 +63,24 @@ export class LogLayout {
     this.producers = recovered.producers
     this.lost = recovered.lost
     this.#gaps = recovered.gaps
-    this.#start = new LogStart(context.disk, context.directory, recovered.logStartOffset)
+    this.#logStart = new LogStart(context.disk, context.directory, recovered.logStartOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
   }
 
   get logStartOffset(): number {
-    return this.#start.offset
+    return this.#logStart.offset
   }
 
-  /** Ahead of `logStartOffset` while a deletion is being prepared. */
+  /** The log start offset on disk. It is ahead of `logStartOffset` while a deletion is being prepared. */
   get storedStartOffset(): number {
-    return this.#start.storedOffset
+    return this.#logStart.storedOffset
   }
 
   get active(): Segment {
     return this.segments.active
   }
 
-  /**
-   * Lets a start after a crash begin near the end: indexes, and a producer snapshot if much was written since the last.
-   */
+  /** Saves the indexes and leader epochs, and a producer snapshot if one is due, to shorten crash recovery. */
   saveCaches(): void {
     this.active.saveIndexes(false)
     this.epochs.save()
@@ -91,14 +88,15 @@ export class LogLayout {
   }
 
   /**
-   * Before a clean stop. Thousands of syncs less: most logs have written little since their last snapshot, and a start
-   * reads that again. Without one at or above the active segment, producers of deleted records would be forgotten.
+   * Prepares a clean shutdown. It skips the producer snapshot if startup has little to replay, which saves thousands of
+   * fsyncs. A snapshot at or above the active segment's base offset is required, or producers of deleted records would
+   * be lost.
    */
-  saveForStart(): void {
+  saveForShutdown(): void {
     const { baseOffset, sizeBytes } = this.active
     this.active.dropReserve()
-    const isKnownBelow = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
-    if (!isKnownBelow || sizeBytes - this.#snapshotBytes > REPLAYED_BYTES) this.saveSnapshot()
+    const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
+    if (!hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX) this.saveSnapshot()
     this.active.saveIndexes(true)
     this.epochs.save()
   }
@@ -110,48 +108,48 @@ export class LogLayout {
   }
 
   /**
-   * Snapshot → indexes → leader epochs → create new → sync directory → publish. The old segment must be synced: so only
-   * the last one can be torn.
+   * Rolls a new segment, after saving the producer snapshot, indexes and leader epochs. The old segment must already be
+   * fsynced, so that only the last segment can have a torn tail.
    */
   roll(nowMs: number): void {
-    const old = this.active
-    old.dropReserve()
+    const oldSegment = this.active
+    oldSegment.dropReserve()
     this.saveSnapshot()
-    old.saveIndexes(true)
+    oldSegment.saveIndexes(true)
     this.epochs.save()
-    this.segments.push(createSegment(this.#context, old.endOffset, nowMs))
+    this.segments.push(createSegment(this.#context, oldSegment.endOffset, nowMs))
     this.#snapshotBytes = 0
-    old.seal()
+    oldSegment.seal()
   }
 
-  /** `moveLogStart(offset)` will find this on the disk. Throws DiskError. */
+  /** Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. Throws DiskError. */
   storeLogStart(offset: number): DiskWork {
-    return this.#start.store(offset)
+    return this.#logStart.store(offset)
   }
 
   moveLogStart(offset: number): void {
-    this.#start.raise(offset)
+    this.#logStart.raise(offset)
     this.epochs.truncateFromStart(offset)
     this.lost.truncateFromStart(offset)
   }
 
   copyLogStart(): void {
-    this.#start.saveCopy()
+    this.#logStart.saveCopy()
   }
 
-  /** No file changes its name any more. */
+  /** Cancels pending log start writes, so that no file is renamed after the log is closed. */
   close(): void {
-    this.#start.abandon()
+    this.#logStart.abandon()
   }
 
-  /** Whether the oldest segment lies below the log start as a whole, and is not the active one. */
+  /** Whether the oldest segment is inactive and entirely below the log start offset. */
   get isFirstDeleted(): boolean {
     return this.segments.count > 1 && this.segments.first.endOffset <= this.logStartOffset
   }
 
   /**
-   * Takes away the files of the oldest segment, which lies below the log start. That was durable first: whatever of the
-   * unlinks reaches the disk, what is left is dropped at the next start. Returns its bytes.
+   * Deletes the oldest segment, which must be below the log start offset, and returns its size. That offset is already
+   * durable, so recovery deletes any file that a crash leaves.
    */
   deleteFirst(): number {
     assert(this.isFirstDeleted, 'a segment goes when the log starts behind it')
@@ -164,9 +162,9 @@ export class LogLayout {
 
   /**
    * Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. If it is too high,
-   * `cutAt(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
+   * `truncateTo(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
    */
-  checkCut(offset: number): void {
+  checkTruncation(offset: number): void {
     const index = this.segments.floorIndex(offset - 1)
     const segment = this.segments.all[index] as Segment
     const position = segment.positionOf(offset - 1)
@@ -184,71 +182,71 @@ export class LogLayout {
     }
   }
 
-  /** Cuts everything from the batch that contains `offset`, which is above the first segment's base. */
-  cutAt(offset: number, nowMs: number): void {
+  /** Truncates the log from the batch that contains `offset`, which must be above the first segment's base offset. */
+  truncateTo(offset: number, nowMs: number): void {
     const endOffset = this.#batchStart(offset)
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, endOffset)
     this.#options.lowerRecoveryPoint(endOffset)
     this.isPartlyTruncated = true
-    this.#cutOff(this.segments.removeFrom(offset))
+    this.#deleteNewestFirst(this.segments.removeFrom(offset))
     const { active } = this
-    const wasEnded = !active.isActive
+    const wasInactive = !active.isActive
     active.isActive = true
     const position = active.positionOf(offset)
     active.truncateTo(position >= 0 ? position : active.sizeBytes)
     active.syncNow()
-    // Compaction may have left gaps in an ended segment, and a start takes those of the last one for damage; and a gap
-    // before the cut: offsets go on behind it.
-    if (active.endOffset < endOffset || (wasEnded && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
-    // The log start may lie inside a batch that just went as a whole.
-    this.#start.reset(Math.min(this.logStartOffset, endOffset))
-    this.#truncated(nowMs)
+    // Roll a new segment if the truncation ends in a compaction gap, because offsets must continue after it. Also roll
+    // if the segment was inactive: it may have gaps, which recovery treats as corruption in the last segment.
+    if (active.endOffset < endOffset || (wasInactive && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
+    // The log start offset may have been inside the batch that was just removed.
+    this.#logStart.reset(Math.min(this.logStartOffset, endOffset))
+    this.#finishTruncation(nowMs)
   }
 
-  /** Drops all records; the next one gets `offset`. */
+  /** Deletes all records, and restarts the log at `offset`. */
   restartAt(offset: number, nowMs: number): void {
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, 0)
     this.#options.lowerRecoveryPoint(0)
     this.isPartlyTruncated = true
-    // Upwards the log start goes first: after a crash, the next start drops what lies below it. Downwards it goes last:
-    // records that were deleted must not come back.
-    const isUpwards = offset > this.logStartOffset
-    if (isUpwards) this.#start.storeNow(offset)
-    // Before the segments: what a snapshot knows of the old records must not be taken for the state of the new ones.
+    // A higher log start offset is stored first, so that crash recovery deletes the records below it. A lower one is
+    // stored last, so that deleted records cannot reappear.
+    const raisesLogStart = offset > this.logStartOffset
+    if (raisesLogStart) this.#logStart.storeNow(offset)
+    // Delete the producer snapshots before the segments, so that old producer state is never applied to new records.
     this.snapshots.dropAbove(-1)
-    const removed = this.segments.all
-    const isBelowStart = ({ endOffset }: Segment): boolean => isUpwards && endOffset <= offset
-    this.#cutOff(removed.filter(segment => !isBelowStart(segment)))
-    for (const segment of removed) if (isBelowStart(segment)) this.#delete(segment)
+    const removedSegments = this.segments.all
+    const isBelowStart = ({ endOffset }: Segment): boolean => raisesLogStart && endOffset <= offset
+    this.#deleteNewestFirst(removedSegments.filter(segment => !isBelowStart(segment)))
+    for (const segment of removedSegments) if (isBelowStart(segment)) this.#delete(segment)
     this.segments.reset(createSegment(this.#context, offset, nowMs))
-    this.#start.reset(offset)
-    if (isUpwards) this.lost.truncateFromStart(offset)
+    this.#logStart.reset(offset)
+    if (raisesLogStart) this.lost.truncateFromStart(offset)
     // The records that come next may be of an earlier epoch than those that were dropped.
     this.epochs.truncateFromEnd(0)
-    this.#truncated(nowMs)
+    this.#finishTruncation(nowMs)
   }
 
   /**
-   * Puts what a compaction round has cleaned in the place of its segments. False, and its files are gone, when they
-   * are not what it read any more.
+   * Replaces segments with their cleaned segment. Returns false and deletes the cleaned files if the segments have
+   * changed since compaction read them.
    */
   swapIn(group: CleanedGroup, nowMs: number): boolean {
     const { disk, directory } = this.#context
-    const replaced = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
+    const replacedSegments = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
     this.#gaps.record([group], this.segments.all)
-    const ended = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
-    const starts = ended.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
-    saveCompactedEpochs(disk, directory, starts)
-    for (const segment of replaced) segment.release()
+    const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
+    const epochStarts = earlierEpochs.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
+    saveCompactedEpochs(disk, directory, epochStarts)
+    for (const segment of replacedSegments) segment.release()
     if (!swapIn(disk, directory, group)) return false
-    const createdMs = replaced[0]?.createdMs ?? nowMs
-    const cleaned = new Segment(this.#context, { ...group, createdMs })
-    cleaned.writtenMs = replaced.at(-1)?.writtenMs ?? createdMs
-    cleaned.lastAppendMs = replaced.at(-1)?.lastAppendMs ?? -1
-    this.segments.replace(replaced, cleaned)
+    const createdMs = replacedSegments[0]?.createdMs ?? nowMs
+    const cleanedSegment = new Segment(this.#context, { ...group, createdMs })
+    cleanedSegment.writtenMs = replacedSegments.at(-1)?.writtenMs ?? createdMs
+    cleanedSegment.lastAppendMs = replacedSegments.at(-1)?.lastAppendMs ?? -1
+    this.segments.replace(replacedSegments, cleanedSegment)
     return true
   }
 
@@ -261,64 +259,65 @@ export class LogLayout {
    */
   abortedBetween(fromOffset: number, untilOffset: number): AbortedTransaction[] {
     const { segments } = this
-    const found: AbortedTransaction[] = []
+    const transactions: AbortedTransaction[] = []
     for (let i = segments.floorIndex(fromOffset); i < segments.count; i++) {
       const segment = segments.use(i)
-      // What was just found counts, not what the segment remembers of it: it may have been evicted meanwhile.
+      // Use the result of `loadAborted` directly, because the segment's cached copy may already be evicted.
       for (const transaction of segment.aborted ?? this.loadAborted(segment, this.#options.clock.wallMs())) {
-        if (transaction.lastOffset >= fromOffset && transaction.firstOffset < untilOffset) found.push(transaction)
-        if (transaction.lastStableOffset >= untilOffset) return found
+        if (transaction.lastOffset >= fromOffset && transaction.firstOffset < untilOffset)
+          transactions.push(transaction)
+        if (transaction.lastStableOffset >= untilOffset) return transactions
       }
     }
-    return found
+    return transactions
   }
 
   /**
-   * Where the oldest transaction begins that was open when the log ended at `offset`; −1: none was. Reads the log from
-   * the newest snapshot below on, if there were transactions at all. Throws LogCorrupt, DiskError.
+   * The first offset of the oldest transaction that was open at `offset`, or −1. If the log has transactions, this
+   * replays it from the latest producer snapshot before `offset`. Throws LogCorrupt, DiskError.
    */
   undecidedAt(offset: number, nowMs: number): number {
     if (!this.producers.hasTransactions) return -1
-    return loadProducerState(this.#replay(nowMs), offset).firstUndecidedOffset
+    return loadProducerState(this.#replayOptions(nowMs), offset).firstUndecidedOffset
   }
 
-  /** Finds out the aborted transactions of a segment. Throws LogCorrupt. */
+  /** Rebuilds a segment's list of aborted transactions by replaying the log. Throws LogCorrupt. */
   loadAborted(segment: Segment, nowMs: number): readonly AbortedTransaction[] {
-    const aborted = findAborted(this.#replay(nowMs), segment)
+    const aborted = findAborted(this.#replayOptions(nowMs), segment)
     segment.setAborted(aborted)
     return aborted
   }
 
   #beginSegmentAt(offset: number, nowMs: number): void {
-    const old = this.active
-    const hasGap = old.endOffset < offset
-    old.endOffset = offset
-    if (hasGap) this.#gaps.record([old], this.segments.all)
-    if (old.aborted === null) this.loadAborted(old, nowMs)
-    old.saveIndexes(true)
+    const oldSegment = this.active
+    const hasGap = oldSegment.endOffset < offset
+    oldSegment.endOffset = offset
+    if (hasGap) this.#gaps.record([oldSegment], this.segments.all)
+    if (oldSegment.aborted === null) this.loadAborted(oldSegment, nowMs)
+    oldSegment.saveIndexes(true)
     this.epochs.save()
     this.segments.push(createSegment(this.#context, offset, nowMs))
-    old.seal()
+    oldSegment.seal()
   }
 
-  #truncated(nowMs: number): void {
+  #finishTruncation(nowMs: number): void {
     const { endOffset } = this.active
     this.#snapshotBytes = 0
     this.epochs.truncateFromEnd(endOffset)
     this.#gaps.truncateFromEnd(endOffset)
     this.snapshots.dropAbove(endOffset)
-    const replay = this.#replay(nowMs)
+    const replay = this.#replayOptions(nowMs)
     this.producers = loadProducerState(replay, endOffset)
     if (this.active.aborted === null) this.loadAborted(this.active, nowMs)
     this.isPartlyTruncated = false
   }
 
-  #replay(nowMs: number): ReplayOptions {
+  #replayOptions(nowMs: number): ReplayOptions {
     const expirationMs = this.#options.expirationMs()
     return { segments: this.segments.all, snapshots: this.snapshots, nowMs, expirationMs }
   }
 
-  /** Where the batch begins that contains `offset`: a cut takes it as a whole. */
+  /** The base offset of the batch that contains `offset`. Truncation removes whole batches. */
   #batchStart(offset: number): number {
     const segment = this.segments.all[this.segments.floorIndex(offset)] as Segment
     const position = segment.positionOf(offset)
@@ -327,18 +326,20 @@ export class LogLayout {
     return segment.advance(scanner) ? Math.min(offset, scanner.batch.baseOffset) : offset
   }
 
-  /** Newest first, one by one: whatever a power cut leaves must have no hole. */
-  #cutOff(segments: readonly Segment[]): void {
+  /**
+   * Deletes segments newest first, with a directory fsync each, so that a power loss cannot leave a hole in the log.
+   */
+  #deleteNewestFirst(segments: readonly Segment[]): void {
     for (const segment of segments.toReversed()) {
       this.#delete(segment)
       this.#syncDirectory()
     }
   }
 
-  /** Not synced. */
+  /** Deletes a segment's files without fsyncing the directory. */
   #delete(segment: Segment): void {
-    this.#torn ??= listTorn(this.#context)
-    deleteSegment(this.#context, segment, this.#torn)
+    this.#tornFileNames ??= listTornFiles(this.#context)
+    deleteSegment(this.#context, segment, this.#tornFileNames)
   }
 
   #syncDirectory(): void {

@@ -1,113 +1,107 @@
-// Reads records from the segments of one log, and takes segments that cannot be read out of service for a while.
+// Reads records from the segments of one log, and temporarily marks unreadable segments offline.
 import { type Clock, DiskError } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
-import type { ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
+import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
-import { type DamageListener, ReadCheck } from './read-check.ts'
-import type { ReadHost } from './segment/late-read.ts'
-import { emptyRead, FRESH_BUFFERS, readBatches } from './segment/read.ts'
+import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
+import { emptyRead, type ReadHost, readBatches, UNPOOLED_BUFFERS } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
-
-export interface LogReaderOptions {
-  readonly clock: Clock
-  readonly probe: LogProbe
-  readonly buffers?: ReadBufferPool
-}
 
 export class LogReader implements ReadHost {
   readonly #segments: SegmentList
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
-  /** Null: nobody wants to know of damage, and readers check what they get. */
-  #check: { readonly of: ReadCheck; readonly onDamage: DamageListener } | null = null
+  /** Null until a corruption listener is set. While it is null, reads leave CRC verification to consumers. */
+  #verification: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
-  #lastIn: Segment | null = null
+  #lastSegment: Segment | null = null
   #lastPosition = 0
 
-  constructor(segments: SegmentList, { clock, probe, buffers }: LogReaderOptions) {
+  constructor(segments: SegmentList, { clock, probe, buffers }: Pick<LogOptions, 'clock' | 'probe' | 'buffers'>) {
     this.#segments = segments
     this.#clock = clock
     this.#probe = probe
-    this.pool = buffers ?? FRESH_BUFFERS
+    this.pool = buffers ?? UNPOOLED_BUFFERS
   }
 
-  /** From the first segment that has something at or after `fromOffset`. Throws as `attempt`. */
+  /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */
   read(options: ReadOptions): ReadResult {
-    const found = this.attempt(() => this.#read(options))
-    if (this.#check !== null && found.buffer !== null) this.#checkLast(found, found.buffer)
-    return found
+    const result = this.attempt(() => this.#read(options))
+    if (this.#verification !== null && result.buffer !== null) this.#verifyLastRead(result, result.buffer)
+    return result
   }
 
-  /** From now on batches are checked when they are first read. */
-  watch(onDamage: DamageListener): void {
-    this.#check ??= { of: new ReadCheck(this.#segments, { pool: this.pool, clock: this.#clock }), onDamage }
+  /** Enables CRC verification of each batch at its first read, and sets the corruption listener. */
+  onCorruption(listener: CorruptionListener): void {
+    this.#verification ??= { verifier: new ReadVerifier(this.#segments, this.pool, this.#clock), listener }
   }
 
   distrust(): void {
-    this.#check?.of.distrust()
+    this.#verification?.verifier.distrust()
   }
 
-  /** Checks all batches, in steps; see ReadCheck. The listener of `watch` hears of the first that is damaged. */
+  /** Verifies all batches in steps, and reports the first corrupt one to the corruption listener. */
   *checkAll(stepBytes: number): Generator<number, void> {
-    if (this.#check === null) return
+    if (this.#verification === null) return
     try {
-      yield* this.#check.of.all(stepBytes)
+      yield* this.#verification.verifier.all(stepBytes)
     } catch (error) {
-      if (isDamage(error)) this.#tell(error)
+      if (isCorruption(error)) this.#reportCorruption(error)
       else if (!(error instanceof DiskError)) throw error
     }
   }
 
-  /** Exact; looks at headers only. Throws as `attempt`. */
+  /** The exact size of the batches in an offset range. Reads only headers. Throws the errors of `attempt`. */
   bytesBetween(fromOffset: number, untilOffset: number): number {
     return this.attempt(() => this.#bytesBetween(fromOffset, untilOffset))
   }
 
   /** Runs a deferred read. */
-  readLater(read: () => number): void {
+  runDeferredRead(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
     this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
   }
 
   /**
-   * What cannot be read is left alone for a while: a dying disk must not be asked again by every consumer. Throws
-   * LogCorrupt or DiskError, and from then on SegmentOffline.
+   * Runs a read, and takes the segment offline for a while if it fails, so that consumers do not keep hitting a failing
+   * disk. Throws LogCorrupt or DiskError the first time, and SegmentOffline afterwards.
    */
   attempt<T>(read: () => T): T {
     try {
       return read()
     } catch (error) {
-      const segment = isDamage(error) ? this.#segments.takeOffline(error.path, error) : null
+      const segment = isCorruption(error) ? this.#segments.takeOffline(error.path, error) : null
       if (segment !== null) {
         this.#probe.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)
-        this.#tell(error as LogCorrupt | DiskError)
+        this.#reportCorruption(error as LogCorrupt | DiskError)
       }
       throw error
     }
   }
 
-  /** Only what is damaged is withheld: the rest of its segment can be read. */
-  #checkLast(found: ReadResult, batches: Buffer): void {
+  /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
+  #verifyLastRead(result: ReadResult, batches: Buffer): void {
     // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
-    if (!isInOrder(batches, this.#lastIn as Segment)) this.distrust()
+    if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
-      this.#check?.of.damageIn(this.#lastIn as Segment, position, position + found.bytes) ?? null
+      this.#verification?.verifier.findCorruption(this.#lastSegment as Segment, position, position + result.bytes) ??
+      null
     try {
-      const damage = this.attempt(check)
-      if (damage !== null && this.#tell(damage)) throw damage
+      const corruption = this.attempt(check)
+      if (corruption !== null && this.#reportCorruption(corruption)) throw corruption
     } catch (error) {
-      found.release()
+      result.release()
       throw error
     }
   }
 
-  #tell(error: LogCorrupt | DiskError): boolean {
+  #reportCorruption(error: LogCorrupt | DiskError): boolean {
     const segment = this.#segments.all.find(({ path }) => path === error.path)
-    return segment !== undefined && this.#check?.onDamage(error, segment.endOffset) === true
+    return segment !== undefined && this.#verification?.listener(error, segment.endOffset) === true
   }
 
   #read(options: ReadOptions): ReadResult {
@@ -117,11 +111,11 @@ export class LogReader implements ReadHost {
       const segment = this.#segments.use(i)
       const position = segment.positionOf(fromOffset)
       if (position < 0) continue
-      const found = readBatches(segment, position, this, options)
-      this.#lastIn = segment
+      const result = readBatches(segment, position, this, options)
+      this.#lastSegment = segment
       this.#lastPosition = position
-      if (found.buffer !== null) this.#probe.readBytes(found.buffer.length, this.#clock.monotonicMs() - startedMs)
-      return found
+      if (result.buffer !== null) this.#probe.readBytes(result.buffer.length, this.#clock.monotonicMs() - startedMs)
+      return result
     }
     return emptyRead(fromOffset)
   }
@@ -143,14 +137,18 @@ export class LogReader implements ReadHost {
 
 function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean {
   let nextOffset = baseOffset
-  for (let at = 0; at + HEADER_BYTES <= batches.length; at += Math.max(HEADER_BYTES, readSizeInBytes(batches, at))) {
-    if (readBaseOffset(batches, at) < nextOffset) return false
-    nextOffset = readLastOffset(batches, at) + 1
+  for (
+    let position = 0;
+    position + HEADER_BYTES <= batches.length;
+    position += Math.max(HEADER_BYTES, readSizeInBytes(batches, position))
+  ) {
+    if (readBaseOffset(batches, position) < nextOffset) return false
+    nextOffset = readLastOffset(batches, position) + 1
   }
   return nextOffset <= endOffset
 }
 
-/** Not a want of descriptors, which passes. */
-function isDamage(error: unknown): error is LogCorrupt | DiskError {
+/** Whether an error shows corrupt or unreadable data, as opposed to a temporary lack of file descriptors. */
+function isCorruption(error: unknown): error is LogCorrupt | DiskError {
   return error instanceof LogCorrupt || (error instanceof DiskError && error.operation === 'read')
 }

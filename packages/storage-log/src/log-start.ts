@@ -1,13 +1,13 @@
-// Stores the first valid offset of a log in a small file of its own.
-import { type Disk, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
+// Persists a partition's log start offset in its `log-start-offset` file.
+import { type Disk, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
 import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
 /**
- * The log start offset, kept in the partition's own directory so that DeleteRecords costs one small file and not the
- * checkpoint of the whole log directory. Offset null when it is missing or damaged, which `problem` tells apart;
- * the log directory's checkpoint may be older in either direction: a log can begin again below its old start.
- * Checkpoint format with a single line "offset".
+ * Reads the log start offset from the partition's own file, which has checkpoint format with the single line "offset".
+ * The file spares DeleteRecords a rewrite of the log directory's checkpoint. `offset` is null if the file is missing or
+ * corrupt; `problem` is set only if it is corrupt. The directory's checkpoint may be too low or too high, because a log
+ * can be reset below its old start.
  */
 export function readLogStart(
   disk: Disk,
@@ -23,108 +23,103 @@ export function readLogStart(
   return isOffset ? { offset, problem: null } : { offset: null, problem: 'it holds no offset' }
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Durably writes the log start offset. Throws DiskError. */
 export function writeLogStart(disk: Disk, directory: string, offset: number): void {
   writeCheckpoint(disk, `${directory}/${LOG_START_FILE}`, [String(offset)])
 }
 
 /**
- * The log start of an open log, in memory and on the disk. The file may be ahead: `store` brings it there while the
- * event loop does other things, so that `raise` finds nothing to wait for.
+ * The log start offset of an open log, in memory and on disk. The file may be ahead of memory: `store` writes it
+ * asynchronously, so that `raise` need not block.
  */
 export class LogStart {
   readonly #disk: Disk
   readonly #directory: string
   #offset: number
-  /** What the file says, as far as it is above `offset`, and what it will say after a power cut at least. */
-  #stored: number
-  #durable: number
+  /** The offset in the file, which may be ahead of `offset`, and the offset that is known to survive a power loss. */
+  #storedOffset: number
+  #durableOffset: number
   /** Numbers the temporary files of `store`, because several calls may be in flight. */
   #storeCount = 0
-  /** Counts what ends every `store` that is under way. */
+  /** Incremented to cancel all `store` calls in flight. */
   #resetCount = 0
 
   constructor(disk: Disk, directory: string, offset: number) {
     this.#disk = disk
     this.#directory = directory
     this.#offset = offset
-    this.#stored = offset
-    this.#durable = offset
+    this.#storedOffset = offset
+    this.#durableOffset = offset
   }
 
   get offset(): number {
     return this.#offset
   }
 
-  /** Where the log starts when it is opened again. */
+  /** The log start offset on disk, which applies when the log is reopened. */
   get storedOffset(): number {
-    return this.#stored
+    return this.#storedOffset
   }
 
-  /** The log starts at `offset` or above after every power cut, once this is done. Throws DiskError. */
+  /** Durably raises the stored offset to at least `offset`, with asynchronous fsyncs. Throws DiskError. */
   *store(offset: number): DiskWork {
-    if (offset <= this.#durable) return
+    if (offset <= this.#durableOffset) return
     const resetCount = this.#resetCount
-    if (offset > this.#stored) {
-      const temporary = this.#writeTemporary(offset)
-      yield () => syncedFile(this.#disk, temporary)
-      if (resetCount !== this.#resetCount || offset <= this.#stored) {
-        if (this.#disk.exists(temporary)) this.#disk.unlink(temporary)
+    if (offset > this.#storedOffset) {
+      const temporaryPath = this.#writeTemporary(offset)
+      yield () => syncedFile(this.#disk, temporaryPath)
+      if (resetCount !== this.#resetCount || offset <= this.#storedOffset) {
+        if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
       } else {
-        this.#disk.rename(temporary, `${this.#directory}/${LOG_START_FILE}`)
-        this.#stored = offset
+        this.#disk.rename(temporaryPath, `${this.#directory}/${LOG_START_FILE}`)
+        this.#storedOffset = offset
       }
     }
     if (resetCount !== this.#resetCount) return
-    const stored = this.#stored
+    const storedOffset = this.#storedOffset
     yield () => syncedDirectory(this.#disk, this.#directory)
-    if (resetCount === this.#resetCount) this.#durable = Math.max(this.#durable, stored)
+    if (resetCount === this.#resetCount) this.#durableOffset = Math.max(this.#durableOffset, storedOffset)
   }
 
-  /** As `store`, and it blocks until then. Throws DiskError. */
+  /** The blocking version of `store`. Throws DiskError. */
   storeNow(offset: number): void {
-    if (offset > this.#durable) this.#write(Math.max(offset, this.#stored))
+    if (offset > this.#durableOffset) this.#write(Math.max(offset, this.#storedOffset))
   }
 
-  /** Upwards. Durable when it returns. Throws DiskError; then nothing has changed. */
+  /** Raises the log start offset. Durable when it returns. After a DiskError, nothing has changed. */
   raise(offset: number): void {
     this.storeNow(offset)
     this.#offset = offset
   }
 
-  /** Writes the second file, which recovery falls back on. Durable when it returns. Throws DiskError. */
+  /** Durably writes a backup copy of the log start offset file, which recovery falls back on. Throws DiskError. */
   saveCopy(): void {
     writeCheckpoint(this.#disk, `${this.#directory}/${LOG_START_COPY}`, [String(this.#offset)])
   }
 
-  /** After records were cut off, in either direction. Durable when it returns. Throws DiskError. */
+  /** Sets the offset, higher or lower, after a truncation. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
     this.abandon()
-    const copy = `${this.#directory}/${LOG_START_COPY}`
-    if (offset < this.#offset && this.#disk.exists(copy)) this.#disk.unlink(copy)
-    if (offset < this.#stored || offset > this.#durable) this.#write(offset)
+    const copyPath = `${this.#directory}/${LOG_START_COPY}`
+    if (offset < this.#offset && this.#disk.exists(copyPath)) this.#disk.unlink(copyPath)
+    if (offset < this.#storedOffset || offset > this.#durableOffset) this.#write(offset)
     this.#offset = offset
   }
 
-  /** Whatever is being stored no longer matters. */
+  /** Cancels the `store` calls in flight. */
   abandon(): void {
     this.#resetCount++
   }
 
   #writeTemporary(offset: number): string {
     const path = `${this.#directory}/${LOG_START_FILE}.${this.#storeCount++}.tmp`
-    const file = this.#disk.open(path, { create: true })
-    try {
-      file.write([checkpointBytes([String(offset)])], 0)
-    } finally {
-      file.close()
-    }
+    withFile(this.#disk, path, { create: true }, file => file.write([checkpointBytes([String(offset)])], 0))
     return path
   }
 
   #write(offset: number): void {
     writeLogStart(this.#disk, this.#directory, offset)
-    this.#stored = offset
-    this.#durable = offset
+    this.#storedOffset = offset
+    this.#durableOffset = offset
   }
 }

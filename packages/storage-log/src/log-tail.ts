@@ -7,16 +7,14 @@ import {
   isControl as isControlBatch,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
-import { checkBatchSize } from './batch-size.ts'
 import type { LogConfig } from './config.ts'
-import { AppendRefused, isDiskFull, isShortage } from './errors.ts'
-import { Flusher } from './flush/flusher.ts'
-import { Unsynced } from './flush/unsynced.ts'
+import { AppendError, isDiskFull, isResourceExhausted } from './errors.ts'
+import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
-import { readMarker } from './producer/producer-replay.ts'
+import { markerIn } from './producer/producer-replay.ts'
 import type { TransactionMarker } from './producer/producer-state.ts'
 import { MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
@@ -24,17 +22,17 @@ import { StoredBatch } from './segment/stored-batch.ts'
 /** Receives a transaction's first offset (−1 if unknown) and the offset of its marker. */
 export type MarkerListener = (firstOffset: number, markerOffset: number) => void
 
-/** Where a log grows. Whatever changes its files goes through `guarded`, so that no disk error is overlooked. */
+/** The write path of a log. All file changes go through `guarded`, so that no disk error is missed. */
 export class LogTail {
   readonly flusher: Flusher
   readonly #directory: string
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly #onFatal: (error: DiskError) => void
-  readonly #makeRoom: () => boolean
+  readonly #releaseReserve: () => boolean
   readonly #layout: LogLayout
   readonly #rollPolicy: RollPolicy
-  readonly #unsynced = new Unsynced()
+  readonly #unsyncedWrites = new UnsyncedWrites()
   readonly #writeParts: Uint8Array[] = [Buffer.alloc(0)]
   #config: LogConfig
   #endOffset: number
@@ -46,13 +44,13 @@ export class LogTail {
     this.#clock = options.clock
     this.#probe = options.probe
     this.#onFatal = options.onFatal
-    this.#makeRoom = options.makeRoom ?? (() => false)
+    this.#releaseReserve = options.makeRoom ?? (() => false)
     this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0, options.clock.skips)
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
     const name = basename(options.directory)
-    // A start has put back what belongs to this log. The rest is of files that somebody has taken away.
-    if (layout.segments.sizeBytes === 0) options.journal?.forget([name])
+    // The journal was already replayed, so any entries for an empty log belong to files that were removed.
+    if (layout.segments.sizeBytes === 0) options.journal?.invalidate([name])
     this.flusher = new Flusher({
       name,
       journal: options.journal ?? null,
@@ -87,23 +85,23 @@ export class LogTail {
     this.#rollPolicy.updateConfig(config)
   }
 
-  /** See Log. */
-  // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
+  /** Implements `Log.append`. */
+  // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   append(bytes: Buffer, start: number, end: number, batch: BatchSummary, options: AppendOptions): AppendResult {
     const { origin } = options
-    if (this.#state !== 'open') throw this.#notWritable()
+    if (this.#state !== 'open') throw this.#notWritableError()
     checkBatchSize(end - start, origin, this.#config)
     const isControl = isControlBatch(bytes, start)
     if (batch.producerId >= 0 && !isControl && origin === 'client') {
       const { producers } = this.#layout
-      const duplicateOf = producers.check(batch)
-      if (duplicateOf >= 0) {
-        const found = result('duplicate', duplicateOf, batch)
-        return producers.isLocated(batch) ? found : { ...found, baseOffset: -1 }
+      const originalLastOffset = producers.check(batch)
+      if (originalLastOffset >= 0) {
+        const duplicateResult = appendResult('duplicate', originalLastOffset, batch)
+        return producers.isCached(batch) ? duplicateResult : { ...duplicateResult, baseOffset: -1 }
       }
     }
     if (batch.isTransactional && !isControl && options.admission !== undefined) {
-      this.#layout.producers.checkAdmission(batch, options.admission)
+      this.#layout.producers.checkVerificationGuard(batch, options.admission)
     }
     const marker = isControl && batch.producerId >= 0 ? markerIn(bytes, start, batch) : null
     if (marker !== null) this.#layout.producers.checkMarker(marker)
@@ -111,7 +109,7 @@ export class LogTail {
     const baseOffset = this.#endOffset
     if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), origin)
     const { leaderEpoch } = options
-    this.#layout.epochs.follow(leaderEpoch, baseOffset)
+    this.#layout.epochs.recordBatch(leaderEpoch, baseOffset)
     stampOffsetAndEpoch(bytes, start, baseOffset, options.leaderEpoch)
     const { active } = this.#layout
     if (active.sizeBytes === 0) active.firstAppendMs = nowMs
@@ -126,36 +124,36 @@ export class LogTail {
     if (marker !== null) this.#applyMarker(marker, nowMs)
     else if (batch.producerId >= 0 && !isControl) this.#layout.producers.apply(batch, lastOffset, nowMs)
     this.flusher.wrote(writtenMs)
-    if (this.#unsynced.add(batch.recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.add(batch.recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
     this.#probe.appended(batch.recordCount, end - start, writtenMs - startedMs)
-    return result('appended', lastOffset, batch)
+    return appendResult('appended', lastOffset, batch)
   }
 
-  /** See Log. */
-  appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
-    if (this.#state !== 'open') throw this.#notWritable()
-    const first = new StoredBatch()
-    const own = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
-    const rest = restOfFiller(bytes, own)
-    if (rest !== null) this.#appendRun(rest, 0, rest.length, onMarker)
-    for (let at = rest === null ? 0 : HEADER_BYTES; at < bytes.length; ) {
+  /** Implements `Log.appendAsFollower`. */
+  appendAsFollower(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
+    if (this.#state !== 'open') throw this.#notWritableError()
+    const firstBatch = new StoredBatch()
+    const fillerLimits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
+    const remainingFiller = restOfFiller(bytes, fillerLimits)
+    if (remainingFiller !== null) this.#appendRun(remainingFiller, 0, remainingFiller.length, onMarker)
+    for (let position = remainingFiller === null ? 0 : HEADER_BYTES; position < bytes.length; ) {
       const { active, epochs } = this.#layout
       const bytesMax = this.#config.segmentBytes - active.sizeBytes
       const offsetMax = active.baseOffset + MAX_RELATIVE_OFFSET
       const { latestEpoch } = epochs
       const limits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch, bytesMax, offsetMax }
-      const end = runEnd(bytes, at, first, limits)
-      const { baseOffset } = first
+      const end = runEnd(bytes, position, firstBatch, limits)
+      const { baseOffset } = firstBatch
       while (this.#endOffset < baseOffset) {
-        const filler = fillerFor(this.#endOffset, baseOffset, first.leaderEpoch)
+        const filler = fillerFor(this.#endOffset, baseOffset, firstBatch.leaderEpoch)
         this.#appendRun(filler, 0, filler.length, onMarker)
       }
-      this.#appendRun(bytes, at, end, onMarker)
-      at = end
+      this.#appendRun(bytes, position, end, onMarker)
+      position = end
     }
   }
 
-  /** One write for all batches in `bytes[start, end)`, which follow each other and the log end. */
+  /** Appends the batches in `bytes[start, end)` with one write. Their offsets must be consecutive from the log end. */
   #appendRun(bytes: Buffer, start: number, end: number, onMarker: MarkerListener): void {
     const nowMs = this.#clock.wallMs()
     const batch = new StoredBatch()
@@ -166,10 +164,10 @@ export class LogTail {
     this.#layout.active.lastAppendMs = -1
     const writtenMs = this.#clock.monotonicMs()
     let recordCount = 0
-    for (let at = start; at < end; at += batch.sizeBytes) {
-      batch.read(bytes, at)
-      this.#layout.epochs.follow(batch.leaderEpoch, batch.baseOffset)
-      const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, at, batch) : null
+    for (let position = start; position < end; position += batch.sizeBytes) {
+      batch.read(bytes, position)
+      this.#layout.epochs.recordBatch(batch.leaderEpoch, batch.baseOffset)
+      const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, position, batch) : null
       if (marker !== null)
         onMarker(this.#layout.producers.get(batch.producerId)?.txnFirstOffset ?? -1, batch.baseOffset)
       this.#publish(batch, batch.lastOffset, batch.sizeBytes)
@@ -178,11 +176,11 @@ export class LogTail {
       recordCount += batch.recordCount
     }
     this.flusher.wrote(writtenMs)
-    if (this.#unsynced.add(recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.add(recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
     this.#probe.appended(recordCount, end - start, writtenMs - startedMs)
   }
 
-  /** See Log. */
+  /** Implements `Log.reserve`. */
   reserve(bytes: number): boolean {
     if (!this.isOpen) return false
     const { active } = this.#layout
@@ -192,37 +190,37 @@ export class LogTail {
       return true
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#writeFailed(error)
-      return this.#hasMadeRoom(error) && this.reserve(bytes)
+      this.#handleWriteError(error)
+      return this.#tryReleaseReserve(error) && this.reserve(bytes)
     }
   }
 
-  /** Asks for a sync when `flush.messages` or `flush.ms` says so. */
+  /** Requests an fsync if `flush.ms` has elapsed. */
   flushIfDue(nowMs: number): void {
-    if (this.#unsynced.isDue(nowMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.isDue(nowMs, this.#config)) this.requestCountedSync()
   }
 
   requestCountedSync(): void {
-    this.#unsynced.reset()
+    this.#unsyncedWrites.reset()
     this.flusher.request('limit')
   }
 
-  /** The handle of the file is needed elsewhere, and what only the journal has keeps it open. */
-  freeFile(): void {
+  /** Starts an fsync so that the active segment's descriptor can be evicted. Even journaled writes keep it open. */
+  syncForEviction(): void {
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
       if (error !== null) this.fail(error)
     })
   }
 
-  /** Rolls when `segment.ms` is over. True when it did. */
+  /** Rolls the active segment if `segment.ms` has elapsed. Returns true if it rolled. */
   maybeRoll(nowMs: number): boolean {
-    if (!this.isOpen || !this.#rollPolicy.isTimeOver(this.#layout.active, -1, nowMs)) return false
-    this.withRoom(() => this.roll(nowMs))
+    if (!this.isOpen || !this.#rollPolicy.isRollTimeElapsed(this.#layout.active, -1, nowMs)) return false
+    this.withReserve(() => this.roll(nowMs))
     return true
   }
 
-  /** What rolls is synced first: so only the last segment can be torn. */
+  /** Fsyncs and then rolls the active segment, so that only the last segment can have a torn tail. */
   roll(nowMs: number): void {
     this.guarded(() => {
       this.flusher.syncNow()
@@ -232,34 +230,36 @@ export class LogTail {
     this.#probe.rolled()
   }
 
-  /** After the log was cut. */
+  /** Updates the end offset and the flusher after a truncation. */
   truncated(): void {
     this.#endOffset = this.#layout.active.endOffset
     this.flusher.truncatedTo(this.#endOffset)
   }
 
-  /** No sync begins, and nothing is written any more. */
+  /** Stops all further writes and fsyncs. */
   close(): void {
     this.flusher.stop()
     if (this.isOpen) this.#state = 'closed'
   }
 
-  /** For what frees space, or lets retention free it. */
-  withRoom<T>(change: () => T): T {
+  /**
+   * Like `guarded`, but retries once with the reserved space if the disk is full. For changes that help to free space.
+   */
+  withReserve<T>(change: () => T): T {
     try {
       return this.guarded(change)
     } catch (error) {
-      if (!this.#hasMadeRoom(error)) throw error
+      if (!this.#tryReleaseReserve(error)) throw error
       return this.guarded(change)
     }
   }
 
-  /** For changes of files. A disk error in them is final, unless there was just no room: each can be tried again. */
+  /** Runs a file change. A disk error is fatal, except for a lack of space or descriptors, which may be retried. */
   guarded<T>(change: () => T): T {
     try {
       return change()
     } catch (error) {
-      if (error instanceof DiskError && !isShortage(error)) this.fail(error)
+      if (error instanceof DiskError && !isResourceExhausted(error)) this.fail(error)
       throw error
     }
   }
@@ -274,28 +274,28 @@ export class LogTail {
     try {
       this.#layout.active.write(this.#writeParts)
     } catch (error) {
-      const refused = this.#writeFailed(error)
-      if (origin === 'client' || !this.#hasMadeRoom(error)) throw refused
+      const appendError = this.#handleWriteError(error)
+      if (origin === 'client' || !this.#tryReleaseReserve(error)) throw appendError
       this.#write(bytes, start, end, 'client')
     }
   }
 
-  /** Producers never get the room that was kept. */
-  #hasMadeRoom(error: unknown): boolean {
-    return isDiskFull(error) && this.#makeRoom()
+  /** Frees the reserved space after a disk-full error, and returns whether it did. Never used for producers' writes. */
+  #tryReleaseReserve(error: unknown): boolean {
+    return isDiskFull(error) && this.#releaseReserve()
   }
 
-  /** A full disk costs this batch; anything else costs the process. */
-  #writeFailed(error: unknown): Error {
+  /** A lack of space or descriptors rejects only this batch. Any other disk error is fatal to the process. */
+  #handleWriteError(error: unknown): Error {
     if (!(error instanceof DiskError)) return error as Error
     const { active } = this.#layout
-    if (!isShortage(error)) this.fail(error)
-    // A file that could not be opened has nothing to cut off, and nobody could.
-    else if (error.operation !== 'open') this.guarded(() => active.cutBack())
+    if (!isResourceExhausted(error)) this.fail(error)
+    // If the file could not be opened, there is no partial write to truncate, and no handle to do it with.
+    else if (error.operation !== 'open') this.guarded(() => active.discardFailedWrite())
     return this.#storageError(error)
   }
 
-  /** The first check after a restart reads the segment. */
+  /** Whether the batch needs a new segment. The first call after a restart reads the segment, and so can fail. */
   #isRollDue(batch: { lastOffsetDelta: number; maxTimestamp: number }, sizeBytes: number, nowMs: number): boolean {
     try {
       return this.#rollPolicy.isDueBefore(this.#layout.active, batch, sizeBytes, nowMs)
@@ -304,27 +304,27 @@ export class LogTail {
     }
   }
 
-  #storageError(error: DiskError): AppendRefused {
-    if (isShortage(error)) this.#probe.diskFull(error.path)
-    const hint = isShortage(error) ? '; free space (or descriptors) and retry' : ''
-    return new AppendRefused('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
+  #storageError(error: DiskError): AppendError {
+    if (isResourceExhausted(error)) this.#probe.diskFull(error.path)
+    const hint = isResourceExhausted(error) ? '; free space (or descriptors) and retry' : ''
+    return new AppendError('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
   }
 
   #applyMarker(marker: TransactionMarker, nowMs: number): void {
-    const aborted = this.#layout.producers.applyMarker(marker, this.#endOffset - 1, nowMs)
-    if (aborted !== null) this.#layout.active.addAborted(aborted)
+    const abortedTransaction = this.#layout.producers.applyMarker(marker, this.#endOffset - 1, nowMs)
+    if (abortedTransaction !== null) this.#layout.active.addAborted(abortedTransaction)
   }
 
   #beforeAppend(change: () => void, origin: AppendOrigin): void {
     try {
       change()
     } catch (error) {
-      if (origin !== 'client' && this.#hasMadeRoom(error)) return this.#beforeAppend(change, 'client')
+      if (origin !== 'client' && this.#tryReleaseReserve(error)) return this.#beforeAppend(change, 'client')
       throw error instanceof DiskError ? this.#storageError(error) : error
     }
   }
 
-  /** Nothing may be acknowledged any more. */
+  /** Marks the log as failed, so that no further write is acknowledged, and calls `onFatal`. */
   fail(error: DiskError): void {
     if (this.#state === 'failed') return
     this.#state = 'failed'
@@ -332,23 +332,26 @@ export class LogTail {
     this.#onFatal(error)
   }
 
-  #notWritable(): AppendRefused {
-    return new AppendRefused('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
+  #notWritableError(): AppendError {
+    return new AppendError('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
   }
 }
 
-/** Null for a control batch that ends no transaction. */
-function markerIn(
-  bytes: Buffer,
-  start: number,
-  batch: Pick<BatchSummary, 'producerId' | 'producerEpoch' | 'maxTimestamp'>
-): TransactionMarker | null {
-  const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
-  const end = readMarker(bytes, start + HEADER_BYTES)
-  return end === null ? null : { producerId, producerEpoch, timestampMs, ...end }
+/** Throws AppendError if the batch is too large for the log. */
+function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConfig): void {
+  const { maxMessageBytes, segmentBytes } = config
+  if (sizeBytes > maxMessageBytes && (origin === 'client' || origin === 'coordinator')) {
+    const message = `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxMessageBytes})`
+    throw new AppendError('MESSAGE_TOO_LARGE', message)
+  }
+  // Raft batches are exempt: Raft limits their size itself, and cannot withdraw a proposed entry.
+  if (sizeBytes > segmentBytes && origin !== 'raft') {
+    const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
+    throw new AppendError('RECORD_LIST_TOO_LARGE', message)
+  }
 }
 
-function result(kind: AppendResult['kind'], lastOffset: number, batch: BatchSummary): AppendResult {
+function appendResult(kind: AppendResult['kind'], lastOffset: number, batch: BatchSummary): AppendResult {
   const { logAppendTimeMs } = batch
   return { kind, baseOffset: lastOffset - batch.lastOffsetDelta, lastOffset, logAppendTimeMs }
 }

@@ -1,14 +1,13 @@
 // Decides when a log starts a new segment: by size, by age, or when its indexes are full.
 import type { TimeSkips } from '@streambus/base'
 import { type LogConfig, segmentMsOf } from './config.ts'
-import { isWorthUploading } from './retention.ts'
+import { isWorthUploading, skippedSinceAppend } from './retention.ts'
 import type { Segment } from './segment/segment.ts'
-import { skippedSinceAppend } from './segment/skipped-age.ts'
 
 /** Indexes hold offsets relative to the segment in 32 bits. */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 
-/** When a log begins a new segment. Pure: reads the active segment and the settings. */
+/** Decides from the active segment and the settings when a log rolls a new segment. */
 export class RollPolicy {
   readonly #jitterShare: number
   readonly #skips: TimeSkips
@@ -36,16 +35,19 @@ export class RollPolicy {
       active.sizeBytes + sizeBytes > this.#config.segmentBytes ||
       active.indexSizeBytes > this.#config.indexBytesMax ||
       active.endOffset + batch.lastOffsetDelta - active.baseOffset > MAX_RELATIVE_OFFSET ||
-      this.isTimeOver(active, batch.maxTimestamp, nowMs)
+      this.isRollTimeElapsed(active, batch.maxTimestamp, nowMs)
     )
   }
 
-  /** Record time decides while there is any (−1: none), so that a replay of old records rolls like the original did. */
-  isTimeOver(active: Segment, timestampMs: number, nowMs: number): boolean {
+  /**
+   * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that
+   * replayed old records roll as the originals did.
+   */
+  isRollTimeElapsed(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false
     const { firstTimestampMs, firstAppendMs, createdMs } = active
-    const usesRecords = firstTimestampMs >= 0 && timestampMs >= 0
-    const ageMs = usesRecords ? timestampMs - firstTimestampMs : nowMs - createdMs
+    const usesRecordTimestamps = firstTimestampMs >= 0 && timestampMs >= 0
+    const ageMs = usesRecordTimestamps ? timestampMs - firstTimestampMs : nowMs - createdMs
     const skippedMs = skippedSinceAppend(
       this.#skips,
       firstAppendMs,

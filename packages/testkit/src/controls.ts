@@ -1,7 +1,7 @@
-// What a test can do with any broker or cluster of the testkit.
+// The test controls that all testkit brokers and clusters share: records, time, faults and reset.
 
-import { timeAdvancer } from './advance-time.ts'
-import { withoutSurplus } from './direct/arguments.ts'
+import { advanceTime } from './advance-time.ts'
+import { rejectExtraArguments } from './check-options.ts'
 import { committedOffsets, waitForLag } from './direct/groups.ts'
 import { produce } from './direct/produce.ts'
 import { records, waitForRecords } from './direct/records.ts'
@@ -11,7 +11,7 @@ import { createFaults, readRequests } from './faults/faults.ts'
 import type { Faults, RequestFilter, RequestLog } from './faults/types.ts'
 import type { Rig } from './rig/rig.ts'
 
-/** Its members are own properties and need no `this`, so they can be spread and destructured. */
+/** The controls of a test broker or cluster. Members need no `this`, so they can be spread and destructured. */
 export class Controls {
   /** @internal */
   readonly rig: Rig
@@ -19,31 +19,31 @@ export class Controls {
    * Makes all stored records, offsets and transactions older by a duration (`'7d'`, `'1h 30m'`, or milliseconds).
    * Resolves when retention, compaction, expiry and transaction timeouts have run. Sessions and timestamps stay real.
    */
-  readonly advanceTime: (duration: string | number) => Promise<void>
+  readonly advanceTime = (duration: string | number): Promise<void> => advanceTime(this.rig, duration)
 
   /** Writes records with acks=all, encoded by the topic's schema. Resolves with the position of each. */
   readonly produce = (
     topic: string,
-    given: Data.Producible | readonly Data.Producible[],
-    ...surplus: never[]
+    input: Data.Producible | readonly Data.Producible[],
+    ...extra: never[]
   ): Promise<Data.ProducedRecord[]> =>
-    withoutSurplus('produce(topic, { key, value, … })', surplus, () => produce(this.rig, topic, given))
+    rejectExtraArguments('produce(topic, { key, value, … })', extra, () => produce(this.rig, topic, input))
 
   /** The topic's records, by partition and offset. Rejects for an unknown topic or an offline partition. */
   readonly records = <Value = unknown>(
     topic: string,
     options?: Data.RecordsOptions<Value>,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    withoutSurplus('records(topic, options)', surplus, () => records(this.rig, topic, options))
+    rejectExtraArguments('records(topic, options)', extra, () => records(this.rig, topic, options))
 
   /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
   readonly waitForRecords = <Value = unknown>(
     topic: string,
     countOrOptions?: number | Data.WaitForRecordsOptions<Value>,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    withoutSurplus('waitForRecords(topic, { count, … })', surplus, () =>
+    rejectExtraArguments('waitForRecords(topic, { count, … })', extra, () =>
       waitForRecords(this.rig, topic, countOrOptions)
     )
 
@@ -51,26 +51,25 @@ export class Controls {
   readonly waitForLag = (
     group: string,
     maxOrOptions?: number | Data.WaitForLagOptions,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<void> =>
-    withoutSurplus('waitForLag(group, { max, … })', surplus, () => waitForLag(this.rig, group, maxOrOptions))
+    rejectExtraArguments('waitForLag(group, { max, … })', extra, () => waitForLag(this.rig, group, maxOrOptions))
 
-  /** By topic and partition; empty if there is no such group. */
-  readonly committedOffsets = (group: string, ...surplus: never[]): Promise<Data.CommittedOffsets> =>
-    withoutSurplus('committedOffsets(group)', surplus, () => committedOffsets(this.rig, group))
+  /** The group's committed offsets by topic and partition; empty if the group does not exist. */
+  readonly committedOffsets = (group: string, ...extra: never[]): Promise<Data.CommittedOffsets> =>
+    rejectExtraArguments('committedOffsets(group)', extra, () => committedOffsets(this.rig, group))
 
-  /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
+  /** Restores the initial state: deletes records, groups, transactions, and later topics, schemas and settings. */
   readonly reset = (): Promise<void> => reset(this.rig)
 
   readonly faults: Faults
 
-  /** The clients' requests, oldest first. The result says if it is incomplete. */
+  /** Returns the clients' requests, oldest first. `dropped` and `missingBrokers` report any that are missing. */
   readonly requests = (filter: RequestFilter = {}): Promise<RequestLog> => readRequests(this.rig, filter)
 
   /** @internal */
   constructor(rig: Rig) {
     this.rig = rig
     this.faults = createFaults(rig)
-    this.advanceTime = timeAdvancer(rig)
   }
 }

@@ -1,20 +1,22 @@
 // A clock for tests whose time moves only when the test advances it.
 import { assert, type Clock, type Timer } from '@streambus/base'
 
-interface Due {
+interface PendingTimer {
   readonly atMs: number
-  readonly order: number
   readonly run: () => void
 }
 
-/** Time that stands still until the test moves it. Timers run inside `advance`, in the order in which they fall due. */
+/** A clock that only the test advances. Timers run inside `advance`, in the order of their deadlines. */
 export class ManualClock implements Clock {
   #monotonicMs = 0
   #wallOffsetMs: number
-  #order = 0
-  readonly #due = new Set<Due>()
+  /** The pending timers in creation order, which breaks ties between equal deadlines. */
+  readonly #timers = new Set<PendingTimer>()
 
-  /** @param wallMs milliseconds since the Unix epoch at the start; not zero, so that a forgotten origin shows. */
+  /**
+   * @param wallMs milliseconds since the Unix epoch at the start; not zero, to expose code that confuses wall time with
+   * monotonic time.
+   */
   constructor(wallMs = 1_700_000_000_000) {
     this.#wallOffsetMs = wallMs
   }
@@ -29,37 +31,37 @@ export class ManualClock implements Clock {
 
   /** Timers that have not run. */
   get timerCount(): number {
-    return this.#due.size
+    return this.#timers.size
   }
 
   after(delayMs: number, run: () => void): Timer {
-    const due = { atMs: this.#monotonicMs + Math.max(delayMs, 0), order: this.#order++, run }
-    this.#due.add(due)
-    return { cancel: () => void this.#due.delete(due) }
+    const timer = { atMs: this.#monotonicMs + Math.max(delayMs, 0), run }
+    this.#timers.add(timer)
+    return { cancel: () => void this.#timers.delete(timer) }
   }
 
-  /** Moves both clocks; timers that were set meanwhile and fall due run too. Throws what a timer throws. */
+  /** Advances both clocks and runs all due timers, including newly set ones. Rethrows a timer's error. */
   advance(byMs: number): void {
     assert(byMs >= 0, 'monotonic time never goes back')
     const untilMs = this.#monotonicMs + byMs
-    for (let next = this.#next(untilMs); next !== null; next = this.#next(untilMs)) {
-      this.#due.delete(next)
+    for (let next = this.#nextDueTimer(untilMs); next !== null; next = this.#nextDueTimer(untilMs)) {
+      this.#timers.delete(next)
       this.#monotonicMs = next.atMs
       next.run()
     }
     this.#monotonicMs = untilMs
   }
 
-  /** The wall clock alone, in either direction, as an operator or NTP does. */
+  /** Moves only the wall clock, in either direction, as an operator or NTP does. */
   jumpWall(byMs: number): void {
     this.#wallOffsetMs += byMs
   }
 
-  #next(untilMs: number): Due | null {
-    let next: Due | null = null
-    for (const due of this.#due) {
-      if (due.atMs > untilMs) continue
-      if (next === null || due.atMs < next.atMs || (due.atMs === next.atMs && due.order < next.order)) next = due
+  #nextDueTimer(untilMs: number): PendingTimer | null {
+    let next: PendingTimer | null = null
+    for (const timer of this.#timers) {
+      if (timer.atMs > untilMs) continue
+      if (next === null || timer.atMs < next.atMs) next = timer
     }
     return next
   }

@@ -8,7 +8,7 @@ import {
   microtask,
   type OpenOptions
 } from '@streambus/base'
-import { type Fault, Faults, type FaultyOperation, type Touched } from './sim-disk/faults.ts'
+import { type ByteRange, type Fault, Faults, type FaultyOperation } from './sim-disk/faults.ts'
 import { HiddenFiles } from './sim-disk/hidden-files.ts'
 import { MemoryDirectory, type MemoryInode } from './sim-disk/inode.ts'
 import {
@@ -27,7 +27,7 @@ export type { Fault, FaultyOperation } from './sim-disk/faults.ts'
 export interface MemoryDiskOptions {
   /** `manual`: an asynchronous sync ends only in `completeSyncs()`. `auto`: in the next microtask. Default `auto`. */
   readonly syncs?: 'auto' | 'manual'
-  /** Writes that would need more fail with ENOSPC after a short write. Default: no limit. */
+  /** The disk's capacity. A write that exceeds it fails with ENOSPC after a short write. Default: no limit. */
   readonly capacityBytes?: number
   /**
    * As on NFS and some FUSE file systems, a file that is removed while it is open keeps a hidden name until it is
@@ -44,11 +44,11 @@ export interface MemoryDiskOptions {
 export interface CrashOptions {
   /** How many of the unsynced bytes at the end of a file survive (0 … unsyncedBytes). Default: none. */
   readonly keep?: (path: string, unsyncedBytes: number) => number
-  /** Which of the single changes survive, names included; goes before `keep`. */
+  /** Selects the unsynced changes that survive, including directory entries. Takes precedence over `keep`. */
   readonly choice?: CrashChoice
 }
 
-/** What the real disk calls these operations in its errors. */
+/** The system call that a real disk's error names for each operation. */
 const SYSTEM_CALLS: Record<FaultyOperation, string> = {
   open: 'open',
   write: 'write',
@@ -60,14 +60,10 @@ const SYSTEM_CALLS: Record<FaultyOperation, string> = {
   syncDirectory: 'fsync'
 }
 
-interface PendingSync {
-  readonly finish: () => void
-}
-
 /**
- * A disk that forgets like a real one: a write is durable after a sync of the file that began after the write, and a
- * name is durable after a sync of its directory. `crash` drops the rest or any part of it (a power cut), `kill` keeps
- * it (kill −9: the page cache survives the process). Both make every open handle unusable.
+ * A disk with real durability rules: a write is durable after an fsync that began after it, and a directory entry after
+ * an fsync of its directory. `crash` (power loss) drops all or some of the other changes. `kill` (kill −9) keeps them,
+ * because the page cache outlives the process. Both invalidate every open handle.
  */
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions
@@ -76,12 +72,13 @@ export class MemoryDisk implements Disk {
   readonly #faults = new Faults()
   #tree: DiskTree
   #trace: DiskTrace | null = null
-  #pending: PendingSync[] = []
+  /** The function that completes each fsync in flight. */
+  #pendingSyncs: (() => void)[] = []
   #syncCount = 0
-  /** Handles of an older boot are dead. */
-  #boot = 0
-  readonly #hidden = new HiddenFiles()
-  /** Files handed out and not closed, for tests of handle limits. */
+  /** Counts kills and crashes. Handles that were opened before the last one are invalid. */
+  #bootCount = 0
+  readonly #hiddenFiles = new HiddenFiles()
+  /** The number of open files, for tests of descriptor limits. */
   openFiles = 0
   /** Completed operations since creation, for tests that count syncs. */
   readonly counts = { open: 0, write: 0, read: 0, sync: 0, syncDirectory: 0 }
@@ -93,7 +90,7 @@ export class MemoryDisk implements Disk {
   }
 
   get boot(): number {
-    return this.#boot
+    return this.#bootCount
   }
 
   /** The next matching operation fails once. Several faults may be armed; each fires once. */
@@ -108,7 +105,7 @@ export class MemoryDisk implements Disk {
 
   /** Fsyncs of paths that contain `path` report success without persisting. Returns a function that ends this. */
   lieAboutSyncs(path = ''): () => void {
-    return this.#faults.lie(path)
+    return this.#faults.skipSyncs(path)
   }
 
   /** Asynchronous syncs of files whose path contains `path` do not end before the returned function is called. */
@@ -123,17 +120,16 @@ export class MemoryDisk implements Disk {
     node.flipBit(position, bit)
   }
 
-  /** Ends the oldest `count` asynchronous syncs that are under way (all by default). Only for `syncs: 'manual'`. */
+  /** Ends the oldest `count` asynchronous syncs that are in flight (all by default). Only for `syncs: 'manual'`. */
   completeSyncs(count = Number.POSITIVE_INFINITY): void {
-    const batch = this.#pending.splice(0, count)
-    for (const pending of batch) pending.finish()
+    for (const finish of this.#pendingSyncs.splice(0, count)) finish()
   }
 
   get pendingSyncs(): number {
-    return this.#pending.length
+    return this.#pendingSyncs.length
   }
 
-  /** Writes down every change from now on; not over a crash. Throws when something is unsynced already. */
+  /** Records every change until the next crash. Throws if the disk has unsynced changes. */
   record<Mark>(): DiskTrace<Mark> {
     if (this.#tree.pending().length > 0) throw new Error('a recording begins on a disk with nothing unsynced')
     const trace = new DiskTrace<Mark>(this.#tree)
@@ -141,7 +137,7 @@ export class MemoryDisk implements Disk {
     return trace
   }
 
-  /** Power cut: unsynced contents and names are gone, except for what the options keep; locks and handles too. */
+  /** Simulates power loss: drops locks, handles, and the unsynced changes that `options` does not keep. */
   crash(options: CrashOptions = {}): void {
     this.kill()
     this.#trace = null
@@ -150,48 +146,48 @@ export class MemoryDisk implements Disk {
       this.#tree = options.keep === undefined ? tree.image([], []) : tree.imageWithTails(options.keep)
       return
     }
-    const pending = tree.pending()
-    this.#tree = tree.image(pending, survivors(options.choice, pending))
+    const pendingChanges = tree.pending()
+    this.#tree = tree.image(pendingChanges, survivors(options.choice, pendingChanges))
   }
 
-  /** kill −9: contents stay as the last write left them; syncs under way never report. */
+  /** Simulates kill −9: all writes are kept, and fsyncs in flight never complete. */
   kill(): void {
-    this.#boot++
-    this.#pending = []
-    this.#faults.forgetOnce()
+    this.#bootCount++
+    this.#pendingSyncs = []
+    this.#faults.clearOneTimeFaults()
     this.#locks.clear()
-    this.#hidden.forget()
+    this.#hiddenFiles.forget()
     this.openFiles = 0
   }
 
   open(path: string, options: OpenOptions = {}): DiskFile {
     this.hit('open', path)
-    const stored = this.#stored(path)
-    let node = this.#tree.find(stored)
+    const canonicalPath = this.#canonicalPath(path)
+    let node = this.#tree.find(canonicalPath)
     if (node instanceof MemoryDirectory) throw failure('EISDIR', 'open', path)
     if (node === undefined) {
       if (options.create !== true || options.readOnly === true) throw failure('ENOENT', 'open', path)
       if (this.platform === 'win32') checkWindowsName('open', path)
-      node = this.#tree.create(stored)
-      this.note({ kind: 'create', path: stored })
+      node = this.#tree.create(canonicalPath)
+      this.note({ kind: 'create', path: canonicalPath })
     }
     this.openFiles++
-    this.#hidden.opened(node)
+    this.#hiddenFiles.opened(node)
     this.counts.open++
     return new MemoryFile(this, { path, inode: node, readOnly: options.readOnly === true })
   }
 
   exists(path: string): boolean {
-    return this.#tree.find(this.#stored(path)) !== undefined
+    return this.#tree.find(this.#canonicalPath(path)) !== undefined
   }
 
   sizeOf(path: string): number | null {
-    const node = this.#tree.find(this.#stored(path))
+    const node = this.#tree.find(this.#canonicalPath(path))
     return node === undefined || node instanceof MemoryDirectory ? null : node.size
   }
 
   list(directory: string): readonly DirectoryEntry[] {
-    const node = this.#tree.directory(this.#stored(directory), 'readdir')
+    const node = this.#tree.directory(this.#canonicalPath(directory), 'readdir')
     return [...node.entries]
       .map(([name, entry]) => ({ name, isDirectory: entry instanceof MemoryDirectory }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -199,32 +195,32 @@ export class MemoryDisk implements Disk {
 
   makeDirectory(path: string): void {
     if (this.platform === 'win32') checkWindowsName('mkdir', path)
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     this.#tree.makeDirectory(path)
     this.note({ kind: 'makeDirectory', path })
   }
 
   rename(from: string, to: string): void {
     this.hit('rename', from)
-    from = this.#stored(from)
-    to = this.#stored(to)
-    if (this.platform === 'win32') checkWindowsRename(this.#tree, this.#hidden, from, to)
+    from = this.#canonicalPath(from)
+    to = this.#canonicalPath(to)
+    if (this.platform === 'win32') checkWindowsRename(this.#tree, this.#hiddenFiles, from, to)
     this.#tree.rename(from, to)
     this.note({ kind: 'rename', path: from, to })
   }
 
   unlink(path: string): void {
     this.hit('unlink', path)
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     const node = this.#tree.find(path)
-    const hiddenPath = this.#options.hidesOpenFiles === true ? this.#hidden.hide(path, node) : null
+    const hiddenPath = this.#options.hidesOpenFiles === true ? this.#hiddenFiles.hide(path, node) : null
     if (hiddenPath !== null) return this.rename(path, hiddenPath)
     this.#tree.unlink(path)
     this.note({ kind: 'unlink', path })
   }
 
   removeDirectory(path: string): void {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     if (this.#options.hidesOpenFiles === true && this.exists(path)) {
       const files = this.list(path).filter(({ isDirectory }) => !isDirectory)
       for (const { name } of files) this.unlink(`${path}/${name}`)
@@ -235,8 +231,8 @@ export class MemoryDisk implements Disk {
 
   syncDirectory(path: string): void {
     this.hit('syncDirectory', path)
-    path = this.#stored(path)
-    if (!this.#faults.isLie(path)) {
+    path = this.#canonicalPath(path)
+    if (!this.#faults.skipsSync(path)) {
       this.#tree.syncDirectory(path)
       this.note({ kind: 'syncDirectory', path })
     }
@@ -244,13 +240,13 @@ export class MemoryDisk implements Disk {
   }
 
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     const until = this.#tree.sequence.next
     this.enqueueSync(path, () => {
       const fault = this.takeFault('syncDirectory', path)
       if (fault !== null) return done(failure(fault.code, SYSTEM_CALLS.syncDirectory, path))
       if (!this.exists(path)) return done(failure('ENOENT', 'open', path))
-      if (!this.#faults.isLie(path)) {
+      if (!this.#faults.skipsSync(path)) {
         this.#tree.syncDirectory(path, until)
         this.note({ kind: 'syncDirectory', path, until })
       }
@@ -266,7 +262,7 @@ export class MemoryDisk implements Disk {
   }
 
   lock(path: string): { release(): void } {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     if (this.#locks.has(path)) {
       const message = `${path} is held: another broker uses this directory`
       throw new DiskError({ code: 'ELOCKED', operation: 'lock', path, message })
@@ -276,13 +272,13 @@ export class MemoryDisk implements Disk {
   }
 
   /** Throws the armed fault for this operation, if there is one. Used by the files of this disk. */
-  hit(operation: FaultyOperation, path: string, touched?: Touched): void {
-    const fault = this.takeFault(operation, path, touched)
+  hit(operation: FaultyOperation, path: string, range?: ByteRange): void {
+    const fault = this.takeFault(operation, path, range)
     if (fault !== null) throw failure(fault.code, SYSTEM_CALLS[operation], path)
   }
 
-  takeFault(operation: FaultyOperation, path: string, touched?: Touched): Fault | null {
-    return this.#faults.take(operation, path, touched)
+  takeFault(operation: FaultyOperation, path: string, range?: ByteRange): Fault | null {
+    return this.#faults.take(operation, path, range)
   }
 
   note(operation: DiskOperation): void {
@@ -291,7 +287,7 @@ export class MemoryDisk implements Disk {
 
   closed(inode: MemoryInode): void {
     this.openFiles--
-    const path = this.#hidden.closed(inode)
+    const path = this.#hiddenFiles.closed(inode)
     if (path !== null && this.exists(path)) this.unlink(path)
   }
 
@@ -299,7 +295,7 @@ export class MemoryDisk implements Disk {
     return this.#options.capacityBytes === undefined ? Number.POSITIVE_INFINITY : this.space('/').availableBytes
   }
 
-  /** Begins a sync of `inode`; the returned function ends it as the armed fault says and gives the error, or null. */
+  /** Starts an fsync of `inode`. The returned function completes it, and returns the injected error or null. */
   beginSync(path: string, inode: MemoryInode): (isOpen: boolean) => DiskError | null {
     const fault = this.takeFault('sync', path)
     const sync = this.#syncCount++
@@ -308,27 +304,27 @@ export class MemoryDisk implements Disk {
     return isOpen => {
       let outcome: SyncOutcome = 'nothing'
       if (fault !== null && fault.marksClean === true) outcome = 'lost'
-      else if (fault === null && isOpen && !this.#faults.isLie(path)) outcome = 'durable'
+      else if (fault === null && isOpen && !this.#faults.skipsSync(path)) outcome = 'durable'
       if (outcome === 'durable') capture.apply()
       else if (outcome === 'lost') capture.drop()
       this.note({ kind: 'syncEnd', path, sync, outcome })
       if (fault === null && isOpen) this.counts.sync++
-      // What closes the descriptor under a running fdatasync gets EBADF on a real disk.
+      // On a real disk, closing the descriptor during an fdatasync causes EBADF.
       return fault === null && isOpen ? null : failure(fault?.code ?? 'EBADF', 'fdatasync', path)
     }
   }
 
   enqueueSync(path: string, end: () => void): void {
-    const boot = this.#boot
+    const boot = this.#bootCount
     const finish = (): void => {
-      if (boot === this.#boot) end()
+      if (boot === this.#bootCount) end()
     }
     if (this.#faults.isStalled(path, finish)) return
-    if (this.#options.syncs === 'manual') this.#pending.push({ finish })
+    if (this.#options.syncs === 'manual') this.#pendingSyncs.push(finish)
     else microtask(finish)
   }
 
-  #stored(path: string): string {
+  #canonicalPath(path: string): string {
     return this.platform === 'linux' ? path : storedPath(this.#tree, path)
   }
 }
@@ -338,7 +334,7 @@ class MemoryFile implements DiskFile {
   readonly #disk: MemoryDisk
   readonly #inode: MemoryInode
   readonly #readOnly: boolean
-  readonly #boot: number
+  readonly #bootCount: number
   #isOpen = true
 
   constructor(disk: MemoryDisk, options: { path: string; inode: MemoryInode; readOnly: boolean }) {
@@ -346,7 +342,7 @@ class MemoryFile implements DiskFile {
     this.#disk = disk
     this.#inode = options.inode
     this.#readOnly = options.readOnly
-    this.#boot = disk.boot
+    this.#bootCount = disk.boot
   }
 
   write(chunks: readonly Uint8Array[], position: number): void {
@@ -355,15 +351,15 @@ class MemoryFile implements DiskFile {
     let bytes = 0
     for (const chunk of chunks) bytes += chunk.length
     const fault = this.#disk.takeFault('write', this.path, { from: position, until: position + bytes })
-    const { room, code } = this.#room(fault, position)
-    let taken = 0
+    const { writableBytes, code } = this.#writableBytes(fault, position)
+    let writtenBytes = 0
     for (const chunk of chunks) {
-      const part = chunk.subarray(0, Math.min(chunk.length, room - taken))
-      this.#write(part, position + taken)
-      taken += part.length
+      const part = chunk.subarray(0, Math.min(chunk.length, writableBytes - writtenBytes))
+      this.#write(part, position + writtenBytes)
+      writtenBytes += part.length
       if (part.length < chunk.length) break
     }
-    if (fault !== null || taken < bytes) throw failure(code, 'write', this.path)
+    if (fault !== null || writtenBytes < bytes) throw failure(code, 'write', this.path)
     this.#disk.counts.write++
   }
 
@@ -413,13 +409,13 @@ class MemoryFile implements DiskFile {
   }
 
   /** How many bytes are written, and the error code for the rest. Overwrites need no free space. */
-  #room(fault: Fault | null, position: number): { room: number; code: string } {
+  #writableBytes(fault: Fault | null, position: number): { writableBytes: number; code: string } {
     if (fault === null) {
-      const overwritten = Math.max(0, this.#inode.size - position)
-      return { room: overwritten + this.#disk.availableBytes(), code: 'ENOSPC' }
+      const overwrittenBytes = Math.max(0, this.#inode.size - position)
+      return { writableBytes: overwrittenBytes + this.#disk.availableBytes(), code: 'ENOSPC' }
     }
     const beforeRange = fault.range === undefined ? 0 : Math.max(0, fault.range.from - position)
-    return { room: fault.shortBytes ?? beforeRange, code: fault.code }
+    return { writableBytes: fault.shortBytes ?? beforeRange, code: fault.code }
   }
 
   #write(bytes: Uint8Array, position: number): void {
@@ -431,6 +427,6 @@ class MemoryFile implements DiskFile {
 
   #check(operation: string, position = 0): void {
     if (!(Number.isSafeInteger(position) && position >= 0)) throw failure('EINVAL', operation, this.path)
-    if (!this.#isOpen || this.#boot !== this.#disk.boot) throw failure('EBADF', operation, this.path)
+    if (!this.#isOpen || this.#bootCount !== this.#disk.boot) throw failure('EBADF', operation, this.path)
   }
 }

@@ -1,9 +1,14 @@
 // Runs a broker in a process of its own, which tests can kill and restart on the same data.
 import fs from 'node:fs'
 import type { AgentCommands } from './agent/agent.ts'
-import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
+import {
+  checkSetupOptions,
+  PROCESS_OPTIONS,
+  type ProcessOptions,
+  rejectMemoryWithDataDir,
+  type SetupOptions
+} from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
-import { PROCESS_OPTIONS, type ProcessOptions } from './setup/process-options.ts'
 import { Setup } from './setup/setup.ts'
 import { TestSetup } from './setup/test-setup.ts'
 
@@ -31,7 +36,7 @@ export class SpawnedBroker extends TestSetup {
     const config = { ...(delayMs !== undefined && { 'group.initial.rebalance.delay.ms': delayMs }), ...options.config }
     const setup = await Setup.start<ProcessNode>(options, {
       starter,
-      nodes: [{ host: options.host, config, create: shared => new ProcessNode({ ...options, ...shared }) }]
+      nodes: [{ host: options.host, config, create: nodeOptions => new ProcessNode({ ...options, ...nodeOptions }) }]
     })
     return new SpawnedBroker(setup)
   }
@@ -60,7 +65,7 @@ export class SpawnedBroker extends TestSetup {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
   }
 
-  /** Restarts it on the same ports and data, unless `stop` has removed that. Not while running or with `memory`. */
+  /** Restarts the broker on its ports and data, unless `stop` removed the data. Throws if running or with `memory`. */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)
   }
@@ -70,7 +75,7 @@ export class SpawnedBroker extends TestSetup {
     this.#node.pause()
   }
 
-  /** After `pause`. */
+  /** Resumes the process after `pause`. */
   resume(): void {
     this.#node.resume()
   }
@@ -85,7 +90,7 @@ export class SpawnedBroker extends TestSetup {
     return this.#node.terminate()
   }
 
-  /** `terminate`, and removes the data unless the directory was given. Throws when the exit code is not 0. */
+  /** Shuts down gracefully, and removes the data unless `dataDir` was set. Throws if the exit code is not 0. */
   async stop(): Promise<void> {
     await this.#setup.stop()
   }

@@ -21,11 +21,12 @@ import {
   connectTimeoutError,
   httpPeerError,
   notKafkaError,
+  requestTimeoutError,
   tlsError,
   tlsPeerError,
   WireError
 } from './errors.ts'
-import { InFlight, type Pending } from './in-flight.ts'
+import { InFlight, type PendingRequest } from './in-flight.ts'
 import {
   decodeApiVersions,
   highestCommonVersion,
@@ -39,9 +40,9 @@ export interface ConnectionOptions {
   readonly address: Address
   /** Sent with every request; at most 255 bytes. */
   readonly clientId: string
-  /** For TCP and version negotiation together. Default 10 s. */
+  /** The timeout for the TCP connect and version negotiation together. Default 10 s. */
   readonly connectTimeoutMs?: number
-  /** Default for `send`; 30 s unless given. */
+  /** The default timeout of `send`. Default 30 s. */
   readonly requestTimeoutMs?: number
   /** Maximum response size. Default 128 MiB. */
   readonly frameBytesMax?: number
@@ -51,19 +52,19 @@ export interface ConnectionOptions {
   /** Opens the socket, which must have no other listeners. Default: TCP to `address`. */
   readonly dial?: () => Promise<net.Socket>
   /** The source of responses, if the socket from `dial` does not emit them as data. */
-  readonly answers?: AnswerSource
+  readonly answers?: ResponseSource
 }
 
 export interface SendOptions {
-  /** Instead of the highest common version. Not checked against what the peer advertises. */
+  /** The API version to send. Default: the highest common one. It is not checked against the broker's versions. */
   readonly version?: number
   readonly timeoutMs?: number
 }
 
 /** Splits a socket's bytes into response frames, without the length prefix. */
-export interface AnswerSource {
+export interface ResponseSource {
   /** A frame is a view that is valid only until the caller awaiting the response yields. */
-  listen(onAnswer: (frame: Buffer) => void, onError: (error: Error) => void): void
+  listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
 /** Reported to the broker in ApiVersions v3+. */
@@ -97,7 +98,7 @@ export class Connection {
   readonly #inFlight = new InFlight()
   #versions: PeerVersions | null = null
   #hasReceived = false
-  #answerCount = 0
+  #responseCount = 0
   #isClosing = false
   #failure: WireError | null = null
   #whenIdle: PromiseWithResolvers<void> | null = null
@@ -112,7 +113,7 @@ export class Connection {
     this.#framer = new Framer(options.frameBytesMax ?? FRAME_BYTES_MAX)
     socket.on('data', chunk => this.#receive(chunk))
     options.answers?.listen(
-      frame => this.#answer(frame),
+      frame => this.#handleResponse(frame),
       error => this.#failNotKafka(error)
     )
     socket.on('error', error => this.#fail(this.#closedError(error)))
@@ -139,9 +140,10 @@ export class Connection {
     const clock = options.clock ?? nodeClock
     const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
     const startedMs = clock.monotonicMs()
-    const plain = await (options.dial?.() ?? dial(options.address, timeoutMs, clock))
+    const attempt = { address: options.address, timeoutMs, clock }
+    const tcpSocket = await (options.dial?.() ?? dial(attempt))
     const { tls = null, login = null } = options.security ?? {}
-    const socket = tls === null ? plain : await secure(plain, tls, { address: options.address, timeoutMs, clock })
+    const socket = tls === null ? tcpSocket : await startTls(tcpSocket, tls, attempt)
     const connection = new Connection(socket, options)
     try {
       await connection.#negotiate(Math.max(1, timeoutMs - (clock.monotonicMs() - startedMs)))
@@ -186,7 +188,7 @@ export class Connection {
    * rejects and the late response is dropped. Throws EncodeError for an invalid body.
    */
   async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, options: SendOptions = {}): Promise<Res> {
-    this.#refuseUnlessOpen()
+    this.#throwUnlessOpen()
     const version = options.version ?? this.requireVersion(api)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS
     const correlationId = this.#inFlight.nextCorrelationId()
@@ -200,7 +202,7 @@ export class Connection {
 
   /** Sends a request that has no response (Produce with acks=0). Resolves when its bytes reach the kernel. */
   async sendOneWay<Req>(api: ApiSchema<Req, unknown>, body: Input<Req>, options: SendOptions = {}): Promise<void> {
-    this.#refuseUnlessOpen()
+    this.#throwUnlessOpen()
     const version = options.version ?? this.requireVersion(api)
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
@@ -242,82 +244,74 @@ export class Connection {
   }
 
   #write(chunks: readonly Buffer[], done?: (error?: Error | null) => void): void {
-    const last = chunks.length - 1
-    if (last > 0) this.#socket.cork()
-    for (let index = 0; index < last; index++) this.#socket.write(chunks[index] as Buffer)
-    this.#socket.write(chunks[last] as Buffer, done)
-    if (last > 0) this.#socket.uncork()
+    const lastIndex = chunks.length - 1
+    if (lastIndex > 0) this.#socket.cork()
+    for (let index = 0; index < lastIndex; index++) this.#socket.write(chunks[index] as Buffer)
+    this.#socket.write(chunks[lastIndex] as Buffer, done)
+    if (lastIndex > 0) this.#socket.uncork()
   }
 
   #receive(chunk: Buffer): void {
     if (this.#failure !== null) return
-    const stranger = this.#hasReceived ? null : strangerError(chunk, this.address)
+    const wrongProtocol = this.#hasReceived ? null : wrongProtocolError(chunk, this.address)
     this.#hasReceived = true
-    if (stranger !== null) return this.#fail(stranger)
+    if (wrongProtocol !== null) return this.#fail(wrongProtocol)
     try {
-      for (const frame of this.#framer.push(chunk)) this.#answer(frame)
+      for (const frame of this.#framer.push(chunk)) this.#handleResponse(frame)
     } catch (error) {
       this.#failNotKafka(error as Error)
     }
   }
 
-  /** FrameError or DecodeError: nothing after these bytes can be understood. */
+  /** Fails the connection after a FrameError or DecodeError, because the rest of the stream cannot be parsed. */
   #failNotKafka(error: Error): void {
     this.#fail(notKafkaError(this.address, error.message, error))
   }
 
-  #answer(frame: Buffer): void {
+  #handleResponse(frame: Buffer): void {
     if (frame.length < 4) throw new RangeError(`a response of ${frame.length} bytes has no correlation id`)
     const correlationId = frame.readInt32BE(0)
-    const pending = this.#inFlight.take(correlationId)
-    if (pending === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
-    this.#answerCount++
-    if (pending === null) return
+    const request = this.#inFlight.take(correlationId)
+    if (request === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
+    this.#responseCount++
+    if (request === null) return
     let body: unknown
     try {
-      body = decodeAnswer(pending, frame)
+      body = decodeResponseBody(request, frame)
     } catch (error) {
-      pending.reject(notKafkaError(this.address, (error as Error).message, error))
+      request.reject(notKafkaError(this.address, (error as Error).message, error))
       throw error
     }
-    pending.resolve(body)
-    if (this.#inFlight.waitingCount === 0) this.#idle()
+    request.resolve(body)
+    if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }
 
   #expire(correlationId: number, timeoutMs: number): void {
-    const pending = this.#inFlight.abandon(correlationId)
-    const where = formatAddress(this.address)
-    pending?.reject(
-      new WireError(
-        'request-timeout',
-        this.address,
-        `the broker at ${where} did not respond to ${pending.api.name} within ${timeoutMs} ms; it may be overloaded, paused, or not a Kafka broker`
-      )
-    )
-    if (this.#inFlight.waitingCount === 0) this.#idle()
+    const request = this.#inFlight.abandon(correlationId)
+    if (request !== null) request.reject(requestTimeoutError(this.address, request.api.name, timeoutMs))
+    if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }
 
-  #refuseUnlessOpen(): void {
+  #throwUnlessOpen(): void {
     if (this.#failure !== null) throw this.#failure
     if (this.#isClosing) throw this.#closedError()
     if (this.#inFlight.count >= IN_FLIGHT_MAX) {
-      const where = formatAddress(this.address)
-      throw new WireError(
-        'overloaded',
-        this.address,
-        `${where} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
-      )
+      const addressText = formatAddress(this.address)
+      const message = `${addressText} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
+      throw new WireError('overloaded', this.address, message)
     }
   }
 
   #closedError(cause?: NodeJS.ErrnoException | null): WireError {
     if (this.#versions === null && !this.#isClosing) return closedEarlyError(this.address, cause)
     const reason = cause ? ` (${cause.code ?? cause.message})` : ''
-    const where = formatAddress(this.address)
+    const addressText = formatAddress(this.address)
     // A SASL listener closes the connection on the first request after ApiVersions, as does a stopping broker.
-    const isUnnamed = !this.#isClosing && this.#answerCount === 1 && !this.#options.security?.login
-    const hint = isUnnamed ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password' : ''
-    return new WireError('closed', this.address, `the connection to ${where} was closed${reason}${hint}`, cause)
+    const mayNeedSasl = !this.#isClosing && this.#responseCount === 1 && !this.#options.security?.login
+    const hint = mayNeedSasl
+      ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password'
+      : ''
+    return new WireError('closed', this.address, `the connection to ${addressText} was closed${reason}${hint}`, cause)
   }
 
   #fail(error: WireError): void {
@@ -325,48 +319,63 @@ export class Connection {
     this.#failure = error
     this.#socket.destroy()
     this.#inFlight.failAll(error)
-    this.#idle()
+    this.#notifyIdle()
   }
 
-  #idle(): void {
+  #notifyIdle(): void {
     this.#whenIdle?.resolve()
     this.#whenIdle = null
   }
 }
 
-function decodeAnswer({ api, version }: Pending, frame: Buffer): unknown {
+function decodeResponseBody({ api, version }: PendingRequest, frame: Buffer): unknown {
   if (api.key === apiVersionsApi.key) return decodeApiVersions(version, frame) satisfies ApiVersionsResponse
   return decodeResponse(api as ApiSchema<never, unknown>, version, frame).body
 }
 
 /** Recognises HTTP and TLS, the most common responses from a wrong port. */
-function strangerError(chunk: Buffer, address: Address): WireError | null {
+function wrongProtocolError(chunk: Buffer, address: Address): WireError | null {
   if (chunk.subarray(0, HTTP_START.length).equals(HTTP_START)) return httpPeerError(address)
   if (chunk[0] === TLS_ALERT && chunk[1] === TLS_MAJOR_VERSION) return tlsPeerError(address)
   return null
 }
 
-function dial(address: Address, timeoutMs: number, clock: Clock): Promise<net.Socket> {
+interface ConnectAttempt {
+  readonly address: Address
+  readonly timeoutMs: number
+  readonly clock: Clock
+}
+
+function dial(attempt: ConnectAttempt): Promise<net.Socket> {
+  const { host, port } = attempt.address
+  return waitForHandshake(net.connect({ host, port, noDelay: true }), 'connect', attempt)
+}
+
+/** Waits for the TCP or the TLS handshake. Rejects with a WireError. */
+function waitForHandshake(
+  socket: net.Socket,
+  event: 'connect' | 'secureConnect',
+  { address, timeoutMs, clock }: ConnectAttempt
+): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
-    const socket = net.connect({ host: address.host, port: address.port, noDelay: true })
     const timer = clock.after(timeoutMs, () => {
       socket.destroy()
       reject(connectTimeoutError(address, timeoutMs))
     })
-    const refuse = (error: NodeJS.ErrnoException): void => {
+    const onError = (error: NodeJS.ErrnoException): void => {
       timer.cancel()
-      reject(connectError(address, error))
+      reject(event === 'connect' ? connectError(address, error) : tlsError(address, error))
     }
-    socket.once('error', refuse)
-    socket.once('connect', () => {
+    socket.once('error', onError)
+    socket.once(event, () => {
       timer.cancel()
-      socket.off('error', refuse)
+      socket.off('error', onError)
       resolve(socket)
     })
   })
 }
 
-/** For Node's own clients of TLS and HTTPS. */
+/** Converts TLS settings to the options of `tls.connect` and `https.request`. */
 export function tlsOptionsOf(
   { checksHostName, checksCertificate, ...material }: ClientTls,
   host: string
@@ -381,28 +390,9 @@ export function tlsOptionsOf(
   }
 }
 
-/** Loaded by the first connection that needs it. */
-async function secure(
-  socket: net.Socket,
-  given: ClientTls,
-  { address, timeoutMs, clock }: { readonly address: Address; readonly timeoutMs: number; readonly clock: Clock }
-): Promise<net.Socket> {
+/** Performs the TLS handshake. `node:tls` is loaded on first use. */
+async function startTls(socket: net.Socket, settings: ClientTls, attempt: ConnectAttempt): Promise<net.Socket> {
   const { default: tls } = await import('node:tls')
-  return new Promise((resolve, reject) => {
-    const secured = tls.connect({ socket, host: address.host, ...tlsOptionsOf(given, address.host) })
-    const timer = clock.after(timeoutMs, () => {
-      secured.destroy()
-      reject(connectTimeoutError(address, timeoutMs))
-    })
-    const refuse = (error: NodeJS.ErrnoException): void => {
-      timer.cancel()
-      reject(tlsError(address, error))
-    }
-    secured.once('error', refuse)
-    secured.once('secureConnect', () => {
-      timer.cancel()
-      secured.off('error', refuse)
-      resolve(secured)
-    })
-  })
+  const { host } = attempt.address
+  return waitForHandshake(tls.connect({ socket, host, ...tlsOptionsOf(settings, host) }), 'secureConnect', attempt)
 }

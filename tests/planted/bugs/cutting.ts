@@ -5,7 +5,7 @@ const LAYOUT = 'packages/storage-log/src/log-layout.ts'
 const TRUNCATION = 'packages/storage-log/test/planted/truncation.test.ts'
 const DELETION = 'packages/storage-log/test/planted/deletion.test.ts'
 
-/** Truncation, retention, reads: what was cut comes back, what was not cut is gone, or bytes are not what they were. */
+/** These bugs restore truncated records, lose retained records, or return wrong bytes. */
 export const CUTTING_BUGS: readonly Bug[] = [
   {
     id: '22',
@@ -26,10 +26,10 @@ export const CUTTING_BUGS: readonly Bug[] = [
     name: 'a read buffer is given back before it is released',
     file: 'packages/storage-log/src/segment/read.ts',
     edits: [
-      ['this.#pool.give(this.#whole)', ''],
+      ['this.#pool.give(this.#pooled)', ''],
       [
         'segment.cursors.remember(nextOffset, position + endBytes)',
-        'segment.cursors.remember(nextOffset, position + endBytes)\n  pool.give(whole)'
+        'segment.cursors.remember(nextOffset, position + endBytes)\n  pool.give(pooled)'
       ]
     ],
     test: 'packages/storage-log/test/planted/reads.test.ts'
@@ -44,7 +44,7 @@ export const CUTTING_BUGS: readonly Bug[] = [
   {
     id: '38c',
     name: 'a deleted snapshot comes back after a power cut',
-    file: 'packages/storage-log/src/producer/snapshot-files.ts',
+    file: 'packages/storage-log/src/producer/producer-snapshot.ts',
     edits: [['this.#disk.syncDirectory(this.#directory)', '']],
     test: TRUNCATION
   },
@@ -59,7 +59,7 @@ export const CUTTING_BUGS: readonly Bug[] = [
     id: '44',
     name: 'the seal of an index is believed after a truncation',
     file: 'packages/storage-log/src/segment/segment.ts',
-    edits: [['this.#dropSeal()\n    this.#file.truncate(position)', 'this.#file.truncate(position)']],
+    edits: [['this.#deleteTransactionIndex()\n    this.#file.truncate(position)', 'this.#file.truncate(position)']],
     test: TRUNCATION
   },
   {

@@ -7,14 +7,14 @@ const TAIL = 'packages/storage-log/src/log-tail.ts'
 const LAYOUT = 'packages/storage-log/src/log-layout.ts'
 const REPLACE_WHOLE = 'packages/base/src/disk.ts'
 const MARKER = 'packages/storage-log/src/directory/clean-shutdown.ts'
-const LEADERSHIP = 'packages/broker/src/partition/leadership.ts'
+const LEADERSHIP = 'packages/broker/src/replica/leadership.ts'
 const SYNCS = 'packages/storage-log/test/planted/syncs.test.ts'
 const NAMES = 'packages/storage-log/test/planted/names.test.ts'
 const JOURNAL = 'packages/storage-log/src/journal/journal.ts'
 const JOURNAL_TEST = 'packages/storage-log/test/journal/journal.test.ts'
 const ACKNOWLEDGE = 'packages/broker/test/planted/acknowledge.test.ts'
 
-/** Acknowledged, and not on the disk. */
+/** These bugs acknowledge data that is not durable. */
 export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '1',
@@ -23,7 +23,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     edits: [
       [
         'this.segment.sync(this.#fileSynced)',
-        'this.#durable = this.#target\n    this.tell()\n    this.segment.sync(this.#fileSynced)'
+        'this.#durable = this.#target\n    this.notifyListeners()\n    this.segment.sync(this.#fileSynced)'
       ]
     ],
     test: SYNCS
@@ -52,7 +52,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '1e',
     name: 'the high watermark falls when the flush policy changes',
-    file: 'packages/broker/src/partition/watermark.ts',
+    file: 'packages/broker/src/replica/watermark.ts',
     edits: [
       ['if (ackedOffset <= this.#highWatermark) return false', 'if (ackedOffset === this.#highWatermark) return false']
     ],
@@ -69,21 +69,21 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '1g',
     name: 'what was cut comes back out of the journal',
     file: FLUSHER,
-    edits: [['this.#journal?.forget([this.name])', '']],
+    edits: [['this.#journal?.invalidate([this.name])', '']],
     test: JOURNAL_TEST
   },
   {
     id: '1h',
     name: 'a file of the journal is used again before the logs in it are synced',
     file: JOURNAL,
-    edits: [[' || this.#other.unsettled.size > 0', '']],
+    edits: [[' || this.#other.unflushed.size > 0', '']],
     test: JOURNAL_TEST
   },
   {
     id: '1i',
     name: 'what a start has put back counts as synced',
     file: FLUSHER,
-    edits: [['if (this.#journal?.join(this) === true) this.segment.wroteAgain()', 'this.#journal?.join(this)']],
+    edits: [['if (this.#journal?.join(this) === true) this.segment.markUnsynced()', 'this.#journal?.join(this)']],
     test: JOURNAL_TEST
   },
   {
@@ -157,7 +157,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '16c',
     name: 'the name of a new segment is not synced',
-    file: 'packages/storage-log/src/segment/segment-life.ts',
+    file: 'packages/storage-log/src/segment/segment-lifecycle.ts',
     edits: [['context.disk.syncDirectory(context.directory)', '']],
     test: NAMES
   },
@@ -172,7 +172,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '24b',
     name: 'a failed sync at a roll is tried again',
     file: TAIL,
-    edits: [['if (error instanceof DiskError && !isShortage(error)) this.fail(error)', '']],
+    edits: [['if (error instanceof DiskError && !isResourceExhausted(error)) this.fail(error)', '']],
     test: SYNCS
   },
   {
@@ -186,7 +186,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '42',
     name: 'a short write on a full disk is not cut back',
     file: TAIL,
-    edits: [['this.guarded(() => active.cutBack())', 'void active']],
+    edits: [['this.guarded(() => active.discardFailedWrite())', 'void active']],
     test: SYNCS
   },
   {

@@ -9,12 +9,12 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
   return { id, name, file: `packages/raft/src/${file}`, edits: [edit], test: SIMULATION }
 }
 
-/** Needs events that chance brings together too rarely. */
+/** A bug that random simulation finds too rarely, so a transcript tests it. */
 function rareBug(...what: Parameters<typeof bug>): Bug {
   return { ...bug(...what), test: TRANSCRIPTS }
 }
 
-/** Votes, terms, commits and memberships that are not what the others rely on. */
+/** These bugs break Raft's rules for votes, terms, commits and membership. */
 export const RAFT_BUGS: readonly Bug[] = [
   bug('r1', 'a vote is told before it is durable', 'core/state.ts', ['this.durability.isVoteDurable && ', '']),
   bug('r2', 'a new term is not written', 'core/state.ts', [
@@ -30,26 +30,29 @@ export const RAFT_BUGS: readonly Bug[] = [
     'this.#matchedIndex'
   ]),
   bug('r5', 'a leader counts itself before its sync', 'core/leader.ts', [
-    'this.#ofVoters(durability.durableIndex,',
-    'this.#ofVoters(log.lastIndex,'
+    'this.#quorumValue(durability.durableIndex,',
+    'this.#quorumValue(log.lastIndex,'
   ]),
   bug('r6', 'a new leader appends nothing of its own', 'core/leader.ts', [
-    "this.append({ kind: 'leader', index: this.#firstIndex, term })",
+    "this.append({ kind: 'leader', index: this.#noOpIndex, term })",
     ''
   ]),
   rareBug('r7', 'a read is answered without asking whether this node still leads', 'core/leader.ts', [
-    'this.#reads.confirmed(this.#ofVoters(this.#round, follower => follower.ackedRound))',
+    'this.#reads.confirmed(this.#quorumValue(this.#round, follower => follower.ackedRound))',
     'this.#reads.confirmed(this.#round)'
   ]),
   bug('r8', 'a new leader answers reads before it has committed anything', 'core/leader.ts', [
-    'this.#reads.isRoundWanted && this.hasCommittedInTerm',
-    'this.#reads.isRoundWanted'
+    'this.#reads.needsRound && this.hasCommittedInTerm',
+    'this.#reads.needsRound'
   ]),
   bug('r9', 'a snapshot has the wrong term', 'core/raft.ts', [
     'return { index, term, membership: log.membershipAt(index) }',
     'return { index, term: this.term, membership: log.membershipAt(index) }'
   ]),
-  rareBug('r10', 'a membership that was cut off stays in force', 'core/log.ts', ['this.#members.cutFrom(index)', '']),
+  rareBug('r10', 'a membership that was cut off stays in force', 'core/log.ts', [
+    'this.#members.truncateFrom(index)',
+    ''
+  ]),
   rareBug('r11', 'a leader changes the membership before it has committed anything', 'core/raft.ts', [
     "if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'",
     ''
@@ -63,8 +66,8 @@ export const RAFT_BUGS: readonly Bug[] = [
     'a.index >= b.index'
   ]),
   rareBug('r14', 'a node that has lost entries votes', 'core/election.ts', [
-    'isAtLeast(body.last, log.last) && recoverTo === null',
-    'isAtLeast(body.last, log.last)'
+    'isUpToDate(body.last, log.last) && recoverTo === null',
+    'isUpToDate(body.last, log.last)'
   ]),
   bug('r15', 'a late append cuts entries that are right', 'core/follower.ts', [
     'entry.index <= commitIndex || log.matches(entry)',
@@ -95,7 +98,7 @@ export const RAFT_BUGS: readonly Bug[] = [
     'this.#state.isVoter'
   ]),
   bug('r22', 'whoever has lost entries is believed to have them', 'core/leader.ts', [
-    'if (body.isRecovering) follower.forget(index)\n      else follower',
+    'if (body.isRecovering) follower.resetMatchIndex(index)\n      else follower',
     'follower'
   ]),
   {

@@ -8,7 +8,7 @@ const INDEXES = 'packages/storage-log/src/segment/segment-indexes.ts'
 const START = 'packages/storage-log/test/planted/start.test.ts'
 const CACHES = 'packages/storage-log/test/planted/caches.test.ts'
 
-/** A start after a crash believes what it must not, or drops what it must keep. */
+/** These bugs make crash recovery trust invalid data or drop valid data. */
 export const RECOVERY_BUGS: readonly Bug[] = [
   {
     id: '23',
@@ -35,21 +35,21 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '34',
     name: 'the index of an ended segment is trusted without a look at the batch',
     file: 'packages/storage-log/src/segment/sealed-lookup.ts',
-    edits: [['return isTrue ? position : UNKNOWN', 'return position']],
+    edits: [['return isValid ? position : UNKNOWN', 'return position']],
     test: CACHES
   },
   {
     id: '34b',
     name: 'a loaded index is trusted without a look at the batch',
     file: INDEXES,
-    edits: [['if (entry < 0 || this.#isEntryTrue(entry)) return entry', 'return entry']],
+    edits: [['if (entry < 0 || this.#isEntryValid(entry)) return entry', 'return entry']],
     test: CACHES
   },
   {
     id: '34c',
     name: 'a start after a crash trusts the index without a look at the batch',
     file: INDEXES,
-    edits: [['if (header === null || !this.#isEntryTrue(entry))', 'if (header === null)']],
+    edits: [['if (header === null || !this.#isEntryValid(entry))', 'if (header === null)']],
     test: CACHES
   },
   {
@@ -65,7 +65,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     file: INDEXES,
     edits: [
       [
-        'const entry = this.#offsets.floorByOffset(seal.endOffset - 1 - this.#segment.baseOffset)',
+        'const entry = this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)',
         'const entry = this.#offsets.count - 1'
       ]
     ],
@@ -103,7 +103,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '44c',
     name: 'a seal that recovery had no use for stays, and speaks of other batches later',
     file: 'packages/storage-log/src/segment/segment.ts',
-    edits: [['if (this.#indexes.sealedUntil > this.endOffset) this.#dropSeal()', '']],
+    edits: [['if (this.#indexes.footerEndOffset > this.endOffset) this.#deleteTransactionIndex()', '']],
     test: START
   },
   {
@@ -137,15 +137,15 @@ export const RECOVERY_BUGS: readonly Bug[] = [
   {
     id: '54',
     name: 'metadata is believed without its CRC after a clean stop',
-    file: 'packages/broker/src/controller/metadata-replay.ts',
+    file: 'packages/broker/src/controller/quorum/legacy-metadata.ts',
     edits: [['if (crc !== readCrc(batch, 0)) {', 'if (false) {']],
-    test: 'packages/broker/test/controller/metadata-quorum.test.ts'
+    test: 'packages/broker/test/controller/quorum/metadata-quorum.test.ts'
   },
   {
     id: '55',
     name: 'a segment that ends too early is passed over',
     file: 'packages/storage-log/src/recovery/find-holes.ts',
-    edits: [['vouchedEnd >= endOffset', 'true']],
+    edits: [['recordedEnd >= endOffset', 'true']],
     test: 'packages/storage-log/test/recovery/find-holes.test.ts'
   },
   {

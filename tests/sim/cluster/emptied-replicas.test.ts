@@ -44,7 +44,7 @@ async function unreplicatedWriter(cluster: SimCluster) {
 
 /** Reports corruption as the scrubber does, but at a known time. */
 function reportCorruption(cluster: SimCluster, id: number, endOffset: number): void {
-  replicaOn(cluster, id)?.damaged(new Error('CRC mismatch'), endOffset)
+  replicaOn(cluster, id)?.markCorrupt(new Error('CRC mismatch'), endOffset)
 }
 
 test.each([1, 2, 3])('a follower whose log starts at the high watermark is reset outside the ISR (seed %i)', seed =>
@@ -83,7 +83,7 @@ test("a corrupt follower with an uncommitted tail is repaired from a leader's em
     const leader = cluster.partition(orders)?.leader as number
     cluster.reconnect()
     cluster.network.cuts.add(`n3>n${leader}`).add(`n${leader}>n3`)
-    await cluster.until(() => (replicaOn(cluster, 3)?.standing === 'counted' ? null : 'broker 3 does not follow'))
+    await cluster.until(() => (replicaOn(cluster, 3)?.repairState === 'fetching' ? null : 'broker 3 does not follow'))
     reportCorruption(cluster, 3, 6)
     await cluster.stop('graceful', leader === 4 ? 5 : 4)
     cluster.reconnect()
@@ -98,11 +98,11 @@ test('a withdrawn follower rejoins the ISR after retention has deleted its corru
     await cluster.sleep(100)
     cluster.network.cuts.add('n3>n4').add('n4>n3')
     reportCorruption(cluster, 4, 1)
-    await cluster.until(() => (replicaOn(cluster, 4)?.standing === 'withdrawing' ? null : 'no withdrawal'))
+    await cluster.until(() => (replicaOn(cluster, 4)?.repairState === 'withdrawing' ? null : 'no withdrawal'))
     await cluster.admin.setConfig(orders.topic, 'retention.bytes', '1')
-    await cluster.until(() => (replicaOn(cluster, 4)?.isDamaged ? 'the corrupt records were not deleted' : null))
+    await cluster.until(() => (replicaOn(cluster, 4)?.needsRepair ? 'the corrupt records were not deleted' : null))
     await cluster.sleep(1_000)
-    expect(replicaOn(cluster, 4)?.standing).toBe('withdrawing')
+    expect(replicaOn(cluster, 4)?.repairState).toBe('withdrawing')
     cluster.reconnect()
     await write(cluster, orders, 'g')
     await cluster.healed()

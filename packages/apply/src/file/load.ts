@@ -2,12 +2,15 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Spec, SpecError } from '../spec.ts'
-import type { Inputs } from './inputs.ts'
 import { parseSpec } from './parse.ts'
+import type { Inputs } from './yaml-value.ts'
 
 /** `bytes` replaces the file's content, for standard input. Throws SpecError. */
 export function loadSpec(file: string, env: Inputs['env'], bytes: Uint8Array = read(file)): Spec {
-  return parseSpec(bytes, file, { env, readFile: other => readFileSync(path.resolve(path.dirname(file), other)) })
+  return parseSpec(bytes, file, {
+    env,
+    readFile: relativePath => readFileSync(path.resolve(path.dirname(file), relativePath))
+  })
 }
 
 function read(file: string): Uint8Array {

@@ -1,4 +1,5 @@
 // Parses the sections `users`, `acls` and `quotas`.
+import { ALL_MECHANISMS, entityKey } from '@streambus/admin'
 import {
   type AclRule,
   CLUSTER_NAME,
@@ -7,12 +8,10 @@ import {
   type ResourceType,
   ruleProblem,
   WILDCARD
-} from '@streambus/broker/access-rules'
-import { SCRAM_MECHANISMS, settingInBaseUnit } from '@streambus/client'
-import { entityKey } from '../read/access.ts'
+} from '@streambus/admin/acl'
+import { settingInBaseUnit } from '@streambus/client'
 import type { AclSpec, QuotaSpec, UserSpec } from '../spec.ts'
-import { type Inputs, referencedText } from './inputs.ts'
-import type { YamlValue } from './yaml-value.ts'
+import { type Inputs, referencedText, type YamlValue } from './yaml-value.ts'
 
 /** The keys of an ACL that name its resource. */
 export const RESOURCE_KEYS = {
@@ -34,7 +33,6 @@ export const ENTITY_KEYS = {
 
 const RESOURCES = Object.keys(RESOURCE_KEYS) as (keyof typeof RESOURCE_KEYS)[]
 const OPERATIONS = Object.keys(OPERATION_CODES) as AclRule['operation'][]
-const MECHANISMS = SCRAM_MECHANISMS.map(([, name]) => name)
 /** Bounds the product of an entry's principals, resources, hosts and operations. */
 const ACLS_MAX = 200_000
 
@@ -45,7 +43,7 @@ export function parseUsers(users: YamlValue, inputs: Inputs): UserSpec[] {
     return {
       name,
       at: user.at,
-      mechanisms: [...new Set(mechanisms?.oneOrMore().map(each => each.oneOf(MECHANISMS)) ?? MECHANISMS)],
+      mechanisms: [...new Set(mechanisms?.oneOrMore().map(each => each.oneOf(ALL_MECHANISMS)) ?? ALL_MECHANISMS)],
       password: password && parsePassword(password, inputs)
     }
   })
@@ -110,20 +108,20 @@ function clusterNames(cluster: YamlValue | undefined): string[] {
 }
 
 export function parseQuotas(quotas: YamlValue): QuotaSpec[] {
-  const seen = new Map<string, string>()
+  const positionsByEntity = new Map<string, string>()
   const entityKeys = Object.values(ENTITY_KEYS).flat()
   return quotas.items().map(quota => {
     const fields = quota.fields([...entityKeys, 'limits'])
-    const entity = Object.entries(ENTITY_KEYS).flatMap(([entityType, [one, each]]) => {
-      const [entityName = null, isDefault] = [fields[one]?.text(), fields[each]?.boolean() === true]
-      if (entityName !== null && isDefault) quota.fail(`${one} and ${each} are mutually exclusive`)
+    const entity = Object.entries(ENTITY_KEYS).flatMap(([entityType, [nameKey, defaultKey]]) => {
+      const [entityName = null, isDefault] = [fields[nameKey]?.text(), fields[defaultKey]?.boolean() === true]
+      if (entityName !== null && isDefault) quota.fail(`${nameKey} and ${defaultKey} are mutually exclusive`)
       return entityName !== null || isDefault ? [{ entityType, entityName }] : []
     })
     if (entity.length === 0) quota.fail(`a quota needs an entity: ${entityKeys.join(', ')}`)
     if (fields.limits === undefined) quota.fail('a quota needs limits, such as producer_byte_rate')
-    const other = seen.get(entityKey(entity))
-    if (other !== undefined) quota.fail(`this entity already has a quota at ${other}`)
-    seen.set(entityKey(entity), quota.at)
+    const duplicatePosition = positionsByEntity.get(entityKey(entity))
+    if (duplicatePosition !== undefined) quota.fail(`this entity already has a quota at ${duplicatePosition}`)
+    positionsByEntity.set(entityKey(entity), quota.at)
     const limits = [...(fields.limits?.entries() ?? [])].map(([key, value]) => [key, parseLimit(key, value)] as const)
     return { at: quota.at, entity, limits: new Map(limits) }
   })

@@ -1,18 +1,17 @@
 // Parses and validates a resource file without contacting a cluster.
+import { isBrokerManagedTopic } from '@streambus/admin'
 import { decodeText } from '@streambus/base'
 import { settingInBaseUnit } from '@streambus/client'
-import { isInternalTopic } from '../read/topics.ts'
 import { type Problem, type Settings, type Spec, SpecError, type TopicSpec } from '../spec.ts'
-import type { Inputs } from './inputs.ts'
 import { parseAcls, parseQuotas, parseUsers } from './parse-access.ts'
 import { parseSchemas } from './parse-schemas.ts'
-import { parseYaml, type YamlValue } from './yaml-value.ts'
+import { type Inputs, parseYaml, type YamlValue } from './yaml-value.ts'
 
 const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
 const FILE_BYTES_MAX = 32 * 1024 * 1024
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 /** A Unicode space in the indentation, or after `:` or `-`. */
-const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000](?<=(^ {0,80}|[:-]).)/m
+const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000](?<=(^ {0,80}|[:-]).)/m
 const INT16_MAX = 2 ** 15 - 1
 
 /** `file` names the source in messages. Throws SpecError with every error that it finds. */
@@ -26,7 +25,7 @@ export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec
     const fence = /^```/m.exec(text)
     if (fence !== null)
       throw new SpecError([{ at: positionOf(file, fence), message: 'remove the Markdown code fence' }])
-    const space = FALSE_SPACE.exec(text)
+    const space = UNICODE_SPACE.exec(text)
     if (space === null) throw error
     const code = space[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
     const message = `U+${code} is not a space in YAML; replace it with an ordinary space`
@@ -42,38 +41,41 @@ function positionOf(file: string, { input, index }: RegExpExecArray): string {
 function specOf(text: string, file: string, inputs: Inputs): Spec {
   const problems: Problem[] = []
   const root = parseYaml(text, file, problems)
-  const incomplete = /^# INCOMPLETE: /m.exec(text)
+  const incompleteMarker = /^# INCOMPLETE: /m.exec(text)
   if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
   const sections = root.fields(SECTIONS)
   // A truncated file or an unfilled template must not prune a whole section.
   const section = (name: (typeof SECTIONS)[number]): YamlValue | undefined =>
     sections[name]?.isEmpty === false ? sections[name] : undefined
-  const parsed = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {
+  const parseSection = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {
     const value = section(name)
     return value && parse(value)
   }
   const defaults = parseSettings(section('topicDefaults'))
   const spec: Spec = {
     file,
-    incompleteAt: incomplete === null ? undefined : positionOf(file, incomplete),
-    brokerConfig: parsed('brokerConfig', parseSettings),
-    topics: parsed('topics', topics => [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))),
-    groups: parsed('groups', groups =>
+    incompleteAt: incompleteMarker === null ? undefined : positionOf(file, incompleteMarker),
+    brokerConfig: parseSection('brokerConfig', parseSettings),
+    topics: parseSection('topics', topics =>
+      [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))
+    ),
+    groups: parseSection('groups', groups =>
       [...groups.entries()].map(([name, group]) => {
         return { name, at: group.at, config: parseSettings(group.fields(['config']).config) }
       })
     ),
-    users: parsed('users', users => parseUsers(users, inputs)),
-    acls: parsed('acls', parseAcls),
-    quotas: parsed('quotas', parseQuotas),
-    schemas: parsed('schemas', schemas => parseSchemas(schemas, inputs))
+    users: parseSection('users', users => parseUsers(users, inputs)),
+    acls: parseSection('acls', parseAcls),
+    quotas: parseSection('quotas', parseQuotas),
+    schemas: parseSection('schemas', schemas => parseSchemas(schemas, inputs))
   }
   if (problems.length === 0 && spec.topics === undefined) {
     section('topicDefaults')?.fail('topicDefaults applies only to the topics of this file; for all, use brokerConfig')
   }
   // A value that could not be read also fails the checks that follow; report the first error at each position.
-  const first = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)
-  if (first.length > 0) throw new SpecError(first.sort((a, b) => a.at.localeCompare(b.at, 'en', { numeric: true })))
+  const firstProblems = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)
+  if (firstProblems.length > 0)
+    throw new SpecError(firstProblems.sort((a, b) => a.at.localeCompare(b.at, 'en', { numeric: true })))
   return spec
 }
 
@@ -86,11 +88,11 @@ function textOf(bytes: Uint8Array, file: string): string {
   }
 }
 
-function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec {
+function parseTopic(name: string, topic: YamlValue, topicDefaults: Settings): TopicSpec {
   if (!TOPIC_NAME.test(name)) {
     topic.fail(`'${name}' is not a valid topic name: use 1 to 249 ASCII letters, digits, '.', '_' and '-'`)
   }
-  if (isInternalTopic(name)) topic.fail(`${name} is an internal topic, which the broker manages`)
+  if (isBrokerManagedTopic(name)) topic.fail(`${name} is an internal topic, which the broker manages`)
   const fields = topic.fields(['partitions', 'replicationFactor', 'config', 'defaults'])
   return {
     name,
@@ -98,7 +100,8 @@ function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec
     partitions: fields.partitions?.integer(),
     replicationFactor: fields.replicationFactor?.integer(1, INT16_MAX),
     config: parseSettings(fields.config),
-    defaults: fields.defaults === undefined ? shared : new Map([...shared, ...parseSettings(fields.defaults)])
+    defaults:
+      fields.defaults === undefined ? topicDefaults : new Map([...topicDefaults, ...parseSettings(fields.defaults)])
   }
 }
 

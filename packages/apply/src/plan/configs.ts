@@ -1,35 +1,31 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
-import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
-import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import {
-  CONFIG_RESOURCES,
+  type ConfigChange,
   type ConfigKind,
+  ConfigResourceType,
   type Configs,
   configuredGroups,
+  incrementalAlterConfigs,
+  isStreamBus,
   readConfigs,
-  THROTTLE
-} from '../read/configs.ts'
+  THROTTLE_CONFIG
+} from '@streambus/admin'
+import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
-import { isStreamBus } from '../target.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
-export interface Edit {
-  readonly name: string
+interface Edit extends ConfigChange {
   readonly before: string | null
-  /** Null removes the override. */
-  readonly after: string | null
 }
 
-export interface Wanted extends Located {
+export interface DesiredConfigs extends Located {
   readonly name: string
   readonly config: Settings
   readonly defaults?: Settings
   /** A setting that is not pruned. */
-  readonly keeps?: string
+  readonly neverPruned?: string
 }
 
-/** AlterConfigOp.OpType. */
-const [SET, DELETE] = [0, 1]
 const VENDOR_PREFIXES = [
   'streambus.',
   'confluent.',
@@ -44,36 +40,48 @@ const GROUP_LIMIT = /^(group|errors\.deadletterqueue)\./
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
 
 /** Whether only another product or version has this topic setting. It is skipped, whereas a typo is an error. */
-export function isForeignSetting(name: string, known: ReadonlyMap<string, unknown>): boolean {
-  const isOwnPrefix = name.startsWith('streambus.') && known.has('streambus.value.schema.validation')
-  return !known.has(name) && !isOwnPrefix && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
+export function isForeignSetting(name: string, knownSettings: ReadonlyMap<string, unknown>): boolean {
+  const isStreamBusSetting = name.startsWith('streambus.') && knownSettings.has('streambus.value.schema.validation')
+  return !knownSettings.has(name) && !isStreamBusSetting && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
 }
 
-/** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
-export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wanted, current: Configs): Edit[] {
-  // Only a topic is described with all its settings, so only there a missing one is unknown.
+/** The edits that turn `current` into `desired`. An empty `current` means that the defaults are unknown. */
+export function editsOf(
+  plan: Plan,
+  { config, defaults = new Map(), neverPruned }: DesiredConfigs,
+  current: Configs
+): Edit[] {
+  // DescribeConfigs lists every setting only for topics, so only for a topic is an absent setting unsupported.
   const isComplete = current.has('cleanup.policy')
   const edits: Edit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
-    const found = current.get(name)
+    const currentConfig = current.get(name)
     if (isComplete && isForeignSetting(name, current)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
-    if (found?.isOwn === true && found.value === null) {
+    if (currentConfig?.isOwn === true && currentConfig.value === null) {
       plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
     }
-    const before = found?.value ?? null
-    const isInForce = before !== null && canonical(before) === canonical(value)
+    const before = currentConfig?.value ?? null
+    const isEffective = before !== null && canonical(before) === canonical(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    if (!isInForce || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, after: value })
+    if (!isEffective || (needsOverride && currentConfig?.isOwn !== true)) edits.push({ name, before, value })
   }
-  const unlisted = [...current].filter(
+  const undeclaredConfigs = [...current].filter(
     ([name, { isOwn, value }]) =>
-      isOwn && value !== null && !config.has(name) && !defaults.has(name) && name !== keeps && !THROTTLE.test(name)
+      isOwn &&
+      value !== null &&
+      !config.has(name) &&
+      !defaults.has(name) &&
+      name !== neverPruned &&
+      !THROTTLE_CONFIG.test(name)
   )
-  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, after: null }))]
+  return [
+    ...edits,
+    ...plan.pruned(undeclaredConfigs).map(([name, { value }]) => ({ name, before: value, value: null }))
+  ]
 }
 
 /** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
@@ -85,7 +93,7 @@ function canonical(value: string): string {
 }
 
 /** The position of the setting that a broker's error message names, or else that of the resource. */
-export function positionOf({ at, config, defaults = new Map() }: Wanted, message: string): string {
+export function positionOf({ at, config, defaults = new Map() }: DesiredConfigs, message: string): string {
   const words = wordsOf(message)
   return [...config, ...defaults].find(([name]) => words.has(name))?.[1].at ?? at
 }
@@ -94,7 +102,7 @@ function wordsOf(message: string): ReadonlySet<string> {
   return new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
 }
 
-function dataLoss({ name, before, after }: Edit): string[] {
+function dataLoss({ name, before, value: after }: Edit): string[] {
   if (RETENTION.test(name)) {
     if (after === null) return [`the default of ${name} may be lower and delete records`]
     if (before === null) return Number(after) < 0 ? [] : [`${name} deletes records if it is below the current default`]
@@ -105,41 +113,33 @@ function dataLoss({ name, before, after }: Edit): string[] {
     return [`disabling ${name} deletes the records that are only in the object store`]
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
   if (after === null) return [`the default of ${name} may delete records`]
-  const added = canonical(after)
+  const addedPolicies = canonical(after)
     .split(',')
     .filter(policy => before?.includes(policy) !== true)
-  return added.map(policy => `${name} ${policy} removes records that are kept now`)
+  return addedPolicies.map(policy => `${name} ${policy} removes records that are kept now`)
 }
 
 /** Returns the planned edits. */
-export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly Wanted[]): Promise<Edit[]> {
-  const byName = new Map(resources.map(wanted => [wanted.name, wanted]))
+export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly DesiredConfigs[]): Promise<Edit[]> {
+  const byName = new Map(resources.map(desired => [desired.name, desired]))
   const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
     plan.errors.push({ at: byName.get(name)?.at ?? '', message })
   )
-  const items = resources.flatMap(wanted => {
-    const configs = current.get(wanted.name)
-    const edits = configs === undefined ? [] : editsOf(plan, wanted, configs)
+  const items = resources.flatMap(desired => {
+    const configs = current.get(desired.name)
+    const edits = configs === undefined ? [] : editsOf(plan, desired, configs)
     if (edits.length === 0) return []
     const details = edits.map(
-      ({ name, before, after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
+      ({ name, before, value: after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
     )
-    const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, wanted.name, details)
-    const locate = (message: string): string => positionOf(wanted, message)
-    return [{ ...wanted, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
+    const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, desired.name, details)
+    const locate = (message: string): string => positionOf(desired, message)
+    return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
-    const changed = batch.map(({ name: resourceName, edits }) => ({
-      resourceType: CONFIG_RESOURCES[kind].type,
-      resourceName,
-      configs: edits.map(({ name, after }) => ({ name, value: after, configOperation: after === null ? DELETE : SET }))
-    }))
-    const { responses } = await plan.target.send(incrementalAlterConfigsApi, { resources: changed, validateOnly })
-    return inOrder(
-      batch.map(({ name }) => name),
-      responses,
-      ({ resourceName }) => resourceName
-    )
+    const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
+    const responses = await incrementalAlterConfigs(plan.target, updates, validateOnly)
+    return inOrder(batch, responses, ({ resourceName }) => resourceName)
   })
   for (const { name: resource, edits } of kind === 'group' ? [] : items) {
     for (const { name } of edits) if (GROUP_LIMIT.test(name)) plan.changingGroupLimits.push({ resource, name })
@@ -148,12 +148,15 @@ export async function planConfigs(plan: Plan, kind: ConfigKind, resources: reado
 }
 
 export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file: string): Promise<void> {
-  const listed = new Set(groups.map(({ name }) => name))
-  const others = plan.options.prune === true ? await configuredGroups(plan.target) : []
-  if (others === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
-  const unlisted = (others ?? []).filter(name => !listed.has(name))
+  const declaredNames = new Set(groups.map(({ name }) => name))
+  const groupsWithConfigs = plan.options.prune === true ? await configuredGroups(plan.target) : []
+  if (groupsWithConfigs === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
+  const undeclaredGroups = (groupsWithConfigs ?? []).filter(name => !declaredNames.has(name))
   const errorCount = plan.errors.length
-  await planConfigs(plan, 'group', [...groups, ...unlisted.map(name => ({ name, at: file, config: new Map() }))])
+  await planConfigs(plan, 'group', [
+    ...groups,
+    ...undeclaredGroups.map(name => ({ name, at: file, config: new Map() }))
+  ])
   // The broker has validated against limits that this plan replaces before it changes the groups.
   for (const error of plan.errors.splice(errorCount)) {
     const words = wordsOf(error.message)
@@ -176,8 +179,8 @@ export async function planBrokerConfig(plan: Plan, config: Settings, { file }: S
     if (!isKafka && isIgnoredSetting(name)) plan.notes.add(`${name} has no effect in StreamBus`)
   }
   // Apache Kafka sets this itself, and refuses to remove it while eligible leader replicas are enabled.
-  const keeps = isKafka ? 'min.insync.replicas' : ''
-  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, keeps }])
+  const neverPruned = isKafka ? 'min.insync.replicas' : ''
+  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, neverPruned }])
   for (const [name, { ancestors }] of Object.entries(TOPIC_SETTINGS)) {
     if (ancestors.some(ancestor => edits.some(edit => edit.name === ancestor.name))) plan.changingDefaults.add(name)
   }

@@ -1,38 +1,37 @@
 // The real disk of this machine, accessed through Node's file system functions.
 import fs from 'node:fs'
-import { dirname, resolve, sep } from 'node:path'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import { lockFile } from './lock-file.ts'
-import { retryTransient } from './windows-retry.ts'
 
 const isWindows = (): boolean => process.platform === 'win32'
 
 /** On Windows only: the files that this thread has open. */
 const openFiles = new Set<NodeFile>()
 
-function retried<T>(run: () => T): T {
+function retryOnWindows<T>(run: () => T): T {
   return isWindows() ? retryTransient(run) : run()
 }
 
-function failure(error: unknown, operation: string, path: string): DiskError {
+function toDiskError(error: unknown, operation: string, path: string): DiskError {
   const code = codeOf(error)
-  const failed = new DiskError({
+  const diskError = new DiskError({
     code,
     operation,
     path,
     cause: error,
     message: messageOf(`${operation} ${path}`, code)
   })
-  failed.mayBeInUse = isWindows() && (code === 'EPERM' || code === 'EBUSY')
-  return failed
+  diskError.mayBeInUse = isWindows() && (code === 'EPERM' || code === 'EBUSY')
+  return diskError
 }
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'EUNKNOWN'
 }
 
-function messageOf(what: string, code: string, why = meaningOf(code)): string {
-  return why === null ? `${what}: ${code}` : `${what}: ${code}: ${why}`
+function messageOf(operationText: string, code: string, reason = meaningOf(code)): string {
+  return reason === null ? `${operationText}: ${code}` : `${operationText}: ${code}: ${reason}`
 }
 
 /** Explains the error codes that an operator can act on. */
@@ -47,13 +46,13 @@ function attempt<T>(operation: string, path: string, run: () => T): T {
   try {
     return run()
   } catch (error) {
-    // What has said more already stays as it is.
-    throw error instanceof DiskError ? error : failure(error, operation, path)
+    // A DiskError already has a more specific message.
+    throw error instanceof DiskError ? error : toDiskError(error, operation, path)
   }
 }
 
 /** Explains why mkdir failed although the parent directory exists. */
-function whyNoDirectory(path: string, code: string): string | null {
+function mkdirFailureReason(path: string, code: string): string | null {
   if (code === 'ENOENT') return 'its parent exists, but a directory cannot be created in it'
   if (code === 'EACCES') return `${userName()} may not write to ${dirname(path)}`
   if (code !== 'EEXIST') return null
@@ -66,20 +65,20 @@ function userName(): string {
 }
 
 /**
- * Level by level from the deepest one that exists; the error names the level that cannot be made. Node's own recursion
- * never ends where a file system answers ENOENT below a directory that exists, as procfs does.
+ * Creates missing directories one at a time, so that an error names the one that failed. Node's recursive mkdir loops
+ * forever if a file system returns ENOENT inside an existing directory, as procfs does.
  */
-function makeLevels(path: string): void {
+function makeDirectories(path: string): void {
   if (isDirectory(path)) return
   const parent = dirname(path)
-  if (parent !== path) makeLevels(parent)
+  if (parent !== path) makeDirectories(parent)
   try {
     fs.mkdirSync(path)
   } catch (error) {
-    // Somebody else was faster.
+    // Another process or thread created the directory first.
     if (isDirectory(path)) return
     const code = codeOf(error)
-    const message = messageOf(`mkdir ${path}`, code, whyNoDirectory(path, code) ?? meaningOf(code))
+    const message = messageOf(`mkdir ${path}`, code, mkdirFailureReason(path, code) ?? meaningOf(code))
     throw new DiskError({ code, operation: 'mkdir', path, cause: error, message })
   }
 }
@@ -109,26 +108,27 @@ class NodeFile implements DiskFile {
       if (parts.length === 1) this.#writeOne(parts[0] as Uint8Array, position)
       else this.#writeMany(parts, position)
     } catch (error) {
-      throw failure(error, 'write', this.path)
+      throw toDiskError(error, 'write', this.path)
     }
   }
 
   #writeOne(part: Uint8Array, position: number): void {
-    let done = fs.writeSync(this.#fd, part, 0, part.length, position)
-    // A nearly full disk takes a part first and says ENOSPC on the next call.
-    while (done < part.length) done += fs.writeSync(this.#fd, part, done, part.length - done, position + done)
+    let bytesWritten = fs.writeSync(this.#fd, part, 0, part.length, position)
+    // A nearly full disk does a short write first, and returns ENOSPC on the next call.
+    while (bytesWritten < part.length)
+      bytesWritten += fs.writeSync(this.#fd, part, bytesWritten, part.length - bytesWritten, position + bytesWritten)
   }
 
   #writeMany(parts: readonly Uint8Array[], position: number): void {
     let total = 0
     for (const part of parts) total += part.length
-    let done = fs.writevSync(this.#fd, parts, position)
-    if (done === total) return
+    let bytesWritten = fs.writevSync(this.#fd, parts, position)
+    if (bytesWritten === total) return
     for (const part of parts) {
-      if (done >= part.length) done -= part.length
+      if (bytesWritten >= part.length) bytesWritten -= part.length
       else {
-        this.#writeOne(part.subarray(done), position + done)
-        done = 0
+        this.#writeOne(part.subarray(bytesWritten), position + bytesWritten)
+        bytesWritten = 0
       }
       position += part.length
     }
@@ -136,20 +136,20 @@ class NodeFile implements DiskFile {
 
   read(target: Uint8Array, position: number): number {
     try {
-      let done = fs.readSync(this.#fd, target, 0, target.length, position)
-      while (done < target.length) {
-        const more = fs.readSync(this.#fd, target, done, target.length - done, position + done)
-        if (more === 0) break
-        done += more
+      let bytesRead = fs.readSync(this.#fd, target, 0, target.length, position)
+      while (bytesRead < target.length) {
+        const count = fs.readSync(this.#fd, target, bytesRead, target.length - bytesRead, position + bytesRead)
+        if (count === 0) break
+        bytesRead += count
       }
-      return done
+      return bytesRead
     } catch (error) {
-      throw failure(error, 'read', this.path)
+      throw toDiskError(error, 'read', this.path)
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    fs.fdatasync(this.#fd, error => done(error === null ? null : failure(error, 'fdatasync', this.path)))
+    fs.fdatasync(this.#fd, error => done(error === null ? null : toDiskError(error, 'fdatasync', this.path)))
   }
 
   syncNow(): void {
@@ -170,12 +170,12 @@ class NodeFile implements DiskFile {
   }
 }
 
-/** Freeing the blocks of a gigabyte takes ext4 200 ms (measured); of a megabyte, nobody notices. */
-const FREED_AT_ONCE_BYTES = 1024 * 1024
+/** Larger files are freed in the thread pool: ext4 takes 200 ms to free a gigabyte (measured). */
+const SYNC_FREE_BYTES_MAX = 1024 * 1024
 
 /**
- * Runs what takes the last name of a file away, and lets the thread pool free its blocks: an open descriptor keeps them
- * until it is closed.
+ * Keeps a file open while `run` unlinks or replaces it. Closing it in the thread pool then frees its blocks without
+ * blocking the event loop.
  */
 function freeLater(path: string, run: () => void): void {
   // On Windows the descriptor would make a rename fail.
@@ -184,12 +184,12 @@ function freeLater(path: string, run: () => void): void {
   try {
     fd = fs.openSync(path, 'r')
   } catch {
-    // Missing, a directory, or no descriptor left: then it takes as long as it takes.
+    // The path is missing or cannot be opened, so any blocks are freed synchronously.
     return run()
   }
   let isLarge = false
   try {
-    isLarge = fs.fstatSync(fd).size > FREED_AT_ONCE_BYTES
+    isLarge = fs.fstatSync(fd).size > SYNC_FREE_BYTES_MAX
     run()
   } finally {
     if (isLarge) fs.close(fd, () => {})
@@ -198,10 +198,10 @@ function freeLater(path: string, run: () => void): void {
 }
 
 /** True if Windows rejects the rename because of a file that this thread has open, so that a retry cannot succeed. */
-function isBlockedHere(from: string, to: string): boolean {
+function isBlockedByOwnHandle(from: string, to: string): boolean {
   if (openFiles.size === 0) return false
-  const [inside, target] = [resolve(from) + sep, resolve(to)]
-  return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(inside))
+  const [sourcePrefix, target] = [resolve(from) + sep, resolve(to)]
+  return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(sourcePrefix))
 }
 
 function removeFiles(directory: string): void {
@@ -214,7 +214,7 @@ function removeFiles(directory: string): void {
 
 /** The errors of file systems that cannot fsync a directory: shared folders of virtual machines, old CIFS. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string> = new Set(['EINVAL', 'EBADF', 'ENOTSUP', 'EOPNOTSUPP'])
-/** The same on Windows, where libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
+/** The equivalent errors on Windows, where libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
 const NO_DIRECTORY_SYNC_ON_WINDOWS: ReadonlySet<string> = new Set(['EPERM', 'EISDIR'])
 
 function lacksDirectorySync(error: unknown): boolean {
@@ -243,7 +243,7 @@ function syncDirectory(path: string): boolean {
 
 function syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
   const end = (error: unknown, operation: string): void =>
-    done(error === null || lacksDirectorySync(error) ? null : failure(error, operation, path))
+    done(error === null || lacksDirectorySync(error) ? null : toDiskError(error, operation, path))
   fs.open(path, syncFlags(), (openError, fd) => {
     if (openError !== null) return end(openError, 'open')
     fs.fsync(fd, error => {
@@ -253,8 +253,8 @@ function syncDirectorySoon(path: string, done: (error: DiskError | null) => void
   })
 }
 
-/** Whether a power cut leaves created and renamed names of this directory as they were, as far as anybody knows. */
-export function keepsNames(directory: string): boolean {
+/** False if the file system cannot fsync this directory, so that a power loss may undo creations and renames. */
+export function supportsDirectoryFsync(directory: string): boolean {
   try {
     return syncDirectory(directory)
   } catch {
@@ -272,7 +272,7 @@ export const nodeDisk: Disk = {
       () =>
         new NodeFile(
           path,
-          retried(() => fs.openSync(path, flags, 0o644))
+          retryOnWindows(() => fs.openSync(path, flags, 0o644))
         )
     )
   },
@@ -286,11 +286,11 @@ export const nodeDisk: Disk = {
         .sort((a, b) => (a.name < b.name ? -1 : 1))
     ),
   makeDirectory(path) {
-    makeLevels(path)
+    makeDirectories(path)
   },
   rename(from, to) {
     const rename = (): void => fs.renameSync(from, to)
-    attempt('rename', from, () => (isBlockedHere(from, to) ? rename() : freeLater(to, rename)))
+    attempt('rename', from, () => (isBlockedByOwnHandle(from, to) ? rename() : freeLater(to, rename)))
   },
   unlink(path) {
     attempt('unlink', path, () => freeLater(path, () => fs.unlinkSync(path)))
@@ -298,7 +298,7 @@ export const nodeDisk: Disk = {
   removeDirectory(path) {
     attempt('rmdir', path, () => {
       if (fs.existsSync(path)) removeFiles(path)
-      retried(() => fs.rmSync(path, { recursive: true, force: true }))
+      retryOnWindows(() => fs.rmSync(path, { recursive: true, force: true }))
     })
   },
   syncDirectory(path) {
@@ -313,4 +313,51 @@ export const nodeDisk: Disk = {
       return { device, totalBytes: bsize * blocks, availableBytes: bsize * bavail, inodes }
     }),
   lock: path => attempt('lock', path, () => lockFile(path))
+}
+
+/** libuv's codes for access denied, a sharing violation, and a directory whose files are still being deleted. */
+const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'])
+/** The retry delays. They total about one second, which is well below a broker's session timeout. */
+const DELAYS_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
+
+/**
+ * Retries an operation that fails on Windows while a virus scanner or the search indexer has the file open. Blocks the
+ * thread between attempts, because callers rely on renames and deletions being synchronous.
+ */
+export function retryTransient<T>(run: () => T, sleep: (ms: number) => void = block): T {
+  for (const delayMs of DELAYS_MS) {
+    try {
+      return run()
+    } catch (error) {
+      if (!TRANSIENT_CODES.has((error as NodeJS.ErrnoException).code)) throw error
+      sleep(delayMs)
+    }
+  }
+  return run()
+}
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+export interface Place {
+  /** The absolute path, with symlinks resolved as far as it exists. */
+  readonly path: string
+  /** Device and inode, which are equal even across bind mounts; null if the directory does not exist. */
+  readonly identity: string | null
+}
+
+/** Resolves a path, so that two paths to the same directory can be recognized. */
+export function placeOf(path: string): Place {
+  const stat = fs.statSync(path, { throwIfNoEntry: false, bigint: true })
+  return { path: realPath(resolve(path)), identity: stat === undefined ? null : `${stat.dev}:${stat.ino}` }
+}
+
+function realPath(path: string): string {
+  try {
+    return fs.realpathSync.native(path)
+  } catch {
+    const parent = dirname(path)
+    return parent === path ? path : join(realPath(parent), basename(path))
+  }
 }

@@ -2,31 +2,31 @@
 // its reader gone or slow, its terminal closed or held by Ctrl-S.
 import fs from 'node:fs'
 
-/** What is kept for an output that takes nothing now; of what comes beyond it, whole lines are lost. */
-const KEPT_BYTES_MAX = 256 * 1024
+/** The buffer limit while the output is blocked. Further lines are dropped whole. */
+const BUFFER_BYTES_MAX = 256 * 1024
 const RETRY_MS = 100
 
 const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
 
 export interface LineOutput {
-  /** `text` ends with a line feed. With the kernel when this returns, if that takes it. */
+  /** Writes synchronously if the output is ready, and buffers otherwise. `text` must end with a newline. */
   write(text: string): void
-  /** Resolves when nothing is kept any more, or after `patienceMs`. */
-  flushed(patienceMs: number): Promise<void>
+  /** Resolves when the buffer is empty, or after `timeoutMs`. */
+  flushed(timeoutMs: number): Promise<void>
 }
 
-/** `onLost` hears how many lines were lost, once lines can be written again. */
+/** `onLost` receives the number of dropped lines once the output is writable again. */
 export function lineOutput(fd: number, onLost: (lines: number) => void = () => {}): LineOutput {
-  return new KeptLines(withoutWaiting(fd), onLost)
+  return new BufferedLineOutput(reopenNonBlocking(fd), onLost)
 }
 
-class KeptLines implements LineOutput {
+class BufferedLineOutput implements LineOutput {
   readonly #fd: number
   readonly #onLost: (lines: number) => void
-  #kept: Buffer[] = []
-  #keptBytes = 0
+  #pendingLines: Buffer[] = []
+  #bufferedBytes = 0
   #lostLines = 0
-  #isRetryPlanned = false
+  #isRetryScheduled = false
 
   constructor(fd: number, onLost: (lines: number) => void) {
     this.#fd = fd
@@ -35,36 +35,36 @@ class KeptLines implements LineOutput {
 
   write(text: string): void {
     const line = Buffer.from(text)
-    if (this.#keptBytes > 0) this.#flush()
-    if (this.#keptBytes > 0 && this.#keptBytes + line.length > KEPT_BYTES_MAX) {
+    if (this.#bufferedBytes > 0) this.#flush()
+    if (this.#bufferedBytes > 0 && this.#bufferedBytes + line.length > BUFFER_BYTES_MAX) {
       this.#lostLines++
       return
     }
-    this.#kept.push(line)
-    this.#keptBytes += line.length
+    this.#pendingLines.push(line)
+    this.#bufferedBytes += line.length
     this.#flush()
   }
 
-  async flushed(patienceMs: number): Promise<void> {
-    const untilMs = performance.now() + patienceMs
+  async flushed(timeoutMs: number): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs
     this.#flush()
-    while (this.#keptBytes > 0 && performance.now() < untilMs) {
+    while (this.#bufferedBytes > 0 && performance.now() < deadlineMs) {
       await new Promise(resolve => setTimeout(resolve, RETRY_MS / 10))
       this.#flush()
     }
   }
 
-  /** The rest of a line that was written in part stays first: nothing may come into its middle. */
+  /** The rest of a partly written line stays at the front, so that lines are never interleaved. */
   #flush(): void {
     try {
-      for (let line = this.#kept[0]; line !== undefined; line = this.#kept[0]) {
+      for (let line = this.#pendingLines[0]; line !== undefined; line = this.#pendingLines[0]) {
         const count = fs.writeSync(this.#fd, line)
-        this.#keptBytes -= count
-        if (count < line.length) this.#kept[0] = line.subarray(count)
-        else this.#kept.shift()
+        this.#bufferedBytes -= count
+        if (count < line.length) this.#pendingLines[0] = line.subarray(count)
+        else this.#pendingLines.shift()
       }
     } catch {
-      this.#tryLater()
+      this.#scheduleRetry()
       return
     }
     if (this.#lostLines === 0) return
@@ -73,11 +73,11 @@ class KeptLines implements LineOutput {
     this.#onLost(lines)
   }
 
-  #tryLater(): void {
-    if (this.#isRetryPlanned) return
-    this.#isRetryPlanned = true
+  #scheduleRetry(): void {
+    if (this.#isRetryScheduled) return
+    this.#isRetryScheduled = true
     const retry = setTimeout(() => {
-      this.#isRetryPlanned = false
+      this.#isRetryScheduled = false
       this.#flush()
     }, RETRY_MS)
     retry.unref()
@@ -85,10 +85,10 @@ class KeptLines implements LineOutput {
 }
 
 /**
- * The same pipe or terminal, opened once more so that a write to it does not wait for its reader: the flag belongs to
- * the open file, which other programs may share. Where that cannot be, the descriptor itself.
+ * Reopens a pipe or terminal with O_NONBLOCK, because setting the flag on `fd` would affect other processes that share
+ * it. Falls back to `fd`.
  */
-function withoutWaiting(fd: number): number {
+function reopenNonBlocking(fd: number): number {
   try {
     const stat = fs.fstatSync(fd)
     const hasReader = stat.isFIFO() || stat.isCharacterDevice()

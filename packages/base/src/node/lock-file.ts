@@ -2,55 +2,52 @@
 import fs from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { DiskError } from '../disk.ts'
-import { kernelHolder, namedHolder } from './lock-holder.ts'
 
-/** For racers to step back from each other; a holder keeps it for hours, so longer would not help. */
-const PATIENCE_MS = 150
-/** SQLITE_BUSY; the upper bits say more. */
-const BUSY = 5
+/** Long enough to settle a race between two starting processes. A running broker holds the lock indefinitely. */
+const LOCK_TIMEOUT_MS = 150
+/** SQLITE_BUSY, in the low byte of an extended result code. */
+const SQLITE_BUSY = 5
 
 /**
- * Takes the exclusive lock of a file, creating it. Node has no flock, but the SQLite inside it locks its files with
- * fcntl (LockFileEx on Windows): the kernel keeps the lock, across containers and over NFS, until the process
- * exits. The file stays empty, for the transaction never writes, and stays when it is released: removing it would
- * let two in, one with the old file and one with the new.
- *
- * Nothing in this process may open the file by other means: closing any descriptor of it drops the lock (POSIX).
- * Blocks 0.15 s when somebody holds it. Throws DiskError; ELOCKED names the holder where it can be seen.
+ * Creates and exclusively locks a file. Node has no flock, but its built-in SQLite locks files with fcntl (LockFileEx
+ * on Windows), which works across containers and NFS until the process exits. The file stays empty and is never
+ * deleted, or two processes could lock the old and the new file. Nothing else in this process may open it, because
+ * POSIX drops the lock when any descriptor is closed. Blocks for 0.15 s if the lock is held. Throws DiskError; ELOCKED
+ * names the holder if it is visible.
  */
 export function lockFile(path: string): { release(): void } {
   createEmpty(path)
-  // SQLite has no word for why.
+  // SQLite's own error would not reveal a permission problem.
   fs.accessSync(path, fs.constants.R_OK | fs.constants.W_OK)
-  takeFromEarlierVersion(path)
-  const database = openDatabase(path, { timeout: PATIENCE_MS })
+  migrateLegacyLock(path)
+  const database = openDatabase(path, { timeout: LOCK_TIMEOUT_MS })
   try {
-    // The journal of a transaction, even of one that writes nothing, would be a file beside it.
+    // Without an in-memory journal, even an empty transaction creates a journal file.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
     return { release: () => database.isOpen && database.close() }
   } catch (error) {
     database.close()
-    throw isBusy(error) ? heldBy(path, kernelHolder(path)) : notLockable(path, error)
+    throw isBusy(error) ? lockHeldError(path, kernelHolder(path)) : lockFailedError(path, error)
   }
 }
 
-/** Who holds the lock of a file, in words; null when nobody does. Writes nothing, and waits for nobody. */
+/** Describes the process that holds the lock, or returns null. Does not write or block. */
 export function lockHolder(path: string): string | null {
   if (!fs.existsSync(path)) return null
-  if (fs.statSync(path).size > 0) return namedHolder(path)
+  if (fs.statSync(path).size > 0) return legacyHolder(path)
   const database = openDatabase(path, { readOnly: true })
   try {
     database.exec('SELECT 1 FROM sqlite_schema')
     return null
   } catch (error) {
     if (isBusy(error)) return kernelHolder(path)
-    throw notLockable(path, error)
+    throw lockFailedError(path, error)
   } finally {
     database.close()
   }
 }
 
-/** Not when it exists: it may be locked by this process. */
+/** Never opens an existing file, because closing it would drop a lock that this process holds. */
 function createEmpty(path: string): void {
   if (fs.existsSync(path)) return
   try {
@@ -61,16 +58,16 @@ function createEmpty(path: string): void {
 }
 
 /** In early 0.1.0 builds the file itself was the lock, with the holder's process id and start time in it. */
-function takeFromEarlierVersion(path: string): void {
+function migrateLegacyLock(path: string): void {
   if (fs.statSync(path).size === 0) return
-  const holder = namedHolder(path)
-  if (holder !== null) throw heldBy(path, holder)
+  const holder = legacyHolder(path)
+  if (holder !== null) throw lockHeldError(path, holder)
   fs.truncateSync(path)
 }
 
 function openDatabase(path: string, options: { readonly timeout?: number; readonly readOnly?: boolean }): DatabaseSync {
-  // Loaded by who locks, not by every thread that reads a file.
-  const sqlite = quietly(() => process.getBuiltinModule('node:sqlite'))
+  // Loaded lazily, because most threads that use the disk never take a lock.
+  const sqlite = withoutWarnings(() => process.getBuiltinModule('node:sqlite'))
   if (sqlite === undefined) {
     throw new Error(
       `this Node.js build lacks node:sqlite, which is needed to lock ${path}: use an official build from nodejs.org`
@@ -79,12 +76,12 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
   try {
     return new sqlite.DatabaseSync(path, options)
   } catch (error) {
-    throw notLockable(path, error)
+    throw lockFailedError(path, error)
   }
 }
 
-/** Node 22 warns, once, that the module is experimental: nothing that the user of a broker could act on. */
-function quietly<T>(load: () => T): T {
+/** Suppresses Node 22's warning that the module is experimental, on which users cannot act. */
+function withoutWarnings<T>(load: () => T): T {
   const { emitWarning } = process
   process.emitWarning = () => {}
   try {
@@ -95,16 +92,60 @@ function quietly<T>(load: () => T): T {
 }
 
 function isBusy(error: unknown): boolean {
-  return ((error as { readonly errcode?: number }).errcode ?? 0) % 256 === BUSY
+  return ((error as { readonly errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY
 }
 
-function heldBy(path: string, holder: string): DiskError {
+function lockHeldError(path: string, holder: string): DiskError {
   const message = `${path} is held by ${holder}: another broker uses this directory; stop it or choose another log.dirs`
   return new DiskError({ code: 'ELOCKED', operation: 'lock', path, message })
 }
 
-function notLockable(path: string, cause: unknown): DiskError {
+function lockFailedError(path: string, cause: unknown): DiskError {
   const reason = cause instanceof Error ? cause.message : String(cause)
   const message = `${path} cannot be locked: ${reason}. log.dirs must be on a writable file system with locks`
   return new DiskError({ code: 'ENOLCK', operation: 'lock', path, cause, message })
+}
+
+/** Describes the process that holds a lock. On Linux, /proc/locks lists those in this PID namespace. */
+function kernelHolder(path: string): string {
+  if (process.platform !== 'linux') return 'another process'
+  const { ino } = fs.statSync(path)
+  const lines = readText('/proc/locks').split('\n')
+  // A line reads `1: POSIX ADVISORY WRITE 1234 08:01:5678 0 EOF`. A waiter has `->` after the number.
+  const fields = lines.map(line => line.split(/\s+/)).find(each => each[1] !== '->' && each[5]?.endsWith(`:${ino}`))
+  const pid = Number(fields?.[4] ?? 0)
+  return pid > 0 ? `process ${pid}` : 'a process that cannot be seen from here (another container or host)'
+}
+
+/** Describes the process named in a legacy lock file; null if it has exited. */
+function legacyHolder(path: string): string | null {
+  const [pid = '', startTime = ''] = readText(path).trim().split(' ')
+  return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === startTime ? `process ${pid}` : null
+}
+
+/**
+ * A process's start time in clock ticks, from field 22 of /proc/PID/stat; empty without /proc. A zombie counts as
+ * exited, because it keeps its PID but no files.
+ */
+function startedAt(pid: string): string {
+  const stat = readText(`/proc/${pid}/stat`)
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return fields[0] === 'Z' || fields[0] === 'X' ? 'ended' : (fields[19] ?? '')
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    return true
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM'
+  }
+}
+
+function readText(path: string): string {
+  try {
+    return fs.readFileSync(path, 'latin1')
+  } catch {
+    return ''
+  }
 }

@@ -6,18 +6,22 @@ import { performance } from 'node:perf_hooks'
 import { scheduler } from 'node:timers/promises'
 import type { Timer } from '../clock.ts'
 
-const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = globalThis
-/** Its methods call Node's internal timers. node:test replaces `wait` only on the instance. */
+const {
+  setTimeout: capturedSetTimeout,
+  clearTimeout: capturedClearTimeout,
+  setImmediate: capturedSetImmediate
+} = globalThis
+/** The scheduler's methods call Node's internal timers. node:test replaces `wait` only on the instance. */
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
 /** Sinon's fakes, which Vitest and Jest use, refer to their clock. Those of node:test are bound methods. */
-function isOriginal(given: object & { readonly name: string }, name: string): boolean {
-  return given.name === name && !('clock' in given)
+function isOriginal(candidate: object & { readonly name: string }, name: string): boolean {
+  return candidate.name === name && !('clock' in candidate)
 }
 
 function afterByTimeout(delayMs: number, run: () => void): Timer {
-  const timer = timeout(run, delayMs)
-  return { cancel: () => clear(timer) }
+  const timer = capturedSetTimeout(run, delayMs)
+  return { cancel: () => capturedClearTimeout(timer) }
 }
 
 function afterByScheduler(delayMs: number, run: () => void): Timer {
@@ -30,11 +34,11 @@ function afterByScheduler(delayMs: number, run: () => void): Timer {
   return { cancel: () => controller.abort() }
 }
 
-export const after = isOriginal(timeout, 'setTimeout') ? afterByTimeout : afterByScheduler
+export const after = isOriginal(capturedSetTimeout, 'setTimeout') ? afterByTimeout : afterByScheduler
 
-/** As `setImmediate`. */
-export const inNextTurn: (run: () => void) => void = isOriginal(immediate, 'setImmediate')
-  ? run => void immediate(run)
+/** Like `setImmediate`, but unaffected by fake timers. */
+export const inNextTurn: (run: () => void) => void = isOriginal(capturedSetImmediate, 'setImmediate')
+  ? run => void capturedSetImmediate(run)
   : run => void nextTurn().then(run)
 
 /** Resolves in the next event loop turn, after pending I/O. */
@@ -42,7 +46,7 @@ export function nextTurn(): Promise<void> {
   return SCHEDULER.yield.call(scheduler)
 }
 
-/** Bun has it only on the instance, and must be able to load this module to be told that it is not supported. */
+/** Bun has `now` only on the instance, and must load this module to reach the unsupported-runtime error. */
 const { now = performance.now } = Object.getPrototypeOf(performance) as Partial<typeof performance>
 /** Fake timers replace the global `performance`, and spies shadow the method on the instance. */
 export const monotonicMs: () => number = now.bind(performance)

@@ -6,9 +6,9 @@ import type { IsrChange } from '../controller/cluster-commands.ts'
 /** A response that takes longer may be lost, so the next batch does not wait for it. */
 const RESPONSE_TIMEOUT_MS = 500
 
-type Send = (requested: readonly IsrChange[]) => Promise<readonly ErrorName[]>
+type Send = (changes: readonly IsrChange[]) => Promise<readonly ErrorName[]>
 
-interface Waiting {
+interface PendingChange {
   readonly change: IsrChange
   resolve(response: ErrorName): void
   reject(error: unknown): void
@@ -21,20 +21,20 @@ interface Waiting {
 export class AlterPartitionBatcher {
   readonly #clock: Pick<Clock, 'after'>
   readonly #request: Send
-  #waiting: Waiting[] = []
+  #pendingChanges: PendingChange[] = []
   /** Set until the last request has a response or has timed out. */
   #timeout: Timer | null = null
 
-  constructor(clock: Pick<Clock, 'after'>, ask: Send) {
+  constructor(clock: Pick<Clock, 'after'>, request: Send) {
     this.#clock = clock
-    this.#request = ask
+    this.#request = request
   }
 
-  /** Rejects if the request fails. */
-  ask(change: IsrChange): Promise<ErrorName> {
+  /** Adds an ISR change to the next request. Rejects if that request fails. */
+  submit(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
       const enqueue = (): void => {
-        this.#waiting.push({ change, resolve, reject })
+        this.#pendingChanges.push({ change, resolve, reject })
         if (this.#timeout === null) this.#send()
       }
       const delayMs = delayMsAt('an ISR proposal is delayed')
@@ -46,15 +46,15 @@ export class AlterPartitionBatcher {
   }
 
   #send(): void {
-    const batch = this.#waiting
+    const batch = this.#pendingChanges
     this.#timeout = null
     if (batch.length === 0) return
-    this.#waiting = []
-    const late = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
-    this.#timeout = late
+    this.#pendingChanges = []
+    const timeout = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
+    this.#timeout = timeout
     const sendNext = (): void => {
-      if (this.#timeout !== late) return
-      late.cancel()
+      if (this.#timeout !== timeout) return
+      timeout.cancel()
       this.#send()
     }
     this.#request(batch.map(({ change }) => change)).then(

@@ -1,13 +1,13 @@
 // Takes this broker through its states in the cluster: joining, unfenced, in controlled shutdown, decommissioned.
 
-import { Sleeper, sleep } from '../scheduling/sleep.ts'
-import type { MemberContext } from './broker-liveness.ts'
-import { PeerCallFailed, type PeerId } from './peer-calls.ts'
-import { peerIdOf } from './peer-id.ts'
+import { Sleeper, sleep } from '@streambus/base/scheduling'
+import type { MemberContext } from '../controller/broker-liveness.ts'
+import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
+import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
+import { sendRpc } from '../rpc/rpc.ts'
 import type { RoutedCluster } from './peers.ts'
-import { sendRpc } from './rpc.ts'
 
-/** The response may be lost. Joining twice is harmless. */
+/** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
 const JOIN_TIMEOUT_MS = 5_000
 /** A new controller needs time to expire the old registration of this node id. */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
@@ -20,7 +20,7 @@ const DECOMMISSION_POLL_MS = 100
 const LEADERLESS_MS_MAX = 30_000
 
 export interface BrokerLifecycleOptions extends MemberContext {
-  readonly routed: Pick<RoutedCluster, 'changeBroker'>
+  readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
   /** This broker was decommissioned, and the quorum no longer needs its vote. */
   readonly onLeft: () => void
 }
@@ -39,25 +39,25 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Resolves when the quorum has added this broker, through one of `configured` or a member that dials this broker.
+   * Resolves when the quorum has added this broker, through a configured seed or a member that connects to this broker.
    * Without either, it resolves when a leader has sent the log. Also resolves at shutdown.
    */
-  async join(configured: readonly string[]): Promise<void> {
+  async join(configuredSeeds: readonly string[]): Promise<void> {
     const { network, quorum } = this.#options
     let rejectedMs = 0
-    for (let at = 0; !this.#sleeper.isStopped; at++) {
-      const seeds = [...configured, ...network.callers]
-      const seed = seeds[at % seeds.length]
+    for (let attempt = 0; !this.#sleeper.isStopped; attempt++) {
+      const seeds = [...configuredSeeds, ...network.callers]
+      const seed = seeds[attempt % seeds.length]
       if (seed === undefined) {
         if (quorum.status.voters.length > 0) return
         await this.#sleeper.sleep(RETRY_BACKOFF_MS)
         continue
       }
       try {
-        const { id, isNew } = await network.meet(seed)
+        const { id, isNew } = await network.handshake(seed)
         if (!isNew && !this.#sleeper.isStopped) {
           network.follow([{ id, address: seed }])
-          await (at === 0 ? this.#untilLinked(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
+          await (attempt === 0 ? this.#untilConnected(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
           await this.#sendJoin(id, JOIN_TIMEOUT_MS)
           this.#seed = id
           return
@@ -83,8 +83,8 @@ export class BrokerLifecycle {
       if (this.#sleeper.isStopped || this.#hasLeft) return
       if (quorum.status.leader !== null) continue
       for (const address of new Set([...seeds, ...network.callers])) {
-        network.meet(address).then(
-          ({ id }) => id !== memberId && network.found({ id, address }),
+        network.handshake(address).then(
+          ({ id }) => id !== memberId && network.updateAddress({ id, address }),
           () => {}
         )
       }
@@ -118,21 +118,21 @@ export class BrokerLifecycle {
   async controlledShutdown(): Promise<void> {
     const { nodeId, store, quorum, routed } = this.#options
     const { isFenced = true, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
-    await routed.changeBroker({ nodeId, isFenced, isStopping: true, brokerEpoch })
-    await quorum.handOver()
+    await routed.changeBrokerState({ nodeId, isFenced, isStopping: true, brokerEpoch })
+    await quorum.transferLeadership()
   }
 
   /**
-   * For a broker that cannot apply metadata: it would not notice that it has been elected as a leader. It is unfenced
-   * again as soon as it applies this change.
+   * Fences this broker when it cannot apply metadata, because it would not notice being elected as a leader. The broker
+   * is unfenced again as soon as it applies this change.
    */
   fence(): void {
     const { nodeId, store, routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
     // A starting broker may not know the registration of its previous process, which its connections keep alive.
     const registration = this.#isRegistered && { brokerEpoch }
-    // Without a controller, there are no elections either.
-    routed.changeBroker({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
+    // A failure is harmless: without an active controller, this broker cannot be elected as a leader.
+    routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
   }
 
   stop(): void {
@@ -140,17 +140,17 @@ export class BrokerLifecycle {
   }
 
   /** A request and its response use different connections, so both must be open. Waits for one backoff at most. */
-  async #untilLinked(id: PeerId): Promise<void> {
+  async #untilConnected(id: PeerId): Promise<void> {
     const { clock, network } = this.#options
-    const untilMs = clock.monotonicMs() + RETRY_BACKOFF_MS
-    const isLinked = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
+    const deadlineMs = clock.monotonicMs() + RETRY_BACKOFF_MS
+    const isConnected = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
     do await sleep(clock, LINK_POLL_MS)
-    while (!isLinked() && clock.monotonicMs() < untilMs)
+    while (!isConnected() && clock.monotonicMs() < deadlineMs)
   }
 
-  #sendJoin(to: PeerId, timeoutMs: number): Promise<unknown> {
+  #sendJoin(peerId: PeerId, timeoutMs: number): Promise<unknown> {
     const { network, memberId } = this.#options
-    return sendRpc(network.calls, to, { name: 'join', args: [memberId, network.address] }, timeoutMs)
+    return sendRpc(network.calls, peerId, { name: 'join', args: [memberId, network.address] }, timeoutMs)
   }
 
   async #unfence(): Promise<void> {
@@ -158,7 +158,7 @@ export class BrokerLifecycle {
     while (!this.#sleeper.isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
       const brokerEpoch = store.image.brokers.get(nodeId)?.epoch ?? -1
       const state = { nodeId, isFenced: false, isStopping: false, brokerEpoch }
-      await routed.changeBroker(state).catch(() => this.#sleeper.sleep(RETRY_BACKOFF_MS))
+      await routed.changeBrokerState(state).catch(() => this.#sleeper.sleep(RETRY_BACKOFF_MS))
     }
   }
 

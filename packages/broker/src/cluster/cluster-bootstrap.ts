@@ -1,9 +1,9 @@
 // Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
 import type { Clock, Prng, Timer } from '@streambus/base'
-import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
-import { backoffMs, sleep } from '../scheduling/sleep.ts'
-import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
-import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
+import { backoffMs, sleep } from '@streambus/base/scheduling'
+import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from '@streambus/raft/network'
+import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from '../controller/node-ids.ts'
+import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from '../controller/quorum/bootstrap.ts'
 
 /** The first retries come sooner, because a seed that was started together with this broker is about to listen. */
 const RETRY_MS_MAX = 250
@@ -20,33 +20,33 @@ export interface ClusterBootstrapOptions {
   readonly clock: Clock
   readonly prng: Prng
   readonly sockets: Sockets
-  /** These three are as in ClusterConfig. */
+  /** See ClusterConfig for `seeds`, `seedSetting` and `mappedAddress`. */
   readonly seeds: readonly string[]
   readonly seedSetting?: string
   readonly mappedAddress?: string
   /** This broker's inter-broker address; null: not known yet. */
   readonly listen: string | null
-  /** Null: the cluster assigns one. */
+  /** The configured node id, or null to let the cluster assign one. */
   readonly nodeId: number | null
   /** Called with the reason for a long wait, and again whenever the reason changes. */
-  readonly onWaiting: (what: string) => void
+  readonly onWaiting: (reason: string) => void
   /** Called before each attempt. Aborts the bootstrap by throwing. */
   readonly checkCancelled: () => void
 }
 
-export interface Belonging {
-  /** Null: this broker creates the cluster. */
+export interface ClusterIdentity {
+  /** The id of the cluster to join, or null if this broker creates the cluster. */
   readonly clusterId: string | null
   readonly nodeId: number | null
 }
 
-/** Fails the startup if it persists. */
-interface Problem {
+/** An error that fails the startup if it persists. */
+interface JoinError {
   readonly problem: string
 }
 
 /** A reason to keep waiting. */
-interface Obstacle {
+interface WaitReason {
   readonly obstacle: string
 }
 
@@ -56,11 +56,11 @@ interface Member {
 }
 
 /** Rejects with a message for the operator if this broker cannot join with its configuration. */
-export async function findCluster(options: ClusterBootstrapOptions): Promise<Belonging> {
+export async function findCluster(options: ClusterBootstrapOptions): Promise<ClusterIdentity> {
   const { clock, prng, sockets, listen } = options
   const id = Buffer.from(prng.bytes(8)).toString('hex')
   const bootstrap = new ClusterBootstrap(options, id)
-  // Other new brokers need this one's ballot.
+  // Other new brokers need this broker's vote on which of them creates the cluster.
   const transport = new TcpTransport({
     cluster: '',
     id,
@@ -68,7 +68,7 @@ export async function findCluster(options: ClusterBootstrapOptions): Promise<Bel
     clock,
     sockets,
     isNew: () => true,
-    greeting: question => (question === BOOTSTRAP_REQUEST ? bootstrap.ballot : ''),
+    greeting: request => (request === BOOTSTRAP_REQUEST ? bootstrap.ballot : ''),
     receive() {},
     connected() {},
     gone() {}
@@ -85,56 +85,56 @@ class ClusterBootstrap {
   readonly #options: ClusterBootstrapOptions
   /** This process's temporary handshake id. */
   readonly #id: string
-  readonly #beganMs: number
+  readonly #startMs: number
   /** Since when the cluster has rejected this broker. */
-  #refusedSinceMs: number | null = null
+  #rejectedSinceMs: number | null = null
   /** The last reason for waiting that was logged. */
-  #logged: string | null = null
+  #loggedReason: string | null = null
   #vote: string | null = null
 
   constructor(options: ClusterBootstrapOptions, id: string) {
     this.#options = options
     this.#id = id
-    this.#beganMs = options.clock.monotonicMs()
+    this.#startMs = options.clock.monotonicMs()
   }
 
   get ballot(): string {
     return encodeBallot({ seeds: this.#options.seeds, vote: this.#vote })
   }
 
-  async find(): Promise<Belonging> {
+  async find(): Promise<ClusterIdentity> {
     const { clock, checkCancelled } = this.#options
     for (let attempt = 0; ; attempt++) {
       checkCancelled()
-      const next = await this.#attempt()
-      if ('clusterId' in next) return next
-      if ('problem' in next) this.#refuseLater(next.problem)
+      const result = await this.#attempt()
+      if ('clusterId' in result) return result
+      if ('problem' in result) this.#throwIfPersistent(result.problem)
       else {
-        this.#refusedSinceMs = null
-        this.#wait(next.obstacle)
+        this.#rejectedSinceMs = null
+        this.#logWaitReason(result.obstacle)
       }
       await sleep(clock, backoffMs(attempt, RETRY_MS_MAX))
     }
   }
 
-  async #attempt(): Promise<Belonging | Problem | Obstacle> {
+  async #attempt(): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
-    const unmapped = await this.#mappingProblem()
-    if (unmapped !== null) return unmapped
-    const direct = await this.#handshakeSeeds()
-    const [member, ...others] = membersIn(direct)
+    const mappingError = await this.#mappingProblem()
+    if (mappingError !== null) return mappingError
+    const seedResponses = await this.#handshakeSeeds()
+    const [member, ...otherMembers] = membersIn(seedResponses)
     if (member !== undefined) {
-      const foreign = others.find(({ cluster }) => cluster !== member.cluster)
-      if (foreign === undefined) return this.#admission(member)
-      const which = `${member.address} belongs to ${member.cluster}, and ${foreign.address} to ${foreign.cluster}`
-      throw new Error(`${seedSetting} names brokers of two clusters: ${which}; name those of one`)
+      const foreignMember = otherMembers.find(({ cluster }) => cluster !== member.cluster)
+      if (foreignMember === undefined) return this.#admission(member)
+      const detail = `${member.address} belongs to ${member.cluster}, and ${foreignMember.address} to ${foreignMember.cluster}`
+      throw new Error(`${seedSetting} names brokers of two clusters: ${detail}; name those of one`)
     }
-    const responses = [...direct.values()]
-    if (responses.every(isStranger)) {
-      const port = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
-      return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${port}` }
+    const responses = [...seedResponses.values()]
+    if (responses.every(isOtherProtocol)) {
+      const portHint = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
+      return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${portHint}` }
     }
-    const survey = await surveyAll(direct, address => this.#request(address))
+    const survey = await surveyAll(seedResponses, address => this.#request(address))
     const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
     this.#vote = vote
     if (obstacle !== null) return { obstacle }
@@ -146,28 +146,28 @@ class ClusterBootstrap {
     return { clusterId: null, nodeId }
   }
 
-  #request(address: string): Promise<Welcome> {
-    return whoIsAt(address, this.#options.sockets, BOOTSTRAP_REQUEST)
+  #request(address: string): Promise<HandshakeResponse> {
+    return identifyPeer(address, this.#options.sockets, BOOTSTRAP_REQUEST)
   }
 
   /** Waits for all seeds, unless one is a member of a cluster. */
   async #handshakeSeeds(): Promise<Survey> {
     const { seeds, clock } = this.#options
-    const responses = new Map<string, Welcome | Error>()
-    const enough = Promise.withResolvers<void>()
+    const responses = new Map<string, HandshakeResponse | Error>()
+    const graceTimeout = Promise.withResolvers<void>()
     const timers: Timer[] = []
     const requests = seeds.map(async seed => {
       const response = await this.#request(seed).catch((error: Error) => error)
       responses.set(seed, response)
-      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, enough.resolve))
+      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, graceTimeout.resolve))
     })
-    await Promise.race([Promise.all(requests), enough.promise])
+    await Promise.race([Promise.all(requests), graceTimeout.promise])
     for (const timer of timers) timer.cancel()
     return new Map([...responses].toSorted(([a], [b]) => seeds.indexOf(a) - seeds.indexOf(b)))
   }
 
-  /** The other brokers could never reach this one if its own entry leads elsewhere. */
-  async #mappingProblem(): Promise<Problem | null> {
+  /** Checks that this broker's own entry in the seed list leads to it. Otherwise the other brokers cannot reach it. */
+  async #mappingProblem(): Promise<JoinError | null> {
     const { mappedAddress, seedSetting, listen } = this.#options
     if (mappedAddress === undefined) return null
     const response = await this.#request(mappedAddress).catch(() => null)
@@ -177,25 +177,28 @@ class ClusterBootstrap {
     return { problem: `${mismatch}: ${remedy}` }
   }
 
-  /** The active controller decides; any member knows where it is. */
-  async #admission({ address, cluster: clusterId }: Member): Promise<Belonging | Problem | Obstacle> {
+  /** Requests a node id from the active controller. Any other member redirects the request. */
+  async #admission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
-    const ask = async (at: string): Promise<Admission> => {
-      const response = await whoIsAt(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
+    const requestNodeId = async (memberAddress: string): Promise<Admission> => {
+      const response = await identifyPeer(memberAddress, sockets, nodeIdRequest(nodeId)).catch(() => null)
       return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
     }
-    const first = await ask(address)
-    const admission = 'leader' in first && first.leader !== null ? await ask(first.leader) : first
+    const firstResponse = await requestNodeId(address)
+    const admission =
+      'leader' in firstResponse && firstResponse.leader !== null
+        ? await requestNodeId(firstResponse.leader)
+        : firstResponse
     if ('leader' in admission) return { obstacle: 'the cluster has no active controller' }
     if ('problem' in admission) return admission
-    await this.#refuseIfAmong(admission.absent ?? [])
+    await this.#throwIfFormerMember(admission.absent ?? [])
     return { clusterId, nodeId: admission.nodeId }
   }
 
   /** Under a new id, a broker that has lost its disk would leave its former replicas and its vote offline. */
-  async #refuseIfAmong(absent: readonly AbsentMember[]): Promise<void> {
-    if (absent.length === 0) return
-    const checks = absent.map(async ({ nodeId, address }) => {
+  async #throwIfFormerMember(absentMembers: readonly AbsentMember[]): Promise<void> {
+    if (absentMembers.length === 0) return
+    const checks = absentMembers.map(async ({ nodeId, address }) => {
       const response = await this.#request(address).catch(() => null)
       if (response?.id !== this.#id) return
       const remedy = `to replace that broker, start with node.id=${nodeId}; to add a broker, set an unused node.id`
@@ -204,21 +207,21 @@ class ClusterBootstrap {
     await Promise.race([Promise.all(checks), sleep(this.#options.clock, OTHER_SEEDS_MS)])
   }
 
-  #refuseLater(problem: string): void {
+  #throwIfPersistent(problem: string): void {
     const nowMs = this.#options.clock.monotonicMs()
-    this.#refusedSinceMs ??= nowMs
-    if (nowMs - this.#refusedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
+    this.#rejectedSinceMs ??= nowMs
+    if (nowMs - this.#rejectedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
   }
 
-  #wait(what: string): void {
+  #logWaitReason(reason: string): void {
     const { clock, onWaiting } = this.#options
-    if (what === this.#logged || clock.monotonicMs() - this.#beganMs < QUIET_MS) return
-    this.#logged = what
-    onWaiting(what)
+    if (reason === this.#loggedReason || clock.monotonicMs() - this.#startMs < QUIET_MS) return
+    this.#loggedReason = reason
+    onWaiting(reason)
   }
 }
 
-function isMember(response: Welcome | Error): response is Welcome {
+function isMember(response: HandshakeResponse | Error): response is HandshakeResponse {
   return !(response instanceof Error) && response.cluster !== ''
 }
 
@@ -228,8 +231,8 @@ function membersIn(survey: Survey): readonly Member[] {
   )
 }
 
-/** A program listens there that does not speak the inter-broker protocol. */
-function isStranger(response: Welcome | Error): response is Error {
+/** Whether the address belongs to a program that does not speak the inter-broker protocol. */
+function isOtherProtocol(response: HandshakeResponse | Error): response is Error {
   if (!(response instanceof Error)) return false
   const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException
   return code === 'ECONNRESET' || (code === undefined && message !== 'no response')

@@ -1,15 +1,15 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer, TimeSkips } from '@streambus/base'
-import { afterTurn } from '../scheduling/after-turn.ts'
+import { afterTurn } from '@streambus/base/scheduling'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000
 const POLL_MS = 10_000
 /** The polling interval while a broker has not reported its time yet. */
-const MISSING_MS = 1_000
-/** A slower response is too imprecise. */
+const RETRY_POLL_MS = 1_000
+/** A response that takes longer gives too imprecise a time, and is ignored. */
 const RESPONSE_TIMEOUT_MS = 5_000
-/** A live broker responds immediately. */
+/** How long startup waits for a peer's time. A live broker responds immediately. */
 const START_MS_MAX = 500
 
 export interface ClusterClockOptions {
@@ -18,7 +18,7 @@ export interface ClusterClockOptions {
   /** All other registered brokers, live or not. */
   readonly others: () => readonly number[]
   /** Fetches a broker's wall clock time. Null: it does not respond, or its release lacks the RPC. */
-  readonly ask: (brokerId: number) => Promise<number | null>
+  readonly fetchWallClock: (brokerId: number) => Promise<number | null>
   /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
 }
@@ -34,15 +34,15 @@ export class ClusterClock implements Clock {
    * The clock for logs: corrected if it is behind, but not if it is ahead, which only keeps records longer. If most
    * brokers were wrong, a clock that was set back would reject correct client timestamps as being in the future.
    */
-  readonly ofLogs: Clock
+  readonly logClock: Clock
   readonly skips: TimeSkips
   readonly #options: ClusterClockOptions
   readonly #offsets = new Map<number, number>()
   /** The bounds of the clock offset according to a majority of brokers. */
-  #earliest = Number.NEGATIVE_INFINITY
-  #latest = Number.POSITIVE_INFINITY
+  #minOffsetMs = Number.NEGATIVE_INFINITY
+  #maxOffsetMs = Number.POSITIVE_INFINITY
   /** The offset that a majority has reached. While too few peers are known, the lowest known offset. */
-  #aged = Number.POSITIVE_INFINITY
+  #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #timer: Timer | null = null
   #isStopped = false
@@ -51,23 +51,23 @@ export class ClusterClock implements Clock {
     this.#options = options
     const { clock } = options
     this.skips = clock.skips
-    this.ofLogs = {
+    this.logClock = {
       skips: clock.skips,
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
       nextTurn: run => afterTurn(clock, run),
       wallMs: () => {
-        const ownMs = clock.wallMs()
-        return Math.max(ownMs, this.#agreedMs(ownMs))
+        const localMs = clock.wallMs()
+        return Math.max(localMs, this.#agreedMs(localMs))
       }
     }
   }
 
   /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
-    const late = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(START_MS_MAX, late.resolve)
-    await Promise.race([this.#poll(), late.promise])
+    const timeout = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(START_MS_MAX, timeout.resolve)
+    await Promise.race([this.#poll(), timeout.promise])
     timer.cancel()
   }
 
@@ -94,50 +94,50 @@ export class ClusterClock implements Clock {
   }
 
   /** The time by which records age, given the local `wallMs`. If two brokers disagree, the earlier time counts. */
-  agedMs(wallMs: number): number {
+  retentionTimeMs(wallMs: number): number {
     const ms = this.#agreedMs(wallMs)
-    const limitMs = this.#aged + this.monotonicMs()
+    const limitMs = this.#retentionOffsetMs + this.monotonicMs()
     return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
   #agreedMs(ms: number): number {
-    if (this.#latest === Number.POSITIVE_INFINITY && this.#earliest === Number.NEGATIVE_INFINITY) return ms
+    if (this.#maxOffsetMs === Number.POSITIVE_INFINITY && this.#minOffsetMs === Number.NEGATIVE_INFINITY) return ms
     const atMs = this.monotonicMs()
-    if (ms - atMs > this.#latest + SKEW_MS_MAX) return Math.floor(this.#latest + atMs)
-    return ms - atMs < this.#earliest - SKEW_MS_MAX ? Math.floor(this.#earliest + atMs) : ms
+    if (ms - atMs > this.#maxOffsetMs + SKEW_MS_MAX) return Math.floor(this.#maxOffsetMs + atMs)
+    return ms - atMs < this.#minOffsetMs - SKEW_MS_MAX ? Math.floor(this.#minOffsetMs + atMs) : ms
   }
 
   /** Polls all peers. Resolves with the first response, or when all have failed. */
   async #poll(): Promise<void> {
     if (this.#isStopped) return
-    const others = this.#options.others()
-    for (const id of this.#offsets.keys()) if (!others.includes(id)) this.#offsets.delete(id)
-    this.#computeBounds(others)
-    const isComplete = others.every(id => this.#offsets.has(id))
-    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : MISSING_MS, () => void this.#poll())
-    await Promise.any(others.map(id => this.#ask(id))).catch(() => {})
+    const peerIds = this.#options.others()
+    for (const id of this.#offsets.keys()) if (!peerIds.includes(id)) this.#offsets.delete(id)
+    this.#computeBounds(peerIds)
+    const isComplete = peerIds.every(id => this.#offsets.has(id))
+    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : RETRY_POLL_MS, () => void this.#poll())
+    await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
 
-  async #ask(id: number): Promise<void> {
-    const { ask, others } = this.#options
+  async #pollPeer(id: number): Promise<void> {
+    const { fetchWallClock, others } = this.#options
     const sentMs = this.monotonicMs()
-    const wallMs = await ask(id)
-    const tookMs = this.monotonicMs() - sentMs
-    if (wallMs === null || tookMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
+    const wallMs = await fetchWallClock(id)
+    const roundTripMs = this.monotonicMs() - sentMs
+    if (wallMs === null || roundTripMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')
-    this.#offsets.set(id, wallMs - sentMs - tookMs / 2)
+    this.#offsets.set(id, wallMs - sentMs - roundTripMs / 2)
     this.#computeBounds(others())
   }
 
-  #computeBounds(others: readonly number[]): void {
-    const known = others.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
+  #computeBounds(peerIds: readonly number[]): void {
+    const peerOffsets = peerIds.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
     // One more than this is a majority of all brokers, including this one.
-    const half = Math.floor((others.length + 1) / 2)
-    this.#earliest = known[half] ?? Number.NEGATIVE_INFINITY
-    this.#latest = known.at(-1 - half) ?? Number.POSITIVE_INFINITY
-    this.#aged = known[Math.min(half, known.length) - 1] ?? Number.POSITIVE_INFINITY
+    const half = Math.floor((peerIds.length + 1) / 2)
+    this.#minOffsetMs = peerOffsets[half] ?? Number.NEGATIVE_INFINITY
+    this.#maxOffsetMs = peerOffsets.at(-1 - half) ?? Number.POSITIVE_INFINITY
+    this.#retentionOffsetMs = peerOffsets[Math.min(half, peerOffsets.length) - 1] ?? Number.POSITIVE_INFINITY
     const wallMs = this.#options.clock.wallMs()
-    const aheadMs = wallMs - this.agedMs(wallMs)
+    const aheadMs = wallMs - this.retentionTimeMs(wallMs)
     const hasSkew = aheadMs !== 0
     if (hasSkew !== this.#hasSkew) this.#options.onClockSkew(aheadMs)
     this.#hasSkew = hasSkew

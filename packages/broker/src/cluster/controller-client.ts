@@ -1,16 +1,24 @@
 // Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
+
+import { Sleeper, sleep } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
-import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
+import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
+import type { IsrChange } from '../controller/cluster-commands.ts'
+import { type ApiError, apiError, type Decide } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
+import {
+  CLUSTER_COMMANDS,
+  CONTROLLER_COMMANDS,
+  MEMBER_COMMANDS,
+  type MemberCommands
+} from '../controller/controller-apis.ts'
 import type { ControllerEvent } from '../controller/controller-probe.ts'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
-import type { QuorumAdmin } from '../controller/quorum-admin.ts'
-import { Sleeper, sleep } from '../scheduling/sleep.ts'
-import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
+import { sendRpc } from '../rpc/rpc.ts'
 import { CommandRoute } from './command-route.ts'
-import { CLUSTER_COMMANDS, CONTROLLER_COMMANDS, MEMBER_COMMANDS, type MemberCommands } from './controller-apis.ts'
 import type { RoutedCluster, RoutedCommands } from './peers.ts'
-import { sendRpc } from './rpc.ts'
 
 const COMMAND_TIMEOUT_MS = 30_000
 /** Read-only requests do not wait for an election. */
@@ -28,7 +36,7 @@ export interface ControllerClientOptions extends MemberContext {
 }
 
 export class ControllerClient {
-  /** These reject with ProposalRefused if no controller responds in time. */
+  /** The commands of `cluster` and `member` reject with ProposalRefused if no controller responds in time. */
   readonly cluster: RoutedCluster
   readonly member: MemberCommands
   /** For request handlers: failures are returned as errors in the response, as by a local controller. */
@@ -44,7 +52,7 @@ export class ControllerClient {
     const routeFor = (timeoutMs: number): CommandRoute =>
       new CommandRoute({
         clock,
-        isHere: () => queue.isActive,
+        isLocalController: () => queue.isActive,
         leader: () => liveness.remoteLeader(),
         call: (to, name, args, leftMs) => sendRpc(network.calls, to, { name, args }, leftMs),
         reached: index => store.reached(index),
@@ -55,30 +63,32 @@ export class ControllerClient {
     const proposals = routeFor(ALTER_PARTITION_TIMEOUT_MS)
     this.#routes = [commands, reads, proposals]
     this.#sleeper = new Sleeper(clock)
-    this.#reads = reads.through(apis, ['catchUp'])
+    this.#reads = reads.wrap(apis, ['catchUp'])
     this.cluster = {
-      ...commands.through(options.cluster, CLUSTER_COMMANDS),
-      ...proposals.through(options.cluster, ['alterInSync'])
+      ...commands.wrap(options.cluster, CLUSTER_COMMANDS),
+      ...proposals.wrap(options.cluster, ['alterPartition'])
     }
-    this.member = commands.through(apis, MEMBER_COMMANDS)
-    const { describeQuorum } = reads.through(quorumAdmin, ['describeQuorum'])
-    const { changeVoter } = commands.through(quorumAdmin, ['changeVoter'])
+    this.member = commands.wrap(apis, MEMBER_COMMANDS)
+    const { describeQuorum } = reads.wrap(quorumAdmin, ['describeQuorum'])
+    const { changeVoter } = commands.wrap(quorumAdmin, ['changeVoter'])
     this.routed = {
       controller: this.#controllerCommands(commands),
       cluster: {
         ...this.cluster,
         register: registration => this.#retry(() => this.cluster.register(registration)),
         electLeaders: (partitions, isUnclean) =>
-          this.cluster.electLeaders(partitions, isUnclean).catch(onRejected(refusal => errorsFor(partitions, refusal))),
-        reassign: requested =>
-          this.cluster.reassign(requested).catch(onRejected(refusal => errorsFor(requested, refusal))),
-        unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(refusal => refusal)),
-        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(refusal => refusal))
+          this.cluster
+            .electLeaders(partitions, isUnclean)
+            .catch(onRejected(rejection => errorsFor(partitions, rejection))),
+        reassign: reassignments =>
+          this.cluster.reassign(reassignments).catch(onRejected(rejection => errorsFor(reassignments, rejection))),
+        unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(rejection => rejection)),
+        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(rejection => rejection))
       },
       quorumAdmin: {
         // Without a controller, this broker describes what it knows itself.
         describeQuorum: () => describeQuorum().catch(onRejected(() => quorumAdmin.describeQuorum())),
-        changeVoter: change => changeVoter(change).catch(onRejected(refusal => refusal))
+        changeVoter: change => changeVoter(change).catch(onRejected(rejection => rejection))
       }
     }
   }
@@ -92,15 +102,15 @@ export class ControllerClient {
   /** See Peers.isUpToDate. */
   async isUpToDate(): Promise<boolean> {
     const { store } = this.#options
-    // The controller may know more than it has applied, and the route waits only for the latter.
-    const confirmed = this.#reads.catchUp().then(
+    // The controller may know of entries that it has not applied, and CommandRoute waits only for applied entries.
+    const confirmation = this.#reads.catchUp().then(
       index => store.reached(index).then(() => true),
       onRejected(() => false)
     )
     // A local controller waits for its quorum without a time limit.
     const timeout = Promise.withResolvers<boolean>()
     const timer = this.#options.clock.after(READ_TIMEOUT_MS, () => timeout.resolve(false))
-    return Promise.race([confirmed, timeout.promise]).finally(() => timer.cancel())
+    return Promise.race([confirmation, timeout.promise]).finally(() => timer.cancel())
   }
 
   /** Retries `isUpToDate` until it succeeds. */
@@ -113,14 +123,14 @@ export class ControllerClient {
 
   #controllerCommands(route: CommandRoute): Commands {
     const { controller } = this.#options
-    const remote = route.through(controller, CONTROLLER_COMMANDS)
+    const routedCommands = route.wrap(controller, CONTROLLER_COMMANDS)
     const commands: Commands = {
-      ...remote,
+      ...routedCommands,
       // Never rejects: assignments that are not reported before shutdown are reported after the next start.
       assignDirectories: (...args) => {
         const assign = async (): Promise<boolean> => {
           // oxlint-disable-next-line no-unnecessary-boolean-literal-compare -- older brokers send undefined
-          if ((await remote.assignDirectories(...args)) !== false) return true
+          if ((await routedCommands.assignDirectories(...args)) !== false) return true
           throw new ProposalRefused('NOT_CONTROLLER', 'another broker is the active controller now')
         }
         return this.#retry(assign).catch(onRejected(() => false))
@@ -130,16 +140,18 @@ export class ControllerClient {
         return controller.appliedIndex
       },
       createTopics: (topics, options) =>
-        remote.createTopics(topics, options).catch(onRejected(refusal => topics.map(() => refusal))),
+        routedCommands.createTopics(topics, options).catch(onRejected(rejection => topics.map(() => rejection))),
       ensureTopics: names =>
-        remote.ensureTopics(names).catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
-      deleteTopic: id => remote.deleteTopic(id).catch(onRejected(refusal => refusal)),
-      createPartitions: request => remote.createPartitions(request).catch(onRejected(refusal => refusal)),
+        routedCommands
+          .ensureTopics(names)
+          .catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
+      deleteTopic: id => routedCommands.deleteTopic(id).catch(onRejected(rejection => rejection)),
+      createPartitions: request => routedCommands.createPartitions(request).catch(onRejected(rejection => rejection)),
       alterAllConfigs: alterations =>
-        remote.alterAllConfigs(alterations).catch(onRejected(refusal => alterations.map(() => refusal))),
-      alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as Refusal,
+        routedCommands.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
+      alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
-      execute: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
+      execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
       applied: () => controller.applied(),
       settled: () => controller.settled()
     }
@@ -173,14 +185,36 @@ export class ControllerClient {
   }
 }
 
-function errorsFor(partitions: readonly unknown[], { errorCode }: Refusal): ErrorName[] {
+function errorsFor(partitions: readonly unknown[], { errorCode }: ApiError): ErrorName[] {
   return partitions.map(() => errorByCode(errorCode).name)
 }
 
 /** A rejection handler that maps ProposalRefused to a result and rethrows other errors. */
-export function onRejected<T>(result: (refusal: Refusal) => T): (error: unknown) => T {
+export function onRejected<T>(result: (rejection: ApiError) => T): (error: unknown) => T {
   return error => {
     if (!(error instanceof ProposalRefused)) throw error
-    return result(refuse(error.errorName, error.message))
+    return result(apiError(error.errorName, error.message))
   }
+}
+
+/**
+ * Invalidates ISR proposals that may still reach the controller. Bumps the partition epoch that each proposal is based
+ * on, unless it has changed already. This broker builds the records itself, so controllers of earlier releases commit
+ * them too.
+ */
+export function fenceProposals(controller: Commands, proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
+  return controller.execute<readonly ErrorName[]>(
+    'alter_in_sync',
+    () => {
+      const records = new Map<string, MetadataRecord>()
+      for (const { topicId, index, partitionEpoch } of proposals) {
+        const partition = controller.image.topicById(topicId)?.partitions[index]
+        if (partition?.partitionEpoch !== partitionEpoch) continue
+        const bumpedPartition = { ...partition, partitionEpoch: partitionEpoch + 1 }
+        records.set(`${topicId}/${index}`, { type: 'partition', topicId, ...bumpedPartition })
+      }
+      return { records: [...records.values()], respond: () => proposals.map(() => 'NONE') }
+    },
+    ({ errorCode }) => proposals.map(() => errorByCode(errorCode).name)
+  )
 }

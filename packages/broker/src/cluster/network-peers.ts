@@ -1,81 +1,60 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
-import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
-import type { Socket, Sockets } from '@streambus/raft/network'
+import type { BufferPool, Clock, ReadInto } from '@streambus/base'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
+import type { Socket } from '@streambus/raft/network'
+import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
 import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
-import type { QuorumMember } from '../controller/metadata-quorum.ts'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { QuorumAdmin } from '../controller/quorum-admin.ts'
-import { isMoving } from '../controller/reassignment.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
-import type { Services } from '../inter-broker/other-brokers.ts'
-import { PORT_GIVEN, PORT_WANTED } from '../inter-broker/port-release.ts'
-import type { RpcName } from '../inter-broker/table.ts'
+import { ControllerApis } from '../controller/controller-apis.ts'
+import { type DescribedLogs, surveyLogs } from '../controller/log-survey.ts'
+import { Membership, type MembershipOptions } from '../controller/membership.ts'
+import { peerIdOf, type QuorumMember } from '../controller/quorum/metadata-quorum.ts'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import { QuorumNetwork, type QuorumNetworkOptions } from '../controller/quorum/quorum-network.ts'
+import { isReassigning } from '../controller/reassignment.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
-import type { IsrProposal, IsrResponse } from '../partition/isr-tracker.ts'
-import type { MemberState, ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
-import { Replication, type ReplicationEvents, type ReplicationLimits } from '../replication/replication.ts'
-import { sleep } from '../scheduling/sleep.ts'
+import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
+import { TcpLeaderLink } from '../replica/replication/leader-links.ts'
+import { Replication, type ReplicationOptions } from '../replica/replication/replication.ts'
+import type { MemberState, ReplicationProbe, ReplicationState } from '../replica/replication-probe.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import type { Services } from '../rpc/other-brokers.ts'
+import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
+import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from '../rpc/rpc.ts'
+import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST, type RpcName } from '../rpc/table.ts'
 import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
-import { BrokerLiveness } from './broker-liveness.ts'
 import { ClusterClock } from './cluster-clock.ts'
-import type { ReconcileRules } from './cluster-reconciler.ts'
-import { ControllerApis } from './controller-apis.ts'
-import { ControllerClient, onRejected } from './controller-client.ts'
-import { fenceProposals } from './fence-proposals.ts'
-import { TcpLeaderLink } from './leader-links.ts'
-import { type DescribedLogs, surveyLogs } from './log-survey.ts'
-import { Membership } from './membership.ts'
-import { PeerCallFailed, type PeerId } from './peer-calls.ts'
-import { peerIdOf } from './peer-id.ts'
-import type { Connections, LocalMetadata, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
-import { QuorumNetwork } from './quorum-network.ts'
-import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from './rpc.ts'
+import { ControllerClient, fenceProposals, onRejected } from './controller-client.ts'
+import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
 import { StartupWaits } from './startup-waits.ts'
 
-export interface NetworkPeersOptions {
-  readonly clock: Clock
-  readonly prng: Prng
+export interface NetworkPeersOptions
+  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onKafkaConnection' | 'onPeerExited'>,
+    Pick<MembershipOptions, 'nodeId' | 'sessionTimeoutMs' | 'balance' | 'onQuorumLost'>,
+    Pick<ReplicationOptions, 'limits' | 'events'> {
   readonly pool: BufferPool
-  readonly nodeId: number
-  readonly clusterId: string
   readonly directoryId: string
-  /** The `host:port` of the inter-broker listener. */
-  readonly listen: string
-  /** The port is a default. If it is in use, a single broker runs without it. */
-  readonly isPreset: boolean
+  /** The port in `listen` is a default. If it is in use, a single broker runs without it. */
+  readonly isDefaultPort: boolean
   readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
   /** Startup is waiting for a controller, which needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
   /** Another step of the startup is waiting for the cluster. */
-  readonly onSlowStep: (what: string) => void
-  /** The address that other brokers connect to, if it differs from `listen`. */
-  readonly advertised?: string | undefined
+  readonly onSlowStep: (description: string) => void
   /** Inter-broker addresses of cluster members. */
   readonly seeds: readonly string[]
   readonly isJoining: boolean
-  /** See QuorumNetworkOptions. */
-  readonly lostVoters: ReadonlySet<string>
   /** Called at most once. A running broker must stop; a starting one fails by itself. */
   readonly onSecondCluster: (problem: string) => void
-  /** See QuorumNetworkOptions. */
-  readonly clusterCreatedMs?: number | null
-  readonly onForeignCaller?: (problem: string) => void
-  readonly sessionTimeoutMs: () => number
-  readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe
-  readonly events: ReplicationEvents
-  readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker was decommissioned. */
   readonly onLeft: () => void
-  /** This broker has lost contact with the controller, and disconnects its clients. */
-  readonly onQuorumLost: () => void
-  /** This broker cannot apply committed metadata, and refuses clients until it can. */
+  /** This broker cannot apply committed metadata, and rejects clients until it can. */
   readonly onMetadataStalled: () => void
-  /** See ClusterClockOptions. */
+  /** Called when clock skew begins, with how far the local clock is ahead, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
-  readonly sockets: Sockets
   /** Makes a connected socket read into the caller's buffers. */
   readonly readInto: (socket: Socket, into: ReadInto) => Socket
 }
@@ -90,10 +69,12 @@ interface Components {
 
 /** Bounds how long a transaction waits for a broker that may be down. */
 const RPC_TIMEOUT_MS = 5_000
-/** If the other brokers are down or do not respond, none of them can take over. */
+/** Bounds the controlled shutdown: if the other brokers do not respond, none of them can take over. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3_000
 const FAILOVER_POLL_MS = 2
-/** The connections of a dead machine time out sooner than this, and an exited process has none. */
+/**
+ * How long another process may hold this node id before startup fails. A dead machine's connections time out sooner.
+ */
 const DUPLICATE_TIMEOUT_MS = 5_000
 const DUPLICATE_POLL_MS = 100
 /** How long startup waits for a member's first handshake, which tells whether this broker was declared lost. */
@@ -104,51 +85,53 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly replication: Replication
   readonly survey: ReplicaSurvey = this
   readonly clock: ClusterClock
-  readonly agedMs = (wallMs: number): number => this.clock.agedMs(wallMs)
+  readonly retentionTimeMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
-  readonly #inSync: AlterPartitionBatcher
+  readonly #isrChanges: AlterPartitionBatcher
   readonly #proposalFences: AlterPartitionBatcher
-  /** Both are null until `connect`. */
-  #parts: LocalMetadata | null = null
+  /** This field and the next are null until `connect`. */
+  #localMetadata: LocalMetadata | null = null
   #components: Components | null = null
   #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
   #beforeRetry = (): void => {}
-  /** Null before `start` and after `ready`. */
+  /** Watches the startup steps; null before `start` and after `ready`. */
   #waits: StartupWaits | null = null
   #firstHandshakeUntilMs = 0
-  #secondCluster: Error | null = null
+  #secondClusterError: Error | null = null
   #isStopped = false
   /** Follower connections are rejected until `ready`. */
-  #connections: Connections = { take: socket => void socket.destroy(), dismiss() {} }
+  #connections: Connections = { take: socket => void socket.destroy(), disconnectClients() {} }
 
   constructor(options: NetworkPeersOptions) {
     const { clock, prng, nodeId, directoryId } = options
     this.#options = options
     this.#memberId = peerIdOf({ nodeId, directoryId })
-    this.#inSync = new AlterPartitionBatcher(clock, changes => this.#connected.client.cluster.alterInSync(changes))
+    this.#isrChanges = new AlterPartitionBatcher(clock, changes =>
+      this.#connected.client.cluster.alterPartition(changes)
+    )
     this.#proposalFences = new AlterPartitionBatcher(clock, changes =>
       fenceProposals(this.#connected.client.routed.controller, changes)
     )
     this.network = new QuorumNetwork({
       ...options,
       id: this.#memberId,
-      greeting: question =>
-        question === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(question) ?? ''),
-      answer: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
-      visited: (brokerId, socket) => this.#connections.take(socket, brokerId),
-      gone: () => void this.#components?.membership.reconcile(),
+      onHandshake: request =>
+        request === RELEASE_PORT_REQUEST ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
+      handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
+      onKafkaConnection: (brokerId, socket) => this.#connections.take(socket, brokerId),
+      onPeerExited: () => void this.#components?.membership.reconcile(),
       onSecondCluster: problem => this.#onSecondCluster(problem)
     })
     this.clock = new ClusterClock({
       ...options,
-      others: () => [...(this.#parts?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
-      ask: id => this.#fetchWallClock(id)
+      others: () => [...(this.#localMetadata?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
+      fetchWallClock: id => this.#fetchWallClock(id)
     })
-    const broker = (brokerId: number) => this.#parts?.store.image.brokers.get(brokerId)
+    const broker = (brokerId: number) => this.#localMetadata?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
       ...options,
       firstSessionId: (prng.u32() >>> 1) + 1,
@@ -159,13 +142,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
           const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
           return epoch === brokerEpoch && !isFenced && !isStopping
         },
-        isLive: brokerId => this.#parts !== null && isAvailable(this.#parts.store.image, brokerId),
+        isLive: brokerId => this.#localMetadata !== null && isAvailable(this.#localMetadata.store.image, brokerId),
         alterIsr: proposal => this.#alterIsr(proposal),
         isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
-        protocolVersion: () => this.#parts?.store.image.protocolVersion ?? 0,
-        room: {
+        protocolVersion: () => this.#localMetadata?.store.image.protocolVersion ?? 0,
+        disks: {
           isFull: brokerId => broker(brokerId)?.isFull === true,
-          tell: isFull => this.#reportDiskFull(isFull)
+          report: isFull => this.#reportDiskFull(isFull)
         }
       }
     })
@@ -180,7 +163,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   get logClock(): Clock {
-    return this.clock.ofLogs
+    return this.clock.logClock
   }
 
   get #connected(): Components {
@@ -188,10 +171,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   connect(local: LocalMetadata): RoutedCommands {
-    this.#parts = local
+    this.#localMetadata = local
     const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
     const liveness = new BrokerLiveness(context)
-    const quorumAdmin = new QuorumAdmin({ ...context, heardMs: member => liveness.lastContactMs(member) })
+    const quorumAdmin = new QuorumAdmin({ ...context, lastContactMs: member => liveness.lastContactMs(member) })
     const apis = new ControllerApis(context, liveness, quorumAdmin)
     const client = new ControllerClient({
       ...context,
@@ -203,7 +186,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const lifecycle = new BrokerLifecycle({ ...context, routed: client.cluster })
     const onQuorumLost = (): void => {
       this.#options.onQuorumLost()
-      this.#connections.dismiss()
+      this.#connections.disconnectClients()
     }
     const onMetadataStalled = (isStalled: boolean): void => {
       if (isStalled) {
@@ -217,29 +200,32 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#components = { liveness, apis, client, lifecycle, membership }
     const { routed } = client
     const register: RoutedCluster['register'] = registration =>
-      this.#during('the active controller has not registered this broker yet', routed.cluster.register(registration))
+      this.#startupStep(
+        'the active controller has not registered this broker yet',
+        routed.cluster.register(registration)
+      )
     return { ...routed, cluster: { ...routed.cluster, register } }
   }
 
   async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
-    const { quorum } = this.#parts as LocalMetadata
-    const { isPreset, onPortTaken, onWaiting, seeds } = this.#options
+    const { quorum } = this.#localMetadata as LocalMetadata
+    const { isDefaultPort, onPortTaken, onWaiting, seeds } = this.#options
     const { membership, lifecycle, client } = this.#connected
-    const taken = await this.network.listen().catch((error: Error) => error)
-    if (taken instanceof Error && !isPreset) throw taken
+    const listenResult = await this.network.listen().catch((error: Error) => error)
+    if (listenResult instanceof Error && !isDefaultPort) throw listenResult
     await startLog()
-    if (taken instanceof Error) {
+    if (listenResult instanceof Error) {
       // Other members learn the new port when this broker connects to them.
       const isNeeded = quorum.members.length !== 1
       if (isNeeded) await this.network.listen(true)
-      onPortTaken(taken, isNeeded)
+      onPortTaken(listenResult, isNeeded)
     }
     membership.start()
     this.#watchStartup(checkCancelled)
     if (quorum.status.voters.length === 0) {
-      const through = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
-      const what = `no active controller has admitted this broker yet, ${through}; a majority of the voters must be running`
-      await this.#during(what, lifecycle.join(seeds))
+      const seedsText = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
+      const description = `no active controller has admitted this broker yet, ${seedsText}; a majority of the voters must be running`
+      await this.#startupStep(description, lifecycle.join(seeds))
       // The log may have arrived meanwhile, and `join` keeps a connection to one seed only.
       if (quorum.members.length > 0) this.network.follow(quorum.members)
     }
@@ -252,9 +238,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       if (!hasLogged) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
       hasLogged = true
     }
-    await this.#during(null, client.catchUp())
-    await this.#during('the other brokers have not reported their clocks yet', this.clock.start())
-    if (quorum.hasRemovedLostVoters) await this.#during('the lost brokers are not fenced yet', this.#fenceOthers())
+    await this.#startupStep(null, client.catchUp())
+    await this.#startupStep('the other brokers have not reported their clocks yet', this.clock.start())
+    if (quorum.hasRemovedLostVoters) await this.#startupStep('the lost brokers are not fenced yet', this.#fenceOthers())
   }
 
   #watchStartup(checkCancelled: () => void): void {
@@ -274,36 +260,39 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     })
   }
 
-  /** See StartupWaits. */
-  #during<T>(what: string | null, work: Promise<T>): Promise<T> {
-    return this.#waits?.during(what, work) ?? work
+  /** Awaits one startup step under the watch of StartupWaits, which reports a slow step. */
+  #startupStep<T>(description: string | null, work: Promise<T>): Promise<T> {
+    return this.#waits?.during(description, work) ?? work
   }
 
   #onSecondCluster(problem: string): void {
-    if (this.#secondCluster !== null || this.#isStopped) return
-    this.#secondCluster = new Error(problem)
+    if (this.#secondClusterError !== null || this.#isStopped) return
+    this.#secondClusterError = new Error(problem)
     this.#options.onSecondCluster(problem)
   }
 
   #throwIfSecondCluster(): void {
-    if (this.#secondCluster !== null) throw this.#secondCluster
+    if (this.#secondClusterError !== null) throw this.#secondClusterError
   }
 
-  /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
+  /**
+   * Fences the lost brokers. Registration briefly removes this broker from each ISR, which would otherwise leave only
+   * lost brokers in the ISR.
+   */
   async #fenceOthers(): Promise<void> {
-    const { store, cluster } = this.#parts as LocalMetadata
+    const { store, cluster } = this.#localMetadata as LocalMetadata
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
       if (nodeId === this.#options.nodeId || isFenced) continue
-      await cluster.changeBroker({ nodeId, isFenced: true, isStopping: false })
+      await cluster.changeBrokerState({ nodeId, isFenced: true, isStopping: false })
     }
   }
 
   /** Releases an unused default port, which another broker on this machine needs for clients. */
   #releasePort(): string {
-    if (!this.#options.isPreset || this.#parts?.quorum.members.length !== 1) return ''
+    if (!this.#options.isDefaultPort || this.#localMetadata?.quorum.members.length !== 1) return ''
     this.network.stopListening()
     this.#options.onPortTaken(null, false)
-    return PORT_GIVEN
+    return PORT_RELEASED_RESPONSE
   }
 
   onControllerActive(): void {
@@ -311,30 +300,30 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     void this.#components?.membership.reconcile()
   }
 
-  /** A client that has just lost its connection requests metadata before the election, and would then back off. */
+  /** Waits for a pending failover. A client that got metadata from before the leader election would back off. */
   async leadersSettled(): Promise<void> {
-    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
+    if ((this.#localMetadata?.store.image.brokers.size ?? 0) < 2) return
     // Wait at least once: this broker may detect the closed connection later than the client did.
     do await sleep(this.#options.clock, FAILOVER_POLL_MS)
     while (this.#connected.liveness.isFailoverPending)
   }
 
-  /** For the metrics. */
+  /** The replication state that the metrics report. */
   replicationState(): ReplicationState {
     const { nodeId } = this.#options
     let reassigning = 0
-    for (const { partitions } of this.#parts?.store.image.topics() ?? [])
-      reassigning += partitions.filter(each => each.leader === nodeId && isMoving(each)).length
+    for (const { partitions } of this.#localMetadata?.store.image.topics() ?? [])
+      reassigning += partitions.filter(each => each.leader === nodeId && isReassigning(each)).length
     return { peers: this.replication.lags(), members: this.#memberStates(), reassigning }
   }
 
   #memberStates(): MemberState[] {
     const { clock, nodeId } = this.#options
-    const { quorum } = this.#parts ?? {}
+    const { quorum } = this.#localMetadata ?? {}
     if (quorum?.status.role !== 'leader') return []
     const { voters, learners, lastIndex } = quorum.status
-    const others = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
-    return others.map(member => {
+    const otherMembers = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
+    return otherMembers.map(member => {
       const lastContactMs = this.lastContactMs(member.nodeId)
       const lagEntries = lastIndex - Math.max(0, quorum.lastIndexOf(member))
       return {
@@ -347,14 +336,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   lastContactMs(brokerId: number): number | null {
     const id = this.#memberOf(brokerId)
-    const heard = this.network.lastContactOf(id)
-    return heard === 'gone' ? this.network.lostSinceMs(id) : heard
+    const contact = this.network.lastContactOf(id)
+    return contact === 'gone' ? this.network.lostSinceMs(id) : contact
   }
 
   isInContact(brokerId: number): boolean {
-    const heard = this.network.lastContactOf(this.#memberOf(brokerId))
+    const contact = this.network.lastContactOf(this.#memberOf(brokerId))
     const { clock, sessionTimeoutMs } = this.#options
-    return typeof heard === 'number' && clock.monotonicMs() - heard <= sessionTimeoutMs()
+    return typeof contact === 'number' && clock.monotonicMs() - contact <= sessionTimeoutMs()
   }
 
   mayBeFenced(): boolean {
@@ -375,18 +364,18 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return this.#connected.apis.handle(call, peerVersion, this.#connected.client.member)
   }
 
-  /** Empty if the broker is not a quorum member. */
+  /** A broker's quorum member id; empty if the broker is not a member. */
   #memberOf(brokerId: number): PeerId {
     return this.#components?.liveness.memberOf(brokerId) ?? ''
   }
 
   async ready(connections: Connections): Promise<void> {
-    await this.#during('a member is still connected to another process with this node id', this.#untilAccepted())
+    await this.#startupStep('a member is still connected to another process with this node id', this.#untilAccepted())
     this.#connections = connections
     this.#beforeRetry = () => {
       if (this.#isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
     }
-    await this.#during('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
+    await this.#startupStep('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
     this.#throwIfSecondCluster()
     this.#waits?.stop()
     this.#waits = null
@@ -405,17 +394,17 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   #throwIfDuplicate(): void {
     if ((this.network.duplicateDetectedMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
-    const what = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
+    const description = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
     const remedy = 'stop the other process, or use `streambus restore` to turn the copy into a separate broker'
-    throw new Error(`${what}: ${remedy}`)
+    throw new Error(`${description}: ${remedy}`)
   }
 
   leaderOf(topic: string, index: number): number | null {
-    const { leader = -1 } = this.#parts?.store.image.topicByName(topic)?.partitions[index] ?? {}
+    const { leader = -1 } = this.#localMetadata?.store.image.topicByName(topic)?.partitions[index] ?? {}
     return leader < 0 || leader === this.#options.nodeId ? null : leader
   }
 
-  async ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
+  async call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
     try {
       const id = this.#memberOf(brokerId)
       const { answer } = await sendRpc(this.network.calls, id, { name, args }, RPC_TIMEOUT_MS)
@@ -430,11 +419,11 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports> {
-    const { store } = this.#parts as LocalMetadata
-    return surveyLogs(store.image, partitions, async (nodeId, own) => {
-      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
+    const { store } = this.#localMetadata as LocalMetadata
+    return surveyLogs(store.image, partitions, async (nodeId, brokerPartitions) => {
+      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, brokerPartitions)
       try {
-        return (await this.ask(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
+        return (await this.call(nodeId, 'describeLogs', [store.knownIndex, brokerPartitions])) as DescribedLogs
       } catch (error) {
         if (!(error instanceof CoordinatorError)) throw error
         return null
@@ -443,14 +432,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   isRemoved(nodeId: number): boolean {
-    const broker = this.#parts?.store.image.brokers.get(nodeId)
+    const broker = this.#localMetadata?.store.image.brokers.get(nodeId)
     // A restored broker has no address, and is not a quorum member, until its first start.
     return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
   /** `metadataIndex`: an index at which the partitions were leaderless. */
   async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
-    const { store } = this.#parts as LocalMetadata
+    const { store } = this.#localMetadata as LocalMetadata
     await store.reached(metadataIndex)
     return {
       brokerEpoch: store.image.brokers.get(this.#options.nodeId)?.epoch ?? -1,
@@ -460,7 +449,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   async #fetchWallClock(brokerId: number): Promise<number | null> {
     try {
-      return (await this.ask(brokerId, 'wallClock', [])) as number
+      return (await this.call(brokerId, 'wallClock', [])) as number
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null
@@ -468,16 +457,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async controlledShutdown(): Promise<void> {
-    const brokers = this.#parts?.store.image.brokers.values() ?? []
+    const brokers = this.#localMetadata?.store.image.brokers.values() ?? []
     const isSuccessor = ({ nodeId, isFenced, isStopping }: RegisteredBroker): boolean =>
       nodeId !== this.#options.nodeId && !isFenced && !isStopping
     // The last live broker has no successor to wait for.
     if (![...brokers].some(isSuccessor)) return
-    const transferred = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
-    const late = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(CONTROLLED_SHUTDOWN_TIMEOUT_MS, late.resolve)
-    await Promise.race([transferred, late.promise])
-    timer.cancel()
+    const leadershipTransfer = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
+    await waitAtMost(this.#options.clock, CONTROLLED_SHUTDOWN_TIMEOUT_MS, leadershipTransfer)
   }
 
   stop(): void {
@@ -492,34 +478,32 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async #connectToLeader(brokerId: number, into: ReadInto): Promise<Socket> {
-    return this.#options.readInto(await this.network.visit(this.#memberOf(brokerId)), into)
+    return this.#options.readInto(await this.network.connect(this.#memberOf(brokerId)), into)
   }
 
   /** A single broker does not report a full disk, because no other broker could take over. */
   async #reportDiskFull(isFull: boolean): Promise<void> {
-    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
-    await this.#connected.client.cluster.noteRoom({ nodeId: this.#options.nodeId, isFull }).catch(onRejected(() => {}))
+    if ((this.#localMetadata?.store.image.brokers.size ?? 0) < 2) return
+    await this.#connected.client.cluster
+      .reportDiskFull({ nodeId: this.#options.nodeId, isFull })
+      .catch(onRejected(() => {}))
   }
 
   async #alterIsr(proposal: IsrProposal): Promise<IsrResponse> {
     const { nodeId } = this.#options
-    const error = await this.#inSync.ask({ ...proposal, nodeId })
+    const error = await this.#isrChanges.submit({ ...proposal, nodeId })
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
     if (RETRIABLE_ISR_ERRORS.has(error)) {
       if (proposal.isRetry !== true) return { kind: 'refused' }
       // The leader counts both ISRs until it sees a new partition epoch. If the bump fails, its next retry repeats it.
-      this.#proposalFences.ask({ ...proposal, nodeId }).catch(() => {})
+      this.#proposalFences.submit({ ...proposal, nodeId }).catch(() => {})
       throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
     }
     // The response arrives only after this broker has applied the change.
-    const partition = this.#parts?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
+    const partition = this.#localMetadata?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
-    return {
-      kind: 'accepted',
-      partitionEpoch: partition.partitionEpoch,
-      isr: partition.isr,
-      eligible: partition.eligible ?? []
-    }
+    const { partitionEpoch, isr, eligible = [] } = partition
+    return { kind: 'accepted', partitionEpoch, isr, eligible }
   }
 }
 

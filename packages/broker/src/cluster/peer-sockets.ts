@@ -1,37 +1,37 @@
 // Creates the inter-broker sockets: mutual TLS if the cluster has a CA, otherwise plain TCP.
 import type { Clock, Disk } from '@streambus/base'
 import type { KeyAndCertificate } from '@streambus/base/certificates'
-import type { OnRefused, Sockets } from '@streambus/raft/network'
+import type { Sockets, TlsErrorListener } from '@streambus/raft/network'
 import type { Config } from '../config/load.ts'
 
 export interface PeerSocketsOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** A peer does not use TLS, or its certificate is from another CA. */
-  readonly onRefused?: OnRefused
+  /** Called when a peer does not use TLS, or its certificate is from another CA. */
+  readonly onTlsError?: TlsErrorListener
 }
 
 /** Each broker issues its own certificate and renews it before it expires. Rejects with a message for the operator. */
 export async function peerSockets(
   { values }: Pick<Config, 'values'>,
-  { disk, clock, onRefused }: PeerSocketsOptions
+  { disk, clock, onTlsError: onRefused }: PeerSocketsOptions
 ): Promise<Sockets> {
   const { plainSockets, tlsSockets } = await import('@streambus/raft/network')
   if (values['cluster.ssl.ca.location'] === '') return plainSockets()
   const { peerCertificate, peerIdOf } = await import('@streambus/base/certificates')
   const { readClusterCa } = await import('../security/tls/cluster-ca.ts')
   const { certificate, key, chain } = readClusterCa(disk, values, clock.wallMs())
-  let own: KeyAndCertificate | null = null
+  let credentials: KeyAndCertificate | null = null
   const now = (): number => clock.wallMs()
-  const isMember = (shown: Parameters<typeof peerIdOf>[0]): boolean =>
-    peerIdOf(shown, { authority: certificate, nowMs: now() }) !== null
+  const isMember = (remoteCertificate: Parameters<typeof peerIdOf>[0]): boolean =>
+    peerIdOf(remoteCertificate, { authority: certificate, nowMs: now() }) !== null
   return tlsSockets(() => {
-    own = peerCertificate(own, {
+    credentials = peerCertificate(credentials, {
       authority: { certificate, key },
       brokerId: values['node.id'],
       hosts: [],
       nowMs: now()
     })
-    return { key: own.key, cert: own.certificate, ca: chain, isMember }
+    return { key: credentials.key, cert: credentials.certificate, ca: chain, isMember }
   }, onRefused)
 }

@@ -1,31 +1,17 @@
 // The interface between a broker and its cluster. A single broker is a cluster of one and implements it too.
+
 import type { Clock } from '@streambus/base'
 import type { Socket } from '@streambus/raft/network'
+import type { LocalMetadata } from '../controller/broker-liveness.ts'
 import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
-import type { CommandQueue } from '../controller/command-queue.ts'
-import type { Commands, Controller } from '../controller/controller.ts'
-import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
-import type { MetadataStore } from '../controller/metadata-store.ts'
-import type { QuorumAdmin } from '../controller/quorum-admin.ts'
-import type { OtherBrokers, Services } from '../inter-broker/other-brokers.ts'
-import type { Replication } from '../replication/replication.ts'
-import type { ReconcileRules } from './cluster-reconciler.ts'
-import type { QuorumNetwork } from './quorum-network.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { CLUSTER_COMMANDS } from '../controller/controller-apis.ts'
+import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import type { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
+import type { Replication } from '../replica/replication/replication.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../rpc/other-brokers.ts'
 
-/** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
-export interface LocalMetadata {
-  readonly quorum: MetadataQuorum
-  readonly queue: CommandQueue
-  readonly store: MetadataStore
-  readonly controller: Controller
-  readonly cluster: ClusterCommands
-  readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
-}
-
-export type RoutedCluster = Pick<
-  ClusterCommands,
-  'register' | 'unregister' | 'changeBroker' | 'noteRoom' | 'alterInSync' | 'electLeaders' | 'reassign' | 'raiseVersion'
->
+export type RoutedCluster = Pick<ClusterCommands, (typeof CLUSTER_COMMANDS)[number]>
 
 /** Commands that run on the active controller, whichever broker that is. */
 export interface RoutedCommands {
@@ -38,8 +24,8 @@ export interface Connections {
   /** Serves the Fetch requests of a follower on broker `brokerId`. */
   take(socket: Socket, brokerId: number): void
   /** Closes all client connections. Clients may reconnect. */
-  dismiss(): void
-  /** See Listener. */
+  disconnectClients(): void
+  /** Closes all current and future connections except those of these brokers. Null lifts the restriction. */
   restrictTo?(brokerIds: ReadonlySet<number> | null): void
 }
 
@@ -52,16 +38,16 @@ export interface Peers extends OtherBrokers {
   readonly clock: Clock
   /** The clock for partition logs; see ClusterClock. */
   readonly logClock: Clock
-  /** The time by which records age, given the local time. Undefined: there is no other clock to compare with. */
-  readonly agedMs: ((wallMs: number) => number) | undefined
+  /** Converts local time to the time that retention uses. Undefined if there is no other clock to compare with. */
+  readonly retentionTimeMs: ((wallMs: number) => number) | undefined
   /** For the replica layer and the metadata log only. Null without an inter-broker listener. */
   readonly replication: Replication | null
   readonly network: QuorumNetwork | null
   readonly survey: ReplicaSurvey | null
 
-  /** Called once, before `start`. */
+  /** Connects the local controller to the cluster. Called once, before `start`. */
   connect(local: LocalMetadata): RoutedCommands
-  /** Registers RPC handlers for the other brokers. Calls add up. */
+  /** Registers RPC handlers for the other brokers. Each call adds to the earlier ones. */
   serve(services: Services): void
   /**
    * Calls `startLog` to open the metadata log, and resolves when this broker has caught up with the quorum, however
@@ -86,4 +72,35 @@ export interface Peers extends OtherBrokers {
   isInContact(brokerId: number): boolean
   /** This broker has lost the controller, and a majority of voters may have moved its leaderships to other brokers. */
   mayBeFenced(): boolean
+}
+
+/** A cluster of one broker without an inter-broker listener. It must import none of the network code. */
+export function singleBroker(clock: Clock): Peers {
+  return {
+    ...NO_OTHER_BROKERS,
+    address: '',
+    isJoining: false,
+    clock,
+    logClock: clock,
+    retentionTimeMs: undefined,
+    replication: null,
+    network: null,
+    survey: null,
+    connect: ({ quorum, controller, cluster }) => ({
+      controller,
+      cluster,
+      quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null })
+    }),
+    serve() {},
+    start: startLog => startLog(),
+    async ready() {},
+    async controlledShutdown() {},
+    stop() {},
+    onControllerActive() {},
+    isUpToDate: async () => true,
+    leadersSettled: () => null,
+    lastContactMs: () => null,
+    isInContact: () => false,
+    mayBeFenced: () => false
+  }
 }

@@ -3,80 +3,86 @@ import { type Address, type ListenerAddress, type Protocol, parseAddress } from 
 import type { ConfigValues, SettingName } from './schema.ts'
 
 export interface ClusterListener extends Address {
-  /** Nobody asked for it: another program may have the port. */
+  /** Whether the address is a default. The broker then tolerates that the port is in use. */
   readonly isPreset: boolean
 }
 
 export interface ClusterConfig {
-  /** For other brokers; null: this one stays alone. */
+  /** The inter-broker listener, or null for a standalone broker. */
   readonly listener: ClusterListener | null
-  /** `host:port` that other brokers are told; null: that of the listener. */
+  /** The `host:port` that is advertised to other brokers, or null for the listener's address. */
   readonly advertised: string | null
-  /** `host:port` of the brokers that belong together, this one perhaps among them. None: a new one begins a cluster. */
+  /**
+   * The `host:port` of each seed broker, possibly including this one. Without seeds, a new broker creates a cluster.
+   */
   readonly seeds: readonly string[]
   /** The Kafka setting that the seeds come from. Undefined: cluster.join. */
   readonly seedSetting?: string
-  /** A single Kafka entry that may be this broker or one that all share. A new broker checks it with a handshake. */
+  /** The only entry of a Kafka quorum setting, if it may be this broker. A new broker checks that with a handshake. */
   readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
-  /** This broker's own entry among the seeds, if its port is not the listener's: that needs a port mapping. */
+  /** This broker's own seed address, if its port differs from the listener's and so needs a port mapping. */
   readonly mappedAddress?: string
-  /** Found out before the start: the others exist already and have to take this broker in. */
+  /** Whether startup has found an existing cluster, which this broker must join. */
   readonly isJoining: boolean
 }
 
 export interface ClusterInput {
   readonly values: ConfigValues
-  /** Settings of Kafka. */
+  /** The configured Kafka settings that StreamBus does not have. */
   readonly kafka: ReadonlyMap<string, { readonly text: string }>
   readonly listeners: readonly ListenerAddress[]
   readonly protocols: readonly Protocol[]
   readonly advertised: readonly Address[]
-  /** What Kafka would open for its controller. */
+  /** The listener that Kafka would open for its controller. */
   readonly controller: ListenerAddress | null
-  /** Names a controller listener with TLS or SASL; null: there is none. */
+  /** Error text that names a controller listener with TLS or SASL, or null if there is no such listener. */
   readonly securedController: string | null
   /** Ports used by the other listeners. */
   readonly portsTaken: readonly number[]
   readonly willHaveClusterCa: boolean
 }
 
-export const CLUSTER_PORT = 9093
+const CLUSTER_PORT = 9093
 const PORT_MAX = 65_535
 const KAFKA_DEFAULT_NODE_ID = 1
 
-/** Every problem goes to `problems`. */
+/** Appends validation errors to `problems`. */
 export function clusterConfig(input: ClusterInput, problems: string[]): ClusterConfig {
   const { values, kafka } = input
-  const quorum = quorumOfKafka(kafka, problems)
-  const joined = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
-  const self = joined.length === 0 && quorum !== null ? namesOnlyItself(input, quorum) : null
-  const used = self === 'no' ? quorum : null
-  const seeds = used?.members.map(({ address }) => address) ?? joined
-  const own = used?.members.find(({ id }) => id === values['node.id'])?.address
-  const given = values['cluster.advertised.listener']
-  const advertised = given === '' ? (own ?? null) : seedOf('cluster.advertised.listener', given, problems)
+  const quorum = parseKafkaQuorum(kafka, problems)
+  const joinSeeds = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
+  const selfMatch = joinSeeds.length === 0 && quorum !== null ? listsOnlyThisBroker(input, quorum) : null
+  const seedQuorum = selfMatch === 'no' ? quorum : null
+  const seeds = seedQuorum?.members.map(({ address }) => address) ?? joinSeeds
+  const ownQuorumAddress = seedQuorum?.members.find(({ id }) => id === values['node.id'])?.address
+  const advertisedText = values['cluster.advertised.listener']
+  const advertised =
+    advertisedText === '' ? (ownQuorumAddress ?? null) : seedOf('cluster.advertised.listener', advertisedText, problems)
   const listener = listenerOf(input, seeds.length > 0, problems)
-  // An operator who advertises that very address has set up the mapping on purpose.
-  const isConfirmed = given !== '' && advertised === own
-  const isMapped = own !== undefined && !isConfirmed && parseAddress(own)?.port !== listener?.port
+  // If the operator explicitly advertises the same address, the port mapping is intentional.
+  const isConfirmed = advertisedText !== '' && advertised === ownQuorumAddress
+  const isMapped =
+    ownQuorumAddress !== undefined && !isConfirmed && parseAddress(ownQuorumAddress)?.port !== listener?.port
   return {
     listener,
     advertised,
     seeds,
-    ...(used !== null && { seedSetting: used.setting }),
-    ...(self === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
-    ...(isMapped && { mappedAddress: own }),
+    ...(seedQuorum !== null && { seedSetting: seedQuorum.setting }),
+    ...(selfMatch === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
+    ...(isMapped && { mappedAddress: ownQuorumAddress }),
     isJoining: false
   }
 }
 
-/** Cluster settings that are valid, but have no effect or a risk in this combination. */
-export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
+/** Returns warnings about cluster settings that are valid, but ineffective or risky in this combination. */
+export function clusterNotes(cluster: ClusterConfig, configuredNames: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
   const { listener, seeds, seedSetting, mappedAddress } = cluster
   const notes: string[] = []
-  const unused = listener === null ? NEED_LISTENER.filter(name => given.has(name)) : []
-  if (unused.length > 0) notes.push(`these settings have no effect without a cluster.listener: ${unused.join(', ')}`)
-  if (given.has('leader.replication.throttled.rate')) {
+  const ineffectiveSettings =
+    listener === null ? LISTENER_DEPENDENT_SETTINGS.filter(name => configuredNames.has(name)) : []
+  if (ineffectiveSettings.length > 0)
+    notes.push(`these settings have no effect without a cluster.listener: ${ineffectiveSettings.join(', ')}`)
+  if (configuredNames.has('leader.replication.throttled.rate')) {
     notes.push(
       'leader.replication.throttled.rate has no effect: follower.replication.throttled.rate throttles reassignments'
     )
@@ -91,29 +97,33 @@ export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<Set
   return notes
 }
 
-const NEED_LISTENER = ['cluster.advertised.listener', 'cluster.voters.lost', 'replica.lag.time.max.ms'] as const
+const LISTENER_DEPENDENT_SETTINGS = [
+  'cluster.advertised.listener',
+  'cluster.voters.lost',
+  'replica.lag.time.max.ms'
+] as const
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
- * `yes`: Kafka's usual configuration of a single node, which starts without contacting any address. `perhaps`: it looks
- * like that, but would do so on several brokers that share it.
+ * Whether the quorum setting lists only this broker. `yes`: it is Kafka's usual single-node configuration, so no
+ * address is contacted. `perhaps`: it would look the same on several brokers that share the configuration.
  */
-function namesOnlyItself(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
+function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
   const [{ id, address }] = members as [QuorumMember]
   if (members.length > 1 || isBrokerOnly(kafka)) return 'no'
   if (id !== null) return id === values['node.id'] ? 'yes' : 'no'
   const { host = '', port = -1 } = parseAddress(address) ?? {}
-  const own = parseAddress(values['cluster.listener']) ?? controller
-  const bound = own ?? listeners[0]
-  if (areDistinctLoopbacks(host, bound?.host ?? '')) return 'no'
-  const isOwnHost = LOOPBACK.test(host) || [own, ...listeners].some(each => each?.host === host)
+  const ownListener = parseAddress(values['cluster.listener']) ?? controller
+  const bindAddress = ownListener ?? listeners[0]
+  if (areDistinctLoopbacks(host, bindAddress?.host ?? '')) return 'no'
+  const isOwnHost = LOOPBACK.test(host) || [ownListener, ...listeners].some(each => each?.host === host)
   // Several brokers may advertise one host, such as that of their containers or of a load balancer.
   if (!isOwnHost && !advertised.some(each => each.host === host)) return 'no'
-  if (port === (own?.port ?? (bound?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
+  if (port === (ownListener?.port ?? (bindAddress?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
   // The command line may override the `listeners` of Kafka's default file, whose entry is then still this broker.
-  if (own !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
-  // Brokers that share the file have distinct ids, so at most one has kept that of the file.
+  if (ownListener !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
+  // Brokers that share Kafka's default file have distinct ids, so at most one broker has the default id.
   return values['node.id'] === KAFKA_DEFAULT_NODE_ID ? 'yes' : 'perhaps'
 }
 
@@ -122,9 +132,9 @@ function presumedSelfOf({ setting, members }: Quorum): NonNullable<ClusterConfig
 }
 
 /** Brokers on one machine may use the same port on 127.0.0.1, 127.0.0.2 and so on. */
-function areDistinctLoopbacks(one: string, other: string): boolean {
+function areDistinctLoopbacks(hostA: string, hostB: string): boolean {
   const ipOf = (host: string): string => (host.startsWith('127.') ? host : '127.0.0.1')
-  return LOOPBACK.test(one) && LOOPBACK.test(other) && ipOf(one) !== ipOf(other)
+  return LOOPBACK.test(hostA) && LOOPBACK.test(hostB) && ipOf(hostA) !== ipOf(hostB)
 }
 
 function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
@@ -141,11 +151,11 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
     problems.push(`${ca} and ${caKey} must be set together: set both or neither`)
   }
-  const demand = hasAuthority(input) ? null : securityDemand(input)
-  if (demand !== null) {
+  const requirement = hasClusterCa(input) ? null : securityRequirement(input)
+  if (requirement !== null) {
     // A single node needs no cluster port.
     if (text === 'auto' && !hasSeeds) return null
-    problems.push(`${demand}: ${AUTHORITY}`)
+    problems.push(`${requirement}: ${CA_REMEDY}`)
   }
   if (text !== 'auto') {
     const address = parseAddress(text)
@@ -154,40 +164,43 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   }
   if (controller !== null) {
     const { host, port } = controller
-    if (!hasSeeds && !hasAuthority(input) && !input.protocols.includes('PLAINTEXT')) return null
+    if (!hasSeeds && !hasClusterCa(input) && !input.protocols.includes('PLAINTEXT')) return null
     return { host, port, isPreset: !hasSeeds }
   }
-  return besideClients(input, hasSeeds, demand === null ? problems : [])
+  return defaultListener(input, hasSeeds, requirement === null ? problems : [])
 }
 
-/** Whoever reaches the port can do everything: it is no more open than what clients have. */
-function besideClients(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
+/** Picks the first client port plus one. The port grants full access, so it must be as secure as the client ports. */
+function defaultListener(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
   const { values, listeners, protocols, portsTaken } = input
-  const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
-  if (asksWho && !hasAuthority(input)) {
+  const areClientsSecured =
+    protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
+  if (areClientsSecured && !hasClusterCa(input)) {
     if (!hasSeeds) return null
-    const wayOut = `${AUTHORITY}, or set cluster.listener to an address that only the other brokers can reach`
-    problems.push(`client listeners require authentication, but the inter-broker listener does not: ${wayOut}`)
+    const remedy = `${CA_REMEDY}, or set cluster.listener to an address that only the other brokers can reach`
+    problems.push(`client listeners require authentication, but the inter-broker listener does not: ${remedy}`)
   }
   const { host = '', port = 0 } = listeners[0] ?? {}
-  const isFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
-  if (isFree) return { host, port: port + 1, isPreset: true }
+  const isNextPortFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
+  if (isNextPortFree) return { host, port: port + 1, isPreset: true }
   return hasSeeds ? { host, port: 0, isPreset: true } : null
 }
 
-const AUTHORITY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
+const CA_REMEDY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
 
-/** The Kafka setting that asks for TLS or SASL between brokers. The cluster port carries metadata and records. */
-function securityDemand({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
+/** Names the Kafka setting that requires TLS or SASL between brokers, for metadata or for records. Null if none. */
+function securityRequirement({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
   if (securedController !== null) return securedController
-  const given = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
-  const named = protocols[listeners.findIndex(({ name }) => name === given('inter.broker.listener.name'))]
-  if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name requires ${named}`
-  const protocol = given('security.inter.broker.protocol')
+  const kafkaValue = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
+  const listenerProtocol =
+    protocols[listeners.findIndex(({ name }) => name === kafkaValue('inter.broker.listener.name'))]
+  if (listenerProtocol !== undefined && listenerProtocol !== 'PLAINTEXT')
+    return `inter.broker.listener.name requires ${listenerProtocol}`
+  const protocol = kafkaValue('security.inter.broker.protocol')
   return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol requires ${protocol}`
 }
 
-function hasAuthority({ values, willHaveClusterCa }: ClusterInput): boolean {
+function hasClusterCa({ values, willHaveClusterCa }: ClusterInput): boolean {
   return willHaveClusterCa || values['cluster.ssl.ca.location'] !== ''
 }
 
@@ -198,12 +211,12 @@ interface QuorumMember {
 
 interface Quorum {
   readonly setting: string
-  /** At least one. */
+  /** Never empty. */
   readonly members: readonly QuorumMember[]
 }
 
-/** `1@host:port,2@host:port`, or without ids. */
-function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
+/** Parses Kafka's quorum settings: `1@host:port,2@host:port`, or the same without ids. */
+function parseKafkaQuorum(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
   for (const name of ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']) {
     const items = (kafka.get(name)?.text ?? '').split(',').map(item => item.trim())
     const members = items
@@ -217,13 +230,13 @@ function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): Quorum
   return null
 }
 
-/** Kafka's controllers are elsewhere then. */
+/** Whether `process.roles` lacks the controller role, so that the quorum consists of other nodes. */
 function isBrokerOnly(kafka: ClusterInput['kafka']): boolean {
   const roles = kafka.get('process.roles')?.text ?? ''
   return /broker/i.test(roles) && !/controller/i.test(roles)
 }
 
-/** Without a port it is the usual one. */
+/** Normalizes a seed address. The port defaults to `CLUSTER_PORT`. */
 function seedOf(setting: string, text: string, problems: string[]): string {
   const address = parseAddress(/:\d+$|^\d+$/.test(text) ? text : `${text}:${CLUSTER_PORT}`)
   if (address === null || address.host === '' || address.port === 0) {

@@ -1,29 +1,21 @@
 // Combines settings that were changed at run time with those that the broker was started with.
 import { ignoredSettingProblem } from './ignored-dynamic.ts'
 import { isKafkaSetting } from './kafka-settings.ts'
-import { listenerSetting } from './listener-settings.ts'
+import { type DynamicLayers, listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { type ConfigValues, isSettingName, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import type { Setting } from './setting.ts'
 import { didYouMean } from './suggest.ts'
-
-/** Settings changed at run time, as text, from the metadata log. */
-export interface DynamicLayers {
-  /** This broker's own. */
-  readonly broker: ReadonlyMap<string, string>
-  /** Those of all brokers. */
-  readonly clusterDefault: ReadonlyMap<string, string>
-}
 
 /** The part of the metadata image that holds the dynamic broker settings. */
 export interface DynamicConfigs {
   configsOf(resource: 'broker', name: string): ReadonlyMap<string, string>
 }
 
-/** `image` is null until the metadata is loaded. */
+/** Returns the per-broker and cluster-wide dynamic settings. `image` is null until the metadata is loaded. */
 export function dynamicLayers({ values }: Pick<Config, 'values'>, image: DynamicConfigs | null): DynamicLayers {
-  const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
-  return { broker: of(String(values['node.id'])), clusterDefault: of('') }
+  const brokerConfigs = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
+  return { broker: brokerConfigs(String(values['node.id'])), clusterDefault: brokerConfigs('') }
 }
 
 /** Where a value comes from, with Kafka's codes (DescribeConfigs). */
@@ -36,7 +28,7 @@ export const ConfigSource = {
   group: 8
 } as const
 
-/** One place that gives a setting a value. */
+/** The value of a setting in one source, which Kafka calls a synonym. */
 export interface Layer {
   readonly name: string
   /** Null: not set, or sensitive. */
@@ -44,44 +36,46 @@ export interface Layer {
   readonly source: number
 }
 
-/** The values in force: dynamic for this broker, over dynamic for all, over what the broker was started with. */
+/** Resolves all values. The precedence is dynamic per-broker, dynamic cluster-wide, static. */
 export function effectiveValues(config: Config, layers: DynamicLayers): ConfigValues {
   const entries = SETTING_NAMES.map(name => [name, dynamicValue(name, layers) ?? config.values[name]])
   return Object.freeze(Object.fromEntries(entries)) as ConfigValues
 }
 
-/** Every place that gives `name` a value, the one in force first. Without `config` the start values do not count. */
+/** The value of `name` in each source, in order of precedence. Without `config`, the static value is omitted. */
 export function layersOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly Layer[] {
   const setting = SETTINGS[name] as Setting<unknown>
   const layers: Layer[] = []
-  const add = (value: string | null | undefined, source: number): void => {
+  const addLayer = (value: string | null | undefined, source: number): void => {
     if (value === undefined || value === null) return
     layers.push({ name, value: setting.isSensitive ? null : value, source })
   }
-  add(dynamic.broker.get(name), ConfigSource.dynamicBroker)
-  add(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
-  if (config !== null && config.sources.has(name)) add(setting.format(config.values[name]), ConfigSource.static)
-  add(setting.format(setting.default), ConfigSource.default)
+  addLayer(dynamic.broker.get(name), ConfigSource.dynamicBroker)
+  addLayer(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
+  if (config !== null && config.sources.has(name)) addLayer(setting.format(config.values[name]), ConfigSource.static)
+  addLayer(setting.format(setting.default), ConfigSource.default)
   return layers
 }
 
-/** Why a broker setting cannot be changed to `text` (null: back to the start value) at run time; null when it can. */
+/** Validates a dynamic change of a broker setting, and returns the error or null. A null `text` deletes the value. */
 export function dynamicProblem(name: string, text: string | null): string | null {
-  const ofListener = listenerSetting(name)
-  if (ofListener !== null) {
+  const listenerOverride = listenerSetting(name)
+  if (listenerOverride !== null) {
     if (text === null) return null
-    return ofListener.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, ofListener.setting, text)
+    return listenerOverride.setting.dynamic === 'no'
+      ? notDynamicMessage(name)
+      : textProblem(name, listenerOverride.setting, text)
   }
   if (!isSettingName(name)) {
     if (isKafkaSetting(name)) return text === null ? null : ignoredSettingProblem(name, text)
     return `${name} is not a broker setting${didYouMean(name, SETTING_NAMES)}`
   }
   const setting = SETTINGS[name] as Setting<unknown>
-  if (setting.dynamic === 'no') return notDynamic(name)
+  if (setting.dynamic === 'no') return notDynamicMessage(name)
   return text === null ? null : textProblem(name, setting, text)
 }
 
-function notDynamic(name: string): string {
+function notDynamicMessage(name: string): string {
   return `${name} cannot be changed at run time: set it in the configuration and restart the broker`
 }
 
@@ -91,7 +85,7 @@ function textProblem(name: string, { parse, isSensitive, redact }: Setting<unkno
   return `${name} is ${isSensitive ? 'a hidden value' : `"${redact?.(text) ?? text}"`}: must be ${parsed.problem}`
 }
 
-/** What cannot be read, or may no longer change at run time, was written by another version and counts as not set. */
+/** A stored value that cannot be parsed or is not dynamic was written by another version, and counts as unset. */
 function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLayers): unknown {
   const setting = SETTINGS[name] as Setting<unknown>
   if (setting.dynamic === 'no') return null
@@ -101,4 +95,24 @@ function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLaye
     if (parsed !== null && 'value' in parsed) return parsed.value
   }
   return null
+}
+
+/** The broker's current settings: the static configuration with the dynamic settings applied. */
+export class EffectiveSettings {
+  values: ConfigValues
+  readonly #config: Config
+
+  constructor(config: Config) {
+    this.#config = config
+    this.values = config.values
+  }
+
+  /** Applies the dynamic settings of `image`. False if the broker has never had any, so that nothing changed. */
+  update(image: DynamicConfigs): boolean {
+    const layers = dynamicLayers(this.#config, image)
+    if (layers.broker.size === 0 && layers.clusterDefault.size === 0 && this.values === this.#config.values)
+      return false
+    this.values = effectiveValues(this.#config, layers)
+    return true
+  }
 }

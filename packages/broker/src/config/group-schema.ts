@@ -1,28 +1,29 @@
 // The table of all group settings, and the broker settings that provide their defaults and bounds.
-import { offsetResetSetting } from './offset-reset.ts'
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
 import { boolean, int, oneOf, type Setting, string, type ValueOf } from './setting.ts'
 
 /** Seven days. */
 const BACKOFF_MS_MAX = 604_800_000
 
-type NumberName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
+export type OffsetReset = 'earliest' | 'latest' | { readonly durationMs: number }
+
+type NumericSettingName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
 
 export interface GroupSetting<T = unknown> {
   readonly setting: Setting<T>
   /** The broker setting that applies to a group without a value of its own. */
-  readonly ancestor?: NumberName
+  readonly ancestor?: NumericSettingName
   /** The broker settings with the lowest and the highest value that a group may have. */
-  readonly bounds?: readonly [NumberName, NumberName]
+  readonly bounds?: readonly [NumericSettingName, NumericSettingName]
 }
 
-export const OWN_GROUP_SETTINGS = {
+export const GROUP_CONFIGS = {
   'consumer.assignment.interval.ms': {
     setting: SETTINGS['group.consumer.assignment.interval.ms'],
     ancestor: 'group.consumer.assignment.interval.ms'
   },
-  'consumer.heartbeat.interval.ms': bounded('group.consumer.heartbeat.interval.ms'),
-  'consumer.session.timeout.ms': bounded('group.consumer.session.timeout.ms'),
+  'consumer.heartbeat.interval.ms': boundedSetting('group.consumer.heartbeat.interval.ms'),
+  'consumer.session.timeout.ms': boundedSetting('group.consumer.session.timeout.ms'),
   'errors.deadletterqueue.copy.record.enable': {
     setting: boolean({
       default: false,
@@ -53,11 +54,11 @@ export const OWN_GROUP_SETTINGS = {
     })
   },
   'share.delivery.count.limit': {
-    ...bounded('group.share.delivery.count.limit'),
+    ...boundedSetting('group.share.delivery.count.limit'),
     // As in Kafka, a group may exceed the range of the broker's default.
     setting: int({ default: 5, min: 2, max: 25, doc: SETTINGS['group.share.delivery.count.limit'].doc })
   },
-  'share.heartbeat.interval.ms': bounded('group.share.heartbeat.interval.ms'),
+  'share.heartbeat.interval.ms': boundedSetting('group.share.heartbeat.interval.ms'),
   'share.isolation.level': {
     setting: oneOf({
       default: 'read_uncommitted',
@@ -71,8 +72,8 @@ export const OWN_GROUP_SETTINGS = {
       doc: 'Whether a record is delivered only after all earlier records with its key in its partition are finished.'
     })
   },
-  'share.partition.max.record.locks': bounded('group.share.partition.max.record.locks'),
-  'share.record.lock.duration.ms': bounded('group.share.record.lock.duration.ms'),
+  'share.partition.max.record.locks': boundedSetting('group.share.partition.max.record.locks'),
+  'share.record.lock.duration.ms': boundedSetting('group.share.record.lock.duration.ms'),
   'share.renew.acknowledge.enable': {
     setting: boolean({ default: true, doc: 'Whether a member may renew the lock on a record that it is processing.' })
   },
@@ -87,21 +88,46 @@ export const OWN_GROUP_SETTINGS = {
       doc: 'Wait before the first redelivery of a record. It doubles with each attempt, and jitter shortens it by up to half. 0: no wait.'
     })
   },
-  'share.session.timeout.ms': bounded('group.share.session.timeout.ms')
+  'share.session.timeout.ms': boundedSetting('group.share.session.timeout.ms')
 } as const satisfies Record<string, GroupSetting>
 
-export type OwnGroupSettingName = keyof typeof OWN_GROUP_SETTINGS
-export type GroupValue<Name extends OwnGroupSettingName> = ValueOf<(typeof OWN_GROUP_SETTINGS)[Name]['setting']>
+export type GroupConfigName = keyof typeof GROUP_CONFIGS
+export type GroupValue<Name extends GroupConfigName> = ValueOf<(typeof GROUP_CONFIGS)[Name]['setting']>
 
-export const OWN_GROUP_SETTING_NAMES = Object.keys(OWN_GROUP_SETTINGS) as readonly OwnGroupSettingName[]
+export const GROUP_CONFIG_NAMES = Object.keys(GROUP_CONFIGS) as readonly GroupConfigName[]
 
-/** Safe for names that clients chose. */
-export function isOwnGroupSettingName(name: string): name is OwnGroupSettingName {
-  return Object.hasOwn(OWN_GROUP_SETTINGS, name)
+/** Safe for untrusted names, such as `__proto__`. */
+export function isGroupConfigName(name: string): name is GroupConfigName {
+  return Object.hasOwn(GROUP_CONFIGS, name)
 }
 
 /** Kafka names the bounds of `group.share.x` `group.share.min.x` and `group.share.max.x`. */
-function bounded(ancestor: NumberName): GroupSetting<number> {
-  const bound = (side: string): NumberName => ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumberName
-  return { setting: SETTINGS[ancestor], ancestor, bounds: [bound('min'), bound('max')] }
+function boundedSetting(ancestor: NumericSettingName): GroupSetting<number> {
+  const boundName = (side: string): NumericSettingName =>
+    ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumericSettingName
+  return { setting: SETTINGS[ancestor], ancestor, bounds: [boundName('min'), boundName('max')] }
+}
+
+/** An ISO 8601 duration in days, hours, minutes and seconds. Kafka uses Java's Duration, which has no larger unit. */
+const DURATION = /^P(?!$)(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:[.,]\d{0,9})?)S)?)?$/i
+const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000]
+const BY_DURATION = 'by_duration:'
+
+/** Parses share.auto.offset.reset. Returns null if `text` is invalid. */
+export function parseOffsetReset(text: string): OffsetReset | null {
+  if (text === 'earliest' || text === 'latest') return text
+  const match = text.startsWith(BY_DURATION) ? DURATION.exec(text.slice(BY_DURATION.length)) : null
+  if (match === null) return null
+  const totalMs = UNITS_MS.reduce((sum, unitMs, at) => sum + unitMs * Number(match[at + 1]?.replace(',', '.') ?? 0), 0)
+  const durationMs = Math.round(totalMs)
+  return Number.isSafeInteger(durationMs) ? { durationMs } : null
+}
+
+/** The value stays text, so that DescribeConfigs returns the duration as it was written. */
+function offsetResetSetting(doc: string): Setting<string> {
+  const allowed = 'latest, earliest, or by_duration: with an ISO 8601 duration, such as by_duration:PT12H'
+  return {
+    ...string({ default: 'latest', allowed, doc }),
+    parse: text => (parseOffsetReset(text.trim()) === null ? { problem: allowed } : { value: text.trim() })
+  }
 }

@@ -1,4 +1,5 @@
 // Resolves the security settings of a listener from all their spellings: global, per listener and per mechanism.
+import type { ClusterConfig } from './cluster-settings.ts'
 import type { ListenerAddress, Protocol } from './listeners.ts'
 import type { ConfigValues } from './schema.ts'
 import type { Setting, ValueOf } from './setting.ts'
@@ -8,7 +9,7 @@ export const LISTENER_SETTINGS = { ...TLS_SETTINGS, ...SASL_SETTINGS } as const
 
 export type ListenerSettingName = keyof typeof LISTENER_SETTINGS
 
-/** The values in force for one listener. */
+/** The effective values for one listener. */
 export type ListenerValues = { readonly [Name in ListenerSettingName]: ValueOf<(typeof LISTENER_SETTINGS)[Name]> }
 
 /** The part of the configuration that describes the listeners. */
@@ -19,34 +20,36 @@ export interface ListenerConfig {
   readonly ofListeners: ReadonlyMap<string, { readonly text: string }>
 }
 
+/** The dynamic settings from the metadata log: this broker's own, and the cluster-wide defaults. */
 export type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
 type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
 
 /** The names of the HTTP ports in `listener.name.…`. */
-export const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
+const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
 export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
 
 const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
-const PREFIXED = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
+const PREFIXED_NAME = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
 
 export interface PrefixedName {
-  /** Both in lower case, as in Kafka. */
+  /** The listener and the mechanism are in lower case, as in Kafka. */
   readonly listener: string
   readonly mechanism: string | null
+  /** The setting's name without the prefix. */
   readonly plain: string
 }
 
 /** `listener.name.LISTENER.[MECHANISM.]NAME`; null for any other name. */
 export function splitPrefix(name: string): PrefixedName | null {
-  const [, listener, mechanism, plain = ''] = PREFIXED.exec(name) ?? []
+  const [, listener, mechanism, plain = ''] = PREFIXED_NAME.exec(name) ?? []
   if (listener === undefined) return null
   return { listener: listener.toLowerCase(), mechanism: mechanism?.toLowerCase() ?? null, plain }
 }
 
 export interface ListenerSetting {
-  /** With its prefix in lower case. */
+  /** The full name, with its prefix in lower case. */
   readonly name: string
-  /** Its `parse` rejects every value when the prefix is one with which the setting would have no effect. */
+  /** The setting's definition. Its `parse` rejects every value if the prefix would make the setting ineffective. */
   readonly setting: Setting<unknown>
 }
 
@@ -75,7 +78,7 @@ function prefixProblem({ mechanism, plain }: PrefixedName, text: string): string
   return isPerMechanism ? null : `given without "${mechanism}.", because it is not a setting of that mechanism`
 }
 
-/** Null for the HTTP ports. */
+/** The listener's security protocol, or null for an HTTP port. */
 export function protocolOf({ listeners, protocols }: ListenerConfig, listener: string): Protocol | null {
   return protocols[listeners.findIndex(({ name }) => name === listener)] ?? null
 }
@@ -89,13 +92,13 @@ export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly str
   ]
 }
 
-/** A lower rank is a stronger spelling. */
-interface Ranked {
+/** A value and its precedence. The lower rank wins. */
+interface RankedValue {
   readonly value: unknown
   readonly rank: number
 }
 
-/** Two forms of one store. The form with the stronger spelling unsets the other, so that it is never ignored. */
+/** Alternative settings for one keystore or truststore. The setting with higher precedence unsets its alternative. */
 const ALTERNATIVES: { readonly [Name in ListenerSettingName]?: ListenerSettingName } = {
   'ssl.truststore.certificates': 'ssl.truststore.location',
   'ssl.truststore.location': 'ssl.truststore.certificates',
@@ -118,14 +121,17 @@ export function resolveListener(
   const dynamic = [broker, clusterDefault].map(
     layer => new Map(Array.from(layer, ([name, text]) => [listenerSetting(name)?.name ?? name, text]))
   )
-  const lookUp = (plain: ListenerSettingName): Ranked => {
+  const lookUp = (plain: ListenerSettingName): RankedValue => {
     const setting = LISTENER_SETTINGS[plain] as Setting<unknown>
-    const prefixed = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
-    const own = prefixed.flatMap(name => [...dynamic.map(layer => layer.get(name)), config.ofListeners.get(name)?.text])
-    // KIP-684: SASL_SSL listeners ask for a client certificate only by a setting with their prefix.
+    const prefixedNames = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
+    const listenerTexts = prefixedNames.flatMap(name => [
+      ...dynamic.map(layer => layer.get(name)),
+      config.ofListeners.get(name)?.text
+    ])
+    // KIP-684: a SASL_SSL listener requests a client certificate only if the setting has the listener's prefix.
     const inherits = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
-    const inherited = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
-    const texts = [...own, ...inherited]
+    const globalTexts = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
+    const texts = [...listenerTexts, ...globalTexts]
     for (const [rank, text] of texts.entries()) {
       const parsed = text === undefined ? null : setting.parse(text)
       if (parsed !== null && 'value' in parsed) return { value: parsed.value, rank }
@@ -135,8 +141,81 @@ export function resolveListener(
   const valueOf = (plain: ListenerSettingName): unknown => {
     const { value, rank } = lookUp(plain)
     const alternative = ALTERNATIVES[plain]
-    const other = alternative === undefined ? null : lookUp(alternative)
-    return other !== null && other.value !== '' && other.rank < rank ? '' : value
+    const competitor = alternative === undefined ? null : lookUp(alternative)
+    return competitor !== null && competitor.value !== '' && competitor.rank < rank ? '' : value
   }
   return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
+}
+
+/** Kafka's images write `-` as three underscores and `_` as two. A single underscore is accepted for both. */
+function toVariableName(text: string): string {
+  return text.replaceAll(/[^a-z0-9]+/gi, '_').toUpperCase()
+}
+
+/**
+ * `LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG` → `listener.name.sasl_ssl.plain.sasl.jaas.config`. Null: the variable
+ * has no listener prefix. `listeners`: the names of the broker's listeners, which a variable does not delimit.
+ */
+export function listenerSettingOf(variable: string, listeners: readonly string[]): string | null {
+  const [, rest] = /^LISTENER_NAME_(.+)$/.exec(toVariableName(variable)) ?? []
+  if (rest === undefined) return null
+  const matchingListeners = [...listeners, ...HTTP_LISTENERS]
+    .filter(name => rest.startsWith(`${toVariableName(name)}_`))
+    .sort((a, b) => b.length - a.length)
+  // The name of an unknown listener may end at any underscore that a setting name follows.
+  const possibleListeners = Array.from(rest.matchAll(/_/g), ({ index }) => rest.slice(0, index))
+  const candidates = (names: readonly string[]) =>
+    names.map(listener => {
+      const tail = rest.slice(toVariableName(listener).length + 1)
+      const mechanism = MECHANISM_PREFIXES.find(each => tail.startsWith(`${toVariableName(each)}_`))
+      const plain = tail.slice(mechanism === undefined ? 0 : mechanism.length + 1).replaceAll('_', '.')
+      const name = ['listener.name', listener, mechanism, plain].filter(part => part !== undefined).join('.')
+      return { name: name.toLowerCase(), isSetting: Object.hasOwn(LISTENER_SETTINGS, plain.toLowerCase()) }
+    })
+  const match =
+    candidates([...matchingListeners, ...possibleListeners]).find(({ isSetting }) => isSetting) ??
+    candidates(matchingListeners)[0]
+  return match?.name ?? null
+}
+
+/** Warns of security settings that are valid but, as in Kafka, apply to no listener of this broker. */
+export function securityNotes(
+  config: ListenerConfig & { readonly cluster: ClusterConfig },
+  controller: ListenerAddress | null
+): readonly string[] {
+  const { values, listeners, ofListeners, cluster } = config
+  const notes: string[] = []
+  const listenerNames = new Set(
+    [...listeners.map(({ name }) => name), ...HTTP_LISTENERS].map(name => name.toLowerCase())
+  )
+  const unusedSettings = [...ofListeners.keys()].filter(name => !listenerNames.has(splitPrefix(name)?.listener ?? ''))
+  if (unusedSettings.length > 0)
+    notes.push(`these settings belong to no client listener of this broker: ${unusedSettings.join(', ')}`)
+  if (controller !== null && cluster.listener === null && values['cluster.listener'] === 'auto') {
+    notes.push(
+      `listener ${controller.name} is not opened: other brokers can join only if cluster.ssl.ca.location is set`
+    )
+  }
+  return notes
+}
+
+/** Earlier releases applied a global ssl.client.auth to SASL_SSL listeners, so an upgrade may admit more clients. */
+export function clientAuthWarnings(
+  config: ListenerConfig,
+  { broker, clusterDefault }: DynamicLayers
+): readonly string[] {
+  const plain = 'ssl.client.auth'
+  const globalValue = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
+  if (globalValue.toLowerCase() === 'none') return []
+  const configuredNames = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
+    name.toLowerCase()
+  )
+  return config.listeners.flatMap(({ name }, at) => {
+    const prefixedName = `listener.name.${name.toLowerCase()}.${plain}`
+    if (config.protocols[at] !== 'SASL_SSL' || configuredNames.includes(prefixedName)) return []
+    const effect = `the SASL_SSL listener ${name} does not request a client certificate`
+    return [
+      `${effect}, because a global ${plain} does not apply to it (KIP-684): set ${prefixedName}=${globalValue}, or =none`
+    ]
+  })
 }

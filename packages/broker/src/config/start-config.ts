@@ -1,34 +1,34 @@
 // Finds the configuration files of a broker that is being started, and loads its configuration.
 import { decodeText, TextError } from '@streambus/base'
-import { withoutQuotes } from './entry.ts'
+import { withoutQuotes } from './entries.ts'
 import { ConfigErrors } from './errors.ts'
-import { mountedProperties } from './kafka-image/files.ts'
+import { mountedProperties } from './kafka-image/variables.ts'
 import { type Config, type ConfigInput, loadConfig } from './load.ts'
 import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE, readsKafkaVariables } from './sources.ts'
 
 export interface StartInput {
-  /** What `--config` says. Default: the file that STREAMBUS_CONFIG names, if any. */
+  /** The value of `--config`. Default: the file that STREAMBUS_CONFIG names, if any. */
   readonly configFile?: string
   readonly flags?: Readonly<Record<string, string>>
   readonly environment: Environment
   readonly willHaveClusterCa?: ConfigInput['willHaveClusterCa']
-  /** Throws the system's errors. */
+  /** Reads a file, and throws Node's system errors. */
   readonly readFile: (path: string) => Uint8Array
 }
 
-/** Throws ConfigErrors with everything that is wrong. */
+/** Throws ConfigErrors, which lists all configuration errors. */
 export function startConfig(input: StartInput): Promise<Config> {
   const { configFile, flags = {}, environment, readFile, willHaveClusterCa = false } = input
   const variable = (name: string): string => withoutQuotes(environment[name] ?? '').trim()
-  const read = (path: string, said: string): { path: string; text: string } | undefined =>
-    path === '' ? undefined : { path, text: textOf(path, said, readFile) }
+  const read = (path: string, origin: string): { path: string; text: string } | undefined =>
+    path === '' ? undefined : { path, text: textOf(path, origin, readFile) }
   const defaults = read(variable(DEFAULTS_VARIABLE), DEFAULTS_VARIABLE)
   // Outside the image these paths may belong to a Kafka installation on the same machine.
   const isImage = defaults !== undefined && readsKafkaVariables(environment)
-  const mounted = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
+  const readMountedFile = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
   const file =
     configFile === undefined
-      ? (read(variable(FILE_VARIABLE), FILE_VARIABLE) ?? mounted())
+      ? (read(variable(FILE_VARIABLE), FILE_VARIABLE) ?? readMountedFile())
       : read(configFile.trim(), '--config')
   if (configFile !== undefined && file === undefined)
     throw new ConfigErrors(['--config is empty: specify the path of a file'])
@@ -42,7 +42,7 @@ export function startConfig(input: StartInput): Promise<Config> {
   })
 }
 
-function textOf(path: string, said: string, readFile: StartInput['readFile']): string {
+function textOf(path: string, origin: string, readFile: StartInput['readFile']): string {
   let bytes: Uint8Array
   try {
     bytes = readFile(path)
@@ -52,14 +52,14 @@ function textOf(path: string, said: string, readFile: StartInput['readFile']): s
       code === 'EISDIR'
         ? 'it is a directory, which Docker creates when the source file of a bind mount is missing'
         : 'check the path and its permissions'
-    throw new ConfigErrors([`${said} ${path}: cannot be read (${code}); ${hint}`])
+    throw new ConfigErrors([`${origin} ${path}: cannot be read (${code}); ${hint}`])
   }
   try {
     return decodeText(bytes)
   } catch (error) {
     if (!(error instanceof TextError)) throw error
     const text = Buffer.from(bytes).toString('latin1')
-    // Letters of some code page in comments hinder nobody.
+    // A legacy encoding is harmless if only comments have non-ASCII characters.
     if (/^\p{ASCII}*$/u.test(text.replace(/^\s*[#!].*$/gm, ''))) return text
     throw new ConfigErrors([`${path}: ${error.message}`])
   }

@@ -1,49 +1,48 @@
 // Creates and deletes ACLs, with one controller command per request.
-import { Errors } from '@streambus/protocol'
-import { type AclRule, ruleKey, ruleProblem } from '../security/acl/rule.ts'
-import type { Commands, Refusal } from './controller.ts'
 
-export interface DeletedRules extends Refusal {
+import { type AclRule, ruleKey, ruleProblem } from '@streambus/admin/acl'
+import { apiError, NO_ERROR } from './command-queue.ts'
+import type { ApiError, Commands } from './controller.ts'
+
+export interface DeletedAcls extends ApiError {
   readonly rules: readonly AclRule[]
 }
 
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
-
 /** One result per ACL, in order. An existing ACL counts as created. */
-export function createAcls(controller: Commands, rules: readonly (AclRule | Refusal)[]): Promise<Refusal[]> {
+export function createAcls(controller: Commands, rules: readonly (AclRule | ApiError)[]): Promise<ApiError[]> {
   return controller.execute(
     'alter_acls',
     () => {
       const { acls } = controller.image
-      const added = new Map<string, AclRule>()
-      const results = rules.map((rule): Refusal => {
+      const newAcls = new Map<string, AclRule>()
+      const results = rules.map((rule): ApiError => {
         if ('errorCode' in rule) return rule
         const problem = ruleProblem(rule)
-        if (problem !== null) return { errorCode: Errors.INVALID_REQUEST.code, errorMessage: problem }
-        if (!acls.has(rule)) added.set(ruleKey(rule), rule)
-        return DONE
+        if (problem !== null) return apiError('INVALID_REQUEST', problem)
+        if (!acls.has(rule)) newAcls.set(ruleKey(rule), rule)
+        return NO_ERROR
       })
-      return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), respond: () => results }
+      return { records: Array.from(newAcls.values(), rule => ({ type: 'acl', rule })), respond: () => results }
     },
-    refusal => rules.map(() => refusal)
+    rejection => rules.map(() => rejection)
   )
 }
 
 /** The ACLs that each filter has deleted. An ACL that matches several filters is in all their results. */
 export function deleteAcls(
   controller: Commands,
-  filters: readonly (((rule: AclRule) => boolean) | Refusal)[]
-): Promise<DeletedRules[]> {
+  filters: readonly (((rule: AclRule) => boolean) | ApiError)[]
+): Promise<DeletedAcls[]> {
   return controller.execute(
     'alter_acls',
     () => {
-      const all = [...controller.image.acls.all()]
-      const results = filters.map((filter): DeletedRules => {
-        return typeof filter === 'function' ? { ...DONE, rules: all.filter(filter) } : { ...filter, rules: [] }
+      const allAcls = [...controller.image.acls.all()]
+      const results = filters.map((filter): DeletedAcls => {
+        return typeof filter === 'function' ? { ...NO_ERROR, rules: allAcls.filter(filter) } : { ...filter, rules: [] }
       })
-      const removed = new Set(results.flatMap(({ rules }) => rules))
-      return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), respond: () => results }
+      const removedAcls = new Set(results.flatMap(({ rules }) => rules))
+      return { records: Array.from(removedAcls, rule => ({ type: 'acl-removed', rule })), respond: () => results }
     },
-    refusal => filters.map(() => ({ ...refusal, rules: [] }))
+    rejection => filters.map(() => ({ ...rejection, rules: [] }))
   )
 }

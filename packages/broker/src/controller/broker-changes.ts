@@ -1,13 +1,13 @@
 // Derives the partition changes that follow when a broker registers, is fenced or unfenced, or shuts down.
 import { mark } from '@streambus/base'
-import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
-import { changed, type Electorate, elect, withMinInSync } from './election.ts'
+import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
+import { type ElectionContext, elect, withChange, withMinInSync } from './election.ts'
 
-export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
+export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
   /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
 }
 
 /** The topic settings that affect elections. */
@@ -16,7 +16,7 @@ export type ElectionRules = (topic: TopicImage) => ElectionRule
 export interface Registration extends BrokerInfo {
   /** The broker had a clean shutdown. */
   readonly isClean: boolean
-  /** The ids of its current log directories. Default: unchanged. */
+  /** The ids of the broker's current log directories. Default: unchanged. */
   readonly directoryIds?: readonly string[]
 }
 
@@ -29,24 +29,24 @@ export function registerBroker(
   registration: Registration,
   rules: ElectionRules
 ): MetadataRecord[] {
-  const { directoryIds, ...known } = registration
-  const { nodeId, isClean } = known
+  const { directoryIds, ...broker } = registration
+  const { nodeId, isClean } = broker
   const epoch = image.lastBrokerEpoch + 1
-  const isAlone = [...image.brokers.keys()].every(other => other === nodeId)
-  if (isAlone) return [{ type: 'broker', ...known, epoch }]
-  const fenced = { nodeId, isFenced: true, isStopping: false }
+  const isSoleBroker = [...image.brokers.keys()].every(brokerId => brokerId === nodeId)
+  if (isSoleBroker) return [{ type: 'broker', ...broker, epoch }]
+  const fencedState = { nodeId, isFenced: true, isStopping: false }
   // The elections below handle an unclean restart.
-  const registered: MetadataRecord = { type: 'broker', ...known, epoch, isClean: true }
-  const change = { ...fenced, hasForgotten: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
-  return [registered, ...changeBroker(image, change, rules)]
+  const brokerRecord: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
+  const change = { ...fencedState, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
+  return [brokerRecord, ...applyBrokerRegistrationChange(image, change, rules)]
 }
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
-  /** All other brokers seem live, so two or more remaining ISR members commit at once, without releasing this one. */
+  /** All other brokers seem live. If two or more ISR members remain, they commit without waiting for an ELR update. */
   readonly isOnlyFailure?: boolean
   /** The broker had an unclean shutdown. */
-  readonly hasForgotten?: boolean
+  readonly isUncleanShutdown?: boolean
   /** See Registration. */
   readonly directoryIds?: readonly string[]
 }
@@ -55,30 +55,35 @@ export interface BrokerChange extends BrokerState {
  * The broker's new state, and a record for each partition that it affects. They are committed as one batch, so that no
  * broker ever sees a fenced leader.
  */
-export function changeBroker(image: MetadataImage, change: BrokerChange, rules: ElectionRules): MetadataRecord[] {
-  const { nodeId, isFenced, isStopping, hasForgotten = false, directoryIds } = change
-  const isAvailable = (other: number): boolean => {
-    const state = other === nodeId ? change : image.brokers.get(other)
+export function applyBrokerRegistrationChange(
+  image: MetadataImage,
+  change: BrokerChange,
+  rules: ElectionRules
+): MetadataRecord[] {
+  const { nodeId, isFenced, isStopping, isUncleanShutdown = false, directoryIds } = change
+  const isAvailable = (brokerId: number): boolean => {
+    const state = brokerId === nodeId ? change : image.brokers.get(brokerId)
     return state !== undefined && !state.isFenced && !state.isStopping
   }
   const { isFull = image.brokers.get(nodeId)?.isFull === true } = change
-  const hasSpace = (other: number): boolean => !(other === nodeId ? isFull : image.brokers.get(other)?.isFull === true)
+  const hasSpace = (brokerId: number): boolean =>
+    !(brokerId === nodeId ? isFull : image.brokers.get(brokerId)?.isFull === true)
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
-  // A broker that shuts down may take the quorum with it, and then no leader could release it.
-  // A last ISR member may have failed too, unnoticed, and then one lost disk would leave no eligible replica.
+  // A broker's shutdown may cost the quorum its majority, and then no leader could remove that broker from the ELR. If
+  // only one ISR member remains, it may have failed undetected, and one lost disk would leave no eligible replica.
   const isReleased = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
-    const { mayForget, ...rule } = rules(topic)
+    const { mayLoseUnflushed, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
-      const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
-      const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
+      const withDisks = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
+      const elected = elect(withDisks, { ...rule, isAvailable, hasSpace, comparesLogs })
       let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
-      if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
-      else if (hasForgotten && mayForget) next = withoutEligible(elected, nodeId)
+      if (isUncleanShutdown && comparesLogs) next = withUnverified(elected, nodeId)
+      else if (isUncleanShutdown && mayLoseUnflushed) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
     }
   }
@@ -91,27 +96,30 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
  */
 function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds: readonly string[]): PartitionImage {
   const { replicas, directories = [], leader } = partition
-  const at = replicas.indexOf(nodeId)
-  const directory = directories[at] ?? ''
+  const replicaIndex = replicas.indexOf(nodeId)
+  const directory = directories[replicaIndex] ?? ''
   if (directory === '' || directoryIds.includes(directory)) return partition
-  const isr = partition.isr.filter(other => other !== nodeId)
-  const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
+  const isr = partition.isr.filter(brokerId => brokerId !== nodeId)
+  const eligible = partition.eligible?.filter(brokerId => brokerId !== nodeId) ?? []
   if (isr.length + eligible.length === 0) return partition
   mark('a replica has lost its log directory')
-  const rest = changed(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
-  return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
+  const updatedPartition = withChange(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
+  return {
+    ...updatedPartition,
+    directories: replicas.map((_, i) => (i === replicaIndex ? '' : (directories[i] ?? '')))
+  }
 }
 
-/** Recorded here and not on the broker's disk, which is what is in doubt. */
+/** Marks an eligible replica as unverified. The metadata records this, because the broker's own disk is in doubt. */
 function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
   const { eligible = [], unverified = [] } = partition
-  return changed(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
+  return withChange(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
 }
 
 /** Removes a replica from the ELR, so that it must catch up before it can lead. The last complete replica stays. */
 function withoutEligible(partition: PartitionImage, nodeId: number): PartitionImage {
-  const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
-  return eligible.length + partition.isr.length === 0 ? partition : changed(partition, { eligible })
+  const eligible = partition.eligible?.filter(brokerId => brokerId !== nodeId) ?? []
+  return eligible.length + partition.isr.length === 0 ? partition : withChange(partition, { eligible })
 }
 
 export function partitionRecord({ id: topicId }: TopicImage, partition: PartitionImage): MetadataRecord {

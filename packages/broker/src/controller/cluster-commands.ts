@@ -1,26 +1,33 @@
 // The controller's commands for brokers, leaders and replicas.
+
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { LogReport } from '../inter-broker/log-report.ts'
-import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
-import { raiseProblem } from '../metadata/protocol-version.ts'
+import { versionUpgradeProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
-import { alterInSync, type IsrChangeRequest } from './alter-partition.ts'
+import type { LogReport } from '../rpc/log-report.ts'
+import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
+import { alterPartition, type IsrChangeRequest } from './alter-partition.ts'
 import {
+  applyBrokerRegistrationChange,
   type BrokerChange,
-  changeBroker,
   type ElectionRule,
   type ElectionRules,
   partitionRecord,
   type Registration,
   registerBroker
 } from './broker-changes.ts'
-import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
+import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import { type Electorate, elect, preferLeader } from './election.ts'
+import { type ElectionContext, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'
-import { cancelReassignment, fenceRemovedReplicas, finishReassignment, isMoving, reassign } from './reassignment.ts'
+import {
+  cancelReassignment,
+  fenceRemovedReplicas,
+  finishReassignment,
+  isReassigning,
+  reassign
+} from './reassignment.ts'
 
 export interface PartitionName {
   readonly topicId: string
@@ -35,16 +42,16 @@ export interface IsrChange extends PartitionName, Omit<IsrChangeRequest, 'isr'> 
 }
 
 export interface Reassignment extends PartitionName {
-  /** Null cancels the reassignment. */
+  /** The target replicas, or null to cancel the reassignment. */
   readonly replicas: readonly number[] | null
 }
 
-/** The reports that still hold for a partition, by broker id. */
+/** Returns the log reports that are still valid for a partition, by broker id. */
 export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
 
-/** What elections by log comparison need from the other brokers. */
+/** The information about other brokers that an election needs to compare the replicas' logs. */
 export interface ReplicaSurvey {
-  /** Never rejects: a broker that does not respond has no reports. */
+  /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
   /** The broker was decommissioned or declared lost. */
   isRemoved(nodeId: number): boolean
@@ -54,20 +61,23 @@ export interface ClusterCommandsOptions {
   readonly queue: CommandQueue
   readonly image: MetadataImage
   readonly rules: ElectionRules
-  /** Default: elections are not reported. */
+  /** Reports leader elections to metrics and the log. Default: they are not reported. */
   readonly elections?: Pick<ElectionWatch, 'decided'>
-  /** Default: there is no other broker. */
+  /** Undefined if this broker has no inter-broker listener. */
   readonly replicas?: ReplicaSurvey
 }
 
 /** Returns the partition's new state, or the error that prevents the change. */
-type Change = (partition: PartitionImage, electorate: Electorate & ElectionRule) => PartitionImage | ErrorName
+type PartitionChange = (
+  partition: PartitionImage,
+  context: ElectionContext & ElectionRule
+) => PartitionImage | ErrorName
 
 /** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
-  /** By partition, the leader that has yielded and left it leaderless. The next election prefers any other replica. */
-  readonly #yielded = new Map<string, number>()
+  /** For each leaderless partition, the leader that stepped down. The next election prefers any other replica. */
+  readonly #yieldedLeaders = new Map<string, number>()
 
   constructor(options: ClusterCommandsOptions) {
     this.#options = options
@@ -89,24 +99,20 @@ export class ClusterCommands {
     })
   }
 
-  /** After this, no broker can be rolled back to a release without `version`. */
-  raiseVersion({
-    version,
-    validateOnly
-  }: {
-    readonly version: number
-    readonly validateOnly: boolean
-  }): Promise<Refusal> {
+  /**
+   * Raises the inter-broker protocol version. After this, no broker can be rolled back to a release without `version`.
+   */
+  raiseVersion({ version, validateOnly }: { version: number; validateOnly: boolean }): Promise<ApiError> {
     const { image } = this.#options
     return this.#run(
       'raise_version',
       () => {
-        const problem = raiseProblem(image, version)
-        if (problem !== null) return { records: [], respond: () => refuse('INVALID_UPDATE_VERSION', problem) }
+        const problem = versionUpgradeProblem(image, version)
+        if (problem !== null) return { records: [], respond: () => apiError('INVALID_UPDATE_VERSION', problem) }
         const isChanged = !validateOnly && version > image.protocolVersion
-        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => refuse('NONE', '') }
+        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => NO_ERROR }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
@@ -114,26 +120,30 @@ export class ClusterCommands {
    * Does nothing if the broker is unknown or already in this state. `brokerEpoch`: the registration that the request is
    * for, so that a delayed request of an earlier process is ignored. Default: the current one.
    */
-  changeBroker(
+  changeBrokerState(
     change: BrokerState & Pick<BrokerChange, 'nodeId' | 'isOnlyFailure'> & { readonly brokerEpoch?: number }
   ): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(change.nodeId)
-      const isSame = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
+      const isUnchanged = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
       const isStale = (change.brokerEpoch ?? broker?.epoch) !== broker?.epoch
-      const records = broker === undefined || isSame || isStale ? [] : changeBroker(image, change, rules)
+      const records =
+        broker === undefined || isUnchanged || isStale ? [] : applyBrokerRegistrationChange(image, change, rules)
       return { records, respond: () => undefined }
     })
   }
 
   /** Records whether a broker's disk is full. Its leaderships then move to other ISR members. */
-  noteRoom({ nodeId, isFull }: { readonly nodeId: number; readonly isFull: boolean }): Promise<void> {
+  reportDiskFull({ nodeId, isFull }: { readonly nodeId: number; readonly isFull: boolean }): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(nodeId)
-      const isSame = broker === undefined || (broker.isFull ?? false) === isFull
-      return { records: isSame ? [] : changeBroker(image, { ...broker, isFull }, rules), respond: () => undefined }
+      const isUnchanged = broker === undefined || (broker.isFull ?? false) === isFull
+      return {
+        records: isUnchanged ? [] : applyBrokerRegistrationChange(image, { ...broker, isFull }, rules),
+        respond: () => undefined
+      }
     })
   }
 
@@ -141,97 +151,103 @@ export class ClusterCommands {
    * Unregisters a broker permanently. A live broker must have no replicas, and exits when it applies the record. A
    * fenced broker may keep replicas, which a new broker with the same id inherits.
    */
-  unregister(nodeId: number): Promise<Refusal> {
+  unregister(nodeId: number): Promise<ApiError> {
     const { image, rules } = this.#options
     return this.#run(
       'change_broker',
       () => {
-        const refused = (refusal: Refusal) => ({ records: [], respond: () => refusal })
+        const rejectWith = (rejection: ApiError) => ({ records: [], respond: () => rejection })
         const broker = image.brokers.get(nodeId)
         if (broker === undefined) {
-          return refused(refuse('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
+          return rejectWith(apiError('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
         }
         const { isFenced } = broker
-        const isOther = (other: RegisteredBroker): boolean => other !== broker && !other.isFenced && !other.isStopping
-        if (!isFenced && ![...image.brokers.values()].some(isOther)) {
-          return refused(refuse('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
+        const isOtherAvailableBroker = (other: RegisteredBroker): boolean =>
+          other !== broker && !other.isFenced && !other.isStopping
+        if (!isFenced && ![...image.brokers.values()].some(isOtherAvailableBroker)) {
+          return rejectWith(apiError('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
-        const heldCount = isFenced ? 0 : replicaCount(image, nodeId)
-        if (heldCount > 0) {
+        const hostedCount = isFenced ? 0 : replicaCount(image, nodeId)
+        if (hostedCount > 0) {
           const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
-          return refused(refuse('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`))
+          return rejectWith(
+            apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${hostedCount} replicas: ${remedy}`)
+          )
         }
-        const fenced = isFenced ? [] : changeBroker(image, { nodeId, isFenced: true, isStopping: false }, rules)
-        const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
-        return { records: [...fenced, removed], respond: () => ({ errorCode: Errors.NONE.code, errorMessage: '' }) }
+        const fencingRecords = isFenced
+          ? []
+          : applyBrokerRegistrationChange(image, { nodeId, isFenced: true, isStopping: false }, rules)
+        const removalRecord: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
+        return { records: [...fencingRecords, removalRecord], respond: () => NO_ERROR }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
   /** AlterPartition: leaders expand or shrink their ISR when a follower has caught up or lags. */
-  alterInSync(proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
+  alterPartition(proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('alter_in_sync', proposals, (partition, electorate, { isr, ...proposal }) => {
+    return this.#change('alter_in_sync', proposals, (partition, context, { isr, ...proposal }) => {
       const epochs = new Map(isr.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
       const isCurrent = (nodeId: number): boolean => {
         const epoch = epochs.get(nodeId) ?? -1
-        return electorate.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
+        return context.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
       }
-      const next = alterInSync(
+      const next = alterPartition(
         partition,
         { ...proposal, isr: [...epochs.keys()] },
-        { ...electorate, isAvailable: isCurrent }
+        { ...context, isAvailable: isCurrent }
       )
-      if (typeof next !== 'string' && next.leader === -1) this.#yielded.set(keyOf(proposal), proposal.nodeId)
+      if (typeof next !== 'string' && next.leader === -1) this.#yieldedLeaders.set(keyOf(proposal), proposal.nodeId)
       return next
     })
   }
 
-  /** `isUnclean`: a leaderless partition gets an available replica, complete or not. Otherwise the preferred one. */
+  /** Runs preferred leader elections or, with `isUnclean`, unclean elections for leaderless partitions. */
   electLeaders(partitions: readonly PartitionName[], isUnclean: boolean): Promise<readonly ErrorName[]> {
     if (isUnclean) return this.#electLeaderless(partitions, true)
-    return this.#change('elect_leaders', partitions, (partition, electorate) => {
+    return this.#change('elect_leaders', partitions, (partition, context) => {
       if (partition.leader === partition.replicas[0]) return 'ELECTION_NOT_NEEDED'
-      const next = preferLeader(partition, electorate)
-      return next === partition ? 'PREFERRED_LEADER_NOT_AVAILABLE' : finishReassignment(next, electorate)
+      const next = preferLeader(partition, context)
+      return next === partition ? 'PREFERRED_LEADER_NOT_AVAILABLE' : finishReassignment(next, context)
     })
   }
 
-  /** Elects, where it is safe, for the leaderless partitions with an available replica. False: there are none. */
+  /** Runs safe elections for the leaderless partitions that have an available replica. False if there are none. */
   async recoverLeaders(): Promise<boolean> {
     const { image } = this.#options
-    const leaderless: PartitionName[] = []
+    const leaderlessPartitions: PartitionName[] = []
     for (const { id: topicId, partitions } of image.topics()) {
       for (const { index, leader, replicas } of partitions) {
-        if (leader === -1 && replicas.some(nodeId => isAvailable(image, nodeId))) leaderless.push({ topicId, index })
+        if (leader === -1 && replicas.some(nodeId => isAvailable(image, nodeId)))
+          leaderlessPartitions.push({ topicId, index })
       }
     }
-    if (leaderless.length > 0) await this.#electLeaderless(leaderless, false)
-    else this.#yielded.clear()
-    return leaderless.length > 0
+    if (leaderlessPartitions.length > 0) await this.#electLeaderless(leaderlessPartitions, false)
+    else this.#yieldedLeaders.clear()
+    return leaderlessPartitions.length > 0
   }
 
-  reassign(requested: readonly Reassignment[]): Promise<readonly ErrorName[]> {
+  reassign(reassignments: readonly Reassignment[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('reassign', requested, (partition, electorate, { replicas }) => {
-      if (replicas === null) return cancelReassignment(partition, electorate)
-      const isPossible = replicas.length > 0 && new Set(replicas).size === replicas.length
-      if (!isPossible || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
-      return reassign(partition, replicas, electorate)
+    return this.#change('reassign', reassignments, (partition, context, { replicas }) => {
+      if (replicas === null) return cancelReassignment(partition, context)
+      const isValidAssignment = replicas.length > 0 && new Set(replicas).size === replicas.length
+      if (!isValidAssignment || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
+      return reassign(partition, replicas, context)
     })
   }
 
   /** Completes reassignments that became ready without an ISR expansion, such as by a lower min.insync.replicas. */
   async finishReassignments(): Promise<void> {
-    const ready: PartitionName[] = []
+    const readyPartitions: PartitionName[] = []
     for (const topic of this.#options.image.topics()) {
-      for (const partition of topic.partitions.filter(isMoving)) {
-        const isReady = finishReassignment(partition, this.#electorateOf(topic)) !== partition
-        if (isReady) ready.push({ topicId: topic.id, index: partition.index })
+      for (const partition of topic.partitions.filter(isReassigning)) {
+        const isReady = finishReassignment(partition, this.#electionContextOf(topic)) !== partition
+        if (isReady) readyPartitions.push({ topicId: topic.id, index: partition.index })
       }
     }
-    if (ready.length > 0) await this.#change('reassign', ready, finishReassignment)
+    if (readyPartitions.length > 0) await this.#change('reassign', readyPartitions, finishReassignment)
   }
 
   /** `isForced`: an unclean election, whatever the topic's settings say. */
@@ -243,43 +259,43 @@ export class ClusterCommands {
     return this.#change(
       isForced && !comparesLogs ? 'elect_leaders' : 'recover_leaders',
       partitions,
-      (partition, electorate, { topicId }) => {
+      (partition, context, { topicId }) => {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
-        const rule = { ...electorate, isUncleanAllowed: isForced || electorate.isUncleanAllowed === true }
+        const rule = { ...context, isUncleanAllowed: isForced || context.isUncleanAllowed === true }
         const key = keyOf({ topicId, index: partition.index })
-        const avoided = this.#yielded.get(key)
+        const avoided = this.#yieldedLeaders.get(key)
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
-        if (next !== partition) this.#yielded.delete(key)
-        // A replica that a reassignment has added may be all that is left.
-        return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, electorate)
+        if (next !== partition) this.#yieldedLeaders.delete(key)
+        // The only surviving replica may have been added by a reassignment.
+        return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }
     )
   }
 
   /** CommandQueue.run, which also reports the elections among the committed records. */
-  #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  #run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
-    const decided: Decide<T> = () => {
+    const decideAndReport: Decide<T> = () => {
       const { records, respond } = decide()
-      const committed = elections?.decided(records)
+      const reportElections = elections?.decided(records)
       return {
         records,
         respond() {
-          committed?.()
+          reportElections?.()
           return respond()
         }
       }
     }
-    return queue.run(event, decided, onRefused)
+    return queue.run(event, decideAndReport, onRejected)
   }
 
   #change<T extends PartitionName>(
     event: ControllerEvent,
     items: readonly T[],
-    decide: (partition: PartitionImage, electorate: Electorate & ElectionRule, item: T) => PartitionImage | ErrorName
+    decide: (partition: PartitionImage, context: ElectionContext & ElectionRule, item: T) => PartitionImage | ErrorName
   ): Promise<readonly ErrorName[]> {
     return this.#run(
       event,
@@ -288,7 +304,7 @@ export class ClusterCommands {
         const results = items.map((item): ErrorName => {
           const key = keyOf(item)
           if (records.has(key)) return 'INVALID_REQUEST'
-          const next = this.#next(item, (partition, electorate) => decide(partition, electorate, item))
+          const next = this.#next(item, (partition, context) => decide(partition, context, item))
           if (typeof next === 'string') return next
           if (next !== null) records.set(key, next)
           return 'NONE'
@@ -297,25 +313,26 @@ export class ClusterCommands {
       },
       ({ errorCode }) => {
         if (errorCode === Errors.NOT_CONTROLLER.code) return items.map(() => 'NOT_CONTROLLER')
-        // A leader proposes its ISR again only after an error that it knows.
+        // A leader retries AlterPartition only after the errors that it expects, and POLICY_VIOLATION is not among
+        // them.
         const isViolation = errorCode === Errors.POLICY_VIOLATION.code && event !== 'alter_in_sync'
         return items.map(() => (isViolation ? 'POLICY_VIOLATION' : 'KAFKA_STORAGE_ERROR'))
       }
     )
   }
 
-  /** Null: the partition does not change. */
-  #next({ topicId, index }: PartitionName, change: Change): MetadataRecord | ErrorName | null {
+  /** The record for one partition's change, an error, or null if the partition does not change. */
+  #next({ topicId, index }: PartitionName, change: PartitionChange): MetadataRecord | ErrorName | null {
     const topic = this.#options.image.topicById(topicId)
     const partition = topic?.partitions[index]
     if (topic === undefined) return 'UNKNOWN_TOPIC_ID'
     if (partition === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION'
-    const next = change(partition, this.#electorateOf(topic))
+    const next = change(partition, this.#electionContextOf(topic))
     if (typeof next === 'string') return next
     return next === partition ? null : partitionRecord(topic, fenceRemovedReplicas(partition, next))
   }
 
-  #electorateOf(topic: TopicImage): Electorate & ElectionRule {
+  #electionContextOf(topic: TopicImage): ElectionContext & ElectionRule {
     const { image, rules } = this.#options
     const hasSpace = (nodeId: number): boolean => image.brokers.get(nodeId)?.isFull !== true
     return {
@@ -327,7 +344,7 @@ export class ClusterCommands {
   }
 }
 
-/** Registered, not fenced, and not shutting down. */
+/** Whether a broker is registered, not fenced, and not shutting down. */
 export function isAvailable(image: MetadataImage, nodeId: number): boolean {
   const broker = image.brokers.get(nodeId)
   return broker !== undefined && !broker.isFenced && !broker.isStopping

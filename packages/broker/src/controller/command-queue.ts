@@ -1,24 +1,26 @@
 // Executes the active controller's commands, one at a time.
 import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { metadataLevelOf } from '../inter-broker/table.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { type MetadataRecord, versionNeededBy } from '../metadata/records.ts'
+import { metadataLevelOf } from '../rpc/table.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
-import type { MetadataStore } from './metadata-store.ts'
-import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
+import type { MetadataStore } from './quorum/metadata-store.ts'
+import { type LeaderChangeListener, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
 
-/** A rejected command: Kafka's error code and a message. */
-export interface Refusal {
+/** A command's result: Kafka's error code, which is NONE for success, and a message. */
+export interface ApiError {
   readonly errorCode: number
   readonly errorMessage: string
 }
 
-export function refuse(error: ErrorName, errorMessage: string): Refusal {
+export function apiError(error: ErrorName, errorMessage: string): ApiError {
   return { errorCode: Errors[error].code, errorMessage }
 }
+
+export const NO_ERROR = apiError('NONE', '')
 
 /** Computes, from the committed image only, a command's records and its response once they are committed. */
 export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
@@ -28,7 +30,7 @@ export interface CommandQueueOptions {
   readonly store: MetadataStore
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly probe?: ControllerProbe
-  /** For the partition invariants. Default: not set for any topic. */
+  /** A topic's min.insync.replicas, for the partition invariants. Default: not set for any topic. */
   readonly minInSync?: (topic: TopicImage) => MinInSyncSetting
   readonly onViolation?: (event: ControllerEvent, violation: Violation) => void
 }
@@ -48,11 +50,11 @@ class UnsafeChange extends ProposalRefused {
  * applied locally, respond. Every broker has a queue, but only the active controller's executes commands; the others
  * reject them with NOT_CONTROLLER.
  */
-export class CommandQueue implements MetadataDecider {
+export class CommandQueue implements LeaderChangeListener {
   readonly #options: CommandQueueOptions
   readonly #probe: ControllerProbe
   #isActive = false
-  #last: Promise<unknown> = Promise.resolve()
+  #lastCommand: Promise<unknown> = Promise.resolve()
 
   constructor(options: CommandQueueOptions) {
     this.#options = options
@@ -73,31 +75,31 @@ export class CommandQueue implements MetadataDecider {
 
   /** Resolves when all queued commands have finished. */
   async settled(): Promise<void> {
-    await this.#last.catch(() => {})
+    await this.#lastCommand.catch(() => {})
   }
 
   /**
-   * `onRefused` builds the response if this broker is not the active controller, the metadata log is full, or the
+   * `onRejected` builds the response if this broker is not the active controller, the metadata log is full, or the
    * records break a partition invariant. Without it, the promise rejects.
    */
-  run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
-    const run = this.#last.then(async () => {
-      const beganMs = clock.monotonicMs()
-      this.#probe.began(event, beganMs - queuedMs)
+    const result = this.#lastCommand.then(async () => {
+      const startMs = clock.monotonicMs()
+      this.#probe.began(event, startMs - queuedMs)
       try {
-        return await this.#execute(event, decide, onRefused)
+        return await this.#execute(event, decide, onRejected)
       } finally {
-        this.#probe.ended(event, clock.monotonicMs() - beganMs)
+        this.#probe.ended(event, clock.monotonicMs() - startMs)
       }
     })
-    this.#last = run.catch(() => {})
-    return run
+    this.#lastCommand = result.catch(() => {})
+    return result
   }
 
-  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
@@ -111,8 +113,8 @@ export class CommandQueue implements MetadataDecider {
       this.#probe.applied(clock.monotonicMs() - committedMs)
       return respond()
     } catch (error) {
-      if (!(error instanceof ProposalRefused) || onRefused === undefined) throw error
-      return onRefused(refuse(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
+      if (!(error instanceof ProposalRefused) || onRejected === undefined) throw error
+      return onRejected(apiError(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
     }
   }
 
@@ -137,14 +139,15 @@ export class CommandQueue implements MetadataDecider {
   }
 }
 
-/** A broker that cannot read a record would stop, and a rollback would be impossible. */
+/** Rejects records that need a newer protocol version, because they would halt older brokers and prevent a rollback. */
 function requireVersion(records: readonly MetadataRecord[], protocolVersion: number): void {
   let version = protocolVersion
   for (const record of records) {
     if (record.type === 'protocol-version') version = record.version
-    const needed = versionNeededBy(record)
-    if (needed <= version) continue
-    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${metadataLevelOf(needed)}\``
+    const requiredVersion = versionNeededBy(record)
+    if (requiredVersion <= version) continue
+    const level = metadataLevelOf(requiredVersion)
+    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${level}\``
     throw new ProposalRefused('UNSUPPORTED_VERSION', `metadata.version is too low for this change: ${remedy}`)
   }
 }

@@ -31,13 +31,13 @@ export interface ControllerProbe {
   began(event: ControllerEvent, queuedMs: number): void
   /** The command has succeeded or failed, `durationMs` after it began. */
   ended(event: ControllerEvent, durationMs: number): void
-  /** Its records, if any, were committed `durationMs` after they were proposed. */
+  /** The command's records, if any, were committed `durationMs` after they were proposed. */
   committed(durationMs: number): void
   /** The metadata listeners have applied the records. */
   applied(durationMs: number): void
   /** The records were not committed. `isDeposed`: this broker is no longer the active controller. */
   failed(isDeposed: boolean): void
-  /** A partition has a new leader. `leaderlessMs`: how long it had none; null: it had one, or that is unknown. */
+  /** A partition has a new leader. `leaderlessMs` is its time without a leader, or null if none or unknown. */
   elected(type: ElectionType, leaderlessMs: number | null): void
 }
 

@@ -1,57 +1,74 @@
 // The controller's commands for topics, settings and producer ids.
+
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
-import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
-import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import {
+  type DirectoryAssignment,
+  type MetadataImage,
+  MetadataState,
+  type PartitionImage,
+  type Placement,
+  type TopicImage
+} from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
 import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
 import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
-import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
+import { isAvailable } from './cluster-commands.ts'
+import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import type { ImageListener, MetadataStore } from './metadata-store.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
+import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
 
-export type { Refusal } from './command-queue.ts'
+export type { ApiError } from './command-queue.ts'
 
 const PRODUCER_ID_BLOCK = 1_000
 /** Keeps each batch of directory assignments small. */
 const ASSIGNMENTS_PER_BATCH = 1_000
-/** Kafka stops at about this many, too: each partition costs files and memory on its replicas. */
+/** Kafka has a similar limit, because each partition uses files and memory on its replicas. */
 export const PARTITIONS_PER_REQUEST_MAX = 10_000
 export const PARTITIONS_MAX = 100_000
-/** One broker may be down for a rolling upgrade while another one fails. */
-const REPLICAS_ENOUGH = 3
+/** The highest default replication factor: one broker may be down for a rolling upgrade while another one fails. */
+const DEFAULT_REPLICATION_FACTOR_MAX = 3
+
+/** The replicas of each partition, by partition index. */
+type Assignments = readonly (readonly number[])[]
+/** The records of a valid request, or the error that rejects it. */
+type Plan = ApiError | { readonly records: MetadataRecord[] }
 
 export interface NewTopic {
   readonly name: string
   /** −1: the broker's default. Ignored when `assignments` is given. */
   readonly partitionCount: number
   readonly replicationFactor: number
-  /** Replicas by partition index, or null to let the controller choose. */
-  readonly assignments: readonly (readonly number[])[] | null
+  /** Null lets the controller choose. */
+  readonly assignments: Assignments | null
   readonly configs: ReadonlyMap<string, string>
 }
 
+interface NewPartitions extends Pick<NewTopic, 'name' | 'partitionCount' | 'assignments'> {
+  readonly validateOnly: boolean
+}
+
 /** Topics that earlier commands of the same request have planned. */
-export interface PlannedBefore {
+export interface EarlierTopics {
   readonly names: readonly string[]
   readonly partitions: number
 }
 
-/** What the topics planned so far use, in this command and the request's earlier ones. */
-interface Taken {
-  /** Collision keys of their names. */
+/** The names and partitions of the topics planned so far, in this command and the request's earlier ones. */
+interface PlannedTotals {
+  /** The collision keys of the topic names. */
   readonly keys: Set<string>
   partitions: number
   /** The part of `partitions` that is already in the image. */
   readonly createdPartitions: number
-  readonly place: Placement
+  readonly placement: Placement
 }
 
-export type CreatedTopic = Refusal | { readonly errorCode: 0; readonly topic: TopicImage }
+export type CreatedTopic = ApiError | { readonly errorCode: 0; readonly topic: TopicImage }
 
 /** One change of one setting. `append` and `subtract` apply to lists. */
 export type ConfigOperation =
@@ -63,16 +80,14 @@ export interface ConfigAlteration {
   /** A topic, a broker's id, or '' for all brokers. */
   readonly name: string
   readonly validateOnly: boolean
-  /** At most one per setting. */
+  /** At most one operation per setting. */
   readonly operations: readonly ConfigOperation[]
   /** All other settings return to their defaults. */
   readonly isReplacement: boolean
 }
 
 /** The values to set or, if null, to delete; or the reason for rejecting the change. */
-export type ConfigChanges = ReadonlyMap<string, string | null> | Refusal
-
-const ALTERED: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
+export type ConfigChanges = ReadonlyMap<string, string | null> | ApiError
 
 export interface ControllerOptions {
   readonly queue: CommandQueue
@@ -81,7 +96,7 @@ export interface ControllerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly defaults: () => {
     readonly partitionCount: number
-    /** −1: as many as there are brokers, and at most three. */
+    /** The default replication factor; −1: the number of brokers, but at most three. */
     readonly replicationFactor: number
   }
   readonly minInSync: Pick<MinInSyncPolicy, 'storedDefault' | 'effectsOf' | 'corrections'>
@@ -91,30 +106,14 @@ export interface ControllerOptions {
   readonly spaceProblem: () => string | null
   /** Whether names that differ only in case are one directory in log.dirs. Default false. */
   readonly ignoresCase?: boolean
-  /** Applies an alteration to a resource's current own settings. */
+  /** Applies an alteration to a resource's current overrides. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings are invalid; null if they are valid. */
   readonly configProblem: (configs: ReadonlyMap<string, string>, topic: string) => string | null
 }
 
 /** The controller's interface for the rest of the broker, whichever broker is the active controller. */
-export type Commands = Pick<
-  Controller,
-  | 'image'
-  | 'appliedIndex'
-  | 'applied'
-  | 'onImage'
-  | 'createTopics'
-  | 'ensureTopics'
-  | 'deleteTopic'
-  | 'createPartitions'
-  | 'alterConfigs'
-  | 'alterAllConfigs'
-  | 'allocateProducerIds'
-  | 'assignDirectories'
-  | 'execute'
-  | 'settled'
->
+export type Commands = Omit<Controller, 'alignMinInSync' | 'replicasFor'>
 
 /** CommandQueue executes these commands. */
 export class Controller {
@@ -142,7 +141,7 @@ export class Controller {
     return this.#state
   }
 
-  /** See MetadataStore. */
+  /** The index up to which the metadata listeners have applied the metadata log. */
   get appliedIndex(): number {
     return this.#options.store.appliedIndex
   }
@@ -152,9 +151,9 @@ export class Controller {
     return this.#options.store.applied()
   }
 
-  /** See MetadataStore. */
-  onImage(listener: ImageListener, known?: readonly TopicImage[]): void {
-    this.#options.store.onImage(listener, known)
+  /** Registers a listener for metadata changes; see `MetadataStore.onImage`. */
+  onImage(listener: ImageListener, knownTopics?: readonly TopicImage[]): void {
+    this.#options.store.onImage(listener, knownTopics)
   }
 
   /**
@@ -166,7 +165,7 @@ export class Controller {
       const batch = assignments.slice(at, at + ASSIGNMENTS_PER_BATCH)
       const isRecorded = await this.#queue.run(
         'assign_directories',
-        () => ({ records: batch.flatMap(each => this.#assigned(nodeId, each)), respond: () => true }),
+        () => ({ records: batch.flatMap(each => this.#directoryRecords(nodeId, each)), respond: () => true }),
         ({ errorCode }) => errorCode !== Errors.NOT_CONTROLLER.code
       )
       if (!isRecorded) return false
@@ -180,25 +179,25 @@ export class Controller {
    */
   createTopics(
     topics: readonly NewTopic[],
-    { validateOnly, before }: { readonly validateOnly: boolean; readonly before?: PlannedBefore }
+    { validateOnly, before }: { readonly validateOnly: boolean; readonly before?: EarlierTopics }
   ): Promise<CreatedTopic[]> {
     return this.#queue.run(
       'create_topics',
       () => {
         const partitions = before?.partitions ?? 0
-        const taken: Taken = {
+        const plannedTotals: PlannedTotals = {
           keys: new Set(validateOnly ? before?.names.map(collisionKey) : []),
           partitions,
           createdPartitions: validateOnly ? 0 : partitions,
-          place: this.#options.placement()
+          placement: this.#options.placement()
         }
         const collisions = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true)
         for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
-        const plans = topics.map(topic => this.#planTopic(topic, taken, collisions))
+        const plans = topics.map(topic => this.#planTopic(topic, plannedTotals, collisions))
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
-        return { records, respond: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? createdTopicOf(plan.records) : plan)) }
       },
-      refusal => topics.map(() => refusal)
+      rejection => topics.map(() => rejection)
     )
   }
 
@@ -212,49 +211,44 @@ export class Controller {
     return this.#queue.run(
       'delete_topic',
       () => {
-        const isKnown = this.#state.topicById(topicId) !== undefined
-        const errorCode = isKnown ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
-        return { records: isKnown ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
+        const topicExists = this.#state.topicById(topicId) !== undefined
+        const errorCode = topicExists ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
+        return { records: topicExists ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
   /** Raises the number of partitions to `partitionCount`. */
-  createPartitions(request: {
-    readonly name: string
-    readonly partitionCount: number
-    readonly assignments: readonly (readonly number[])[] | null
-    readonly validateOnly: boolean
-  }): Promise<Refusal> {
+  createPartitions(request: NewPartitions): Promise<ApiError> {
     return this.#queue.run(
       'create_partitions',
       () => {
         const plan = this.#planPartitions(request)
-        const isRefused = 'errorCode' in plan
-        const result = isRefused ? plan : { errorCode: Errors.NONE.code, errorMessage: '' }
-        return { records: isRefused || request.validateOnly ? [] : plan.records, respond: () => result }
+        const isRejected = 'errorCode' in plan
+        const result = isRejected ? plan : NO_ERROR
+        return { records: isRejected || request.validateOnly ? [] : plan.records, respond: () => result }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
-  async alterConfigs(alteration: ConfigAlteration): Promise<Refusal> {
+  async alterConfigs(alteration: ConfigAlteration): Promise<ApiError> {
     const [result] = await this.alterAllConfigs([alteration])
-    return result as Refusal
+    return result as ApiError
   }
 
   /** One result per alteration, in order, with one fsync for all. No resource may appear twice. */
-  alterAllConfigs(alterations: readonly ConfigAlteration[]): Promise<Refusal[]> {
+  alterAllConfigs(alterations: readonly ConfigAlteration[]): Promise<ApiError[]> {
     return this.#queue.run(
       'alter_configs',
       () => {
         const plans = alterations.map(alteration => this.#planConfigs(alteration))
         const configs = plans.flatMap(plan => ('records' in plan ? plan.records : []))
         const records = [...configs, ...this.#options.minInSync.effectsOf(configs)]
-        return { records, respond: () => plans.map(plan => ('records' in plan ? ALTERED : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? NO_ERROR : plan)) }
       },
-      refusal => alterations.map(() => refusal)
+      rejection => alterations.map(() => rejection)
     )
   }
 
@@ -275,15 +269,16 @@ export class Controller {
   }
 
   /** Executes a command that is defined outside this class. See CommandQueue.run. */
-  execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (refusal: Refusal) => T): Promise<T> {
-    return this.#queue.run(event, decide, onRefused)
+  execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected: (rejection: ApiError) => T): Promise<T> {
+    return this.#queue.run(event, decide, onRejected)
   }
 
-  /** The replication factor of a topic created now with this requested one; −1 requests the default. */
-  replicasFor(requested: number): number {
+  /** Resolves the requested replication factor of a new topic. −1 selects the default. */
+  replicasFor(requestedFactor: number): number {
     const { replicationFactor } = this.#options.defaults()
-    const preset = replicationFactor === -1 ? Math.min(this.#state.brokers.size, REPLICAS_ENOUGH) : replicationFactor
-    return requested === -1 ? preset : requested
+    const defaultFactor =
+      replicationFactor === -1 ? Math.min(this.#state.brokers.size, DEFAULT_REPLICATION_FACTOR_MAX) : replicationFactor
+    return requestedFactor === -1 ? defaultFactor : requestedFactor
   }
 
   /** Resolves when all queued commands have finished. */
@@ -291,137 +286,137 @@ export class Controller {
     return this.#queue.settled()
   }
 
-  #planConfigs(alteration: ConfigAlteration): Refusal | { records: MetadataRecord[] } {
+  #planConfigs(alteration: ConfigAlteration): Plan {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
-    if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
-    // A stored default is not the user's: a replacement keeps it, and setting the same value makes it explicit.
-    const current = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
-    const changes = this.#options.configChanges(alteration, current)
+    if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    // An automatically stored default is not an override: AlterConfigs keeps it, and setting it makes it explicit.
+    const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
+    const changes = this.#options.configChanges(alteration, currentConfigs)
     if ('errorCode' in changes) return changes
     const records = [...changes]
-      .filter(([key, value]) => value !== (current.get(key) ?? null))
+      .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
       .map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))
     return { records: validateOnly ? [] : records }
   }
 
-  #planTopic(
-    topic: NewTopic,
-    taken: Taken,
-    collisions: NameCollisions
-  ): Refusal | { readonly records: MetadataRecord[] } {
-    const invalid = this.#nameRefusal(topic.name)
-    if (invalid !== null) return invalid
+  #planTopic(topic: NewTopic, plannedTotals: PlannedTotals, collisions: NameCollisions): Plan {
+    const nameError = this.#nameError(topic.name)
+    if (nameError !== null) return nameError
     const collision = collisions.problemOf(topic.name)
-    if (collision !== null) return refuse('INVALID_TOPIC_EXCEPTION', collision)
-    const full = this.#options.spaceProblem()
-    if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
+    if (collision !== null) return apiError('INVALID_TOPIC_EXCEPTION', collision)
+    const diskSpaceProblem = this.#options.spaceProblem()
+    if (diskSpaceProblem !== null) return apiError('KAFKA_STORAGE_ERROR', diskSpaceProblem)
     const key = collisionKey(topic.name)
-    if (taken.keys.has(key))
-      return refuse('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
+    if (plannedTotals.keys.has(key))
+      return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
-    if (problem !== null) return refuse('INVALID_CONFIG', problem)
-    const replicas = this.#replicasOf(topic, taken)
+    if (problem !== null) return apiError('INVALID_CONFIG', problem)
+    const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
-    taken.keys.add(key)
+    plannedTotals.keys.add(key)
     collisions.add(topic.name)
-    taken.partitions += replicas.length
+    plannedTotals.partitions += replicas.length
     return {
       records: [
         { type: 'topic', name: topic.name, id },
-        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, place: taken.place })),
+        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
         ...this.#newConfigs(topic, replicas)
       ]
     }
   }
 
-  #newConfigs({ name, configs }: NewTopic, replicas: readonly (readonly number[])[]): readonly MetadataRecord[] {
-    const common = { type: 'config', resource: 'topic', name } as const
-    const explicit = [...configs].map(([key, value]) => ({ ...common, key, value }))
-    const replicationFactor = replicas.reduce((least, nodes) => Math.min(least, nodes.length), Number.MAX_SAFE_INTEGER)
+  #newConfigs({ name, configs }: NewTopic, replicas: Assignments): readonly MetadataRecord[] {
+    const commonFields = { type: 'config', resource: 'topic', name } as const
+    const explicitRecords = [...configs].map(([key, value]) => ({ ...commonFields, key, value }))
+    const replicationFactor = replicas.reduce(
+      (minimum, nodes) => Math.min(minimum, nodes.length),
+      Number.MAX_SAFE_INTEGER
+    )
     const value = configs.has(MIN_IN_SYNC) ? null : this.#options.minInSync.storedDefault(replicationFactor)
-    return value === null ? explicit : [{ ...common, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicit]
+    return value === null
+      ? explicitRecords
+      : [{ ...commonFields, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicitRecords]
   }
 
-  #nameRefusal(name: string): Refusal | null {
+  #nameError(name: string): ApiError | null {
     const problem = nameProblem(name)
-    if (problem !== null) return refuse('INVALID_TOPIC_EXCEPTION', problem)
-    if (this.#state.topicByName(name) !== undefined) return refuse('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
+    if (problem !== null) return apiError('INVALID_TOPIC_EXCEPTION', problem)
+    if (this.#state.topicByName(name) !== undefined) return apiError('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
     const collision = this.#state.collidingTopic(collisionKey(name))
     if (collision === undefined) return null
-    return refuse(
+    return apiError(
       'INVALID_TOPIC_EXCEPTION',
       `${name} collides with ${collision}: "." and "_" are the same in metric names`
     )
   }
 
-  #replicasOf(topic: NewTopic, taken: Taken): readonly (readonly number[])[] | Refusal {
+  #replicasOf(topic: NewTopic, plannedTotals: PlannedTotals): Assignments | ApiError {
     const { assignments } = topic
     if (assignments !== null) {
-      return this.#countRefusal(assignments.length, taken) ?? this.#checkedAssignments(assignments, assignments.length)
+      return (
+        this.#partitionCountError(assignments.length, plannedTotals) ??
+        this.#checkedAssignments(assignments, assignments.length)
+      )
     }
     const defaults = this.#options.defaults()
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
-    const tooMany = this.#countRefusal(count, taken)
-    if (tooMany !== null) return tooMany
+    const countError = this.#partitionCountError(count, plannedTotals)
+    if (countError !== null) return countError
     // The offset spreads single-partition topics over the brokers too.
-    const start = this.#state.partitionCount + taken.partitions - taken.createdPartitions
-    return this.#placed({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
+    const start = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
+    return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
-  #planPartitions(request: {
-    readonly name: string
-    readonly partitionCount: number
-    readonly assignments: readonly (readonly number[])[] | null
-  }): Refusal | { readonly records: MetadataRecord[] } {
+  #planPartitions(request: NewPartitions): Plan {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
-    if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
     const firstIndex = topic.partitions.length
     const count = partitionCount - firstIndex
     if (count <= 0) {
-      return refuse(
+      return apiError(
         'INVALID_PARTITIONS',
         `topic ${name} already has ${firstIndex} partitions, so it cannot have ${partitionCount}`
       )
     }
-    const tooMany = this.#countRefusal(count)
-    if (tooMany !== null) return tooMany
-    const full = this.#options.spaceProblem()
-    if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
+    const countError = this.#partitionCountError(count)
+    if (countError !== null) return countError
+    const diskSpaceProblem = this.#options.spaceProblem()
+    if (diskSpaceProblem !== null) return apiError('KAFKA_STORAGE_ERROR', diskSpaceProblem)
     // During a reassignment, `replicas` also lists the ones being removed.
-    const [{ replicas: present, removing = [] }] = topic.partitions as [PartitionImage]
-    const replicationFactor = present.length - removing.length
+    const [{ replicas: currentReplicas, removing = [] }] = topic.partitions as [PartitionImage]
+    const replicationFactor = currentReplicas.length - removing.length
     const replicas =
       assignments === null
-        ? this.#placed({ start: firstIndex, count, replicationFactor })
+        ? this.#assignReplicas({ start: firstIndex, count, replicationFactor })
         : this.#checkedAssignments(assignments, count)
     if ('errorCode' in replicas) return replicas
-    const place = this.#options.placement()
+    const placement = this.#options.placement()
     return {
-      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, place }))
+      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, placement }))
     }
   }
 
-  #assigned(nodeId: number, { topicId, index, directoryId }: DirectoryAssignment): readonly MetadataRecord[] {
+  #directoryRecords(nodeId: number, { topicId, index, directoryId }: DirectoryAssignment): readonly MetadataRecord[] {
     const partition = this.#state.topicById(topicId)?.partitions[index]
     if (partition === undefined) return []
     const { replicas, directories } = partition
-    const changed = replicas.map((replica, at) => (replica === nodeId ? directoryId : (directories?.[at] ?? '')))
-    return [{ type: 'partition', topicId, ...partition, directories: changed }]
+    const newDirectories = replicas.map((replica, at) => (replica === nodeId ? directoryId : (directories?.[at] ?? '')))
+    return [{ type: 'partition', topicId, ...partition, directories: newDirectories }]
   }
 
-  #placed(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
-    const { replicationFactor } = wanted
-    const all = [...this.#state.brokers.values()]
-    const brokers = all.filter(({ nodeId }) => this.#isAlive(nodeId))
-    if (replicationFactor < 1 || replicationFactor > all.length) {
-      const range = `replication factor ${replicationFactor} is outside 1…${all.length}, the number of brokers`
-      return refuse('INVALID_REPLICATION_FACTOR', range)
+  #assignReplicas(request: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
+    const { replicationFactor } = request
+    const allBrokers = [...this.#state.brokers.values()]
+    const brokers = allBrokers.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
+    if (replicationFactor < 1 || replicationFactor > allBrokers.length) {
+      const range = `replication factor ${replicationFactor} is outside 1…${allBrokers.length}, the number of brokers`
+      return apiError('INVALID_REPLICATION_FACTOR', range)
     }
-    if (brokers.length === 0) return refuse('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
-    return placeReplicas({ ...wanted, brokers, away: all.filter(broker => !brokers.includes(broker)) })
+    if (brokers.length === 0) return apiError('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
+    return placeReplicas({ ...request, brokers, away: allBrokers.filter(broker => !brokers.includes(broker)) })
   }
 
   /**
@@ -430,50 +425,46 @@ export class Controller {
    */
   #newPartition(
     topicId: string,
-    plan: { readonly index: number; readonly nodes: readonly number[]; readonly place: Placement }
+    plan: { readonly index: number; readonly nodes: readonly number[]; readonly placement: Placement }
   ): MetadataRecord {
-    const { index, nodes, place } = plan
-    const isr = nodes.filter(id => this.#isAlive(id))
+    const { index, nodes, placement } = plan
+    const isr = nodes.filter(id => isAvailable(this.#state, id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
     const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
-    return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
+    return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(placement) }
   }
 
-  #countRefusal(count: number, taken: Pick<Taken, 'partitions' | 'createdPartitions'> = NOTHING): Refusal | null {
-    const most = PARTITIONS_PER_REQUEST_MAX - taken.partitions
-    if (count < 1 || count > most) return refuse('INVALID_PARTITIONS', `${count} partitions are outside 1…${most}`)
-    const present = this.#state.partitionCount + taken.partitions - taken.createdPartitions
-    if (present + count <= PARTITIONS_MAX) return null
-    return refuse('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
+  #partitionCountError(
+    count: number,
+    plannedTotals: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
+  ): ApiError | null {
+    const countMax = PARTITIONS_PER_REQUEST_MAX - plannedTotals.partitions
+    if (count < 1 || count > countMax)
+      return apiError('INVALID_PARTITIONS', `${count} partitions are outside 1…${countMax}`)
+    const existingCount = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
+    if (existingCount + count <= PARTITIONS_MAX) return null
+    return apiError('INVALID_PARTITIONS', `${existingCount} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
-  #isAlive(nodeId: number): boolean {
-    const { isFenced = true, isStopping = true } = this.#state.brokers.get(nodeId) ?? {}
-    return !isFenced && !isStopping
-  }
-
-  #checkedAssignments(
-    assignments: readonly (readonly number[])[],
-    count: number
-  ): readonly (readonly number[])[] | Refusal {
+  #checkedAssignments(assignments: Assignments, count: number): Assignments | ApiError {
     if (assignments.length !== count) {
-      return refuse('INVALID_REPLICA_ASSIGNMENT', `${assignments.length} assignments for ${count} new partitions`)
+      return apiError('INVALID_REPLICA_ASSIGNMENT', `${assignments.length} assignments for ${count} new partitions`)
     }
     for (const nodes of assignments) {
-      const isGood =
+      const isValid =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
-      const problem = isGood ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
-      if (!isGood || !nodes.some(id => this.#isAlive(id)))
-        return refuse('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
+      const problem = isValid ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
+      if (!isValid || !nodes.some(id => isAvailable(this.#state, id)))
+        return apiError('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }
     return assignments
   }
 }
 
-const NOTHING = { partitions: 0, createdPartitions: 0 }
+const NO_PARTITIONS = { partitions: 0, createdPartitions: 0 }
 
 /** The topic that the records of one plan create. */
-function created(records: readonly MetadataRecord[]): CreatedTopic {
+function createdTopicOf(records: readonly MetadataRecord[]): CreatedTopic {
   const state = new MetadataState()
   state.applyAll(records)
   const [topic] = [...state.topics()] as [TopicImage]

@@ -1,8 +1,9 @@
 // Sets and removes quotas, with one controller command per request.
-import { Errors } from '@streambus/protocol'
+
 import type { MetadataRecord } from '../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../security/quota/quota-table.ts'
-import type { Commands, Refusal } from './controller.ts'
+import { apiError, NO_ERROR } from './command-queue.ts'
+import type { ApiError, Commands } from './controller.ts'
 
 /** One component of a quota entity. A null name is the default entity. */
 export interface EntityPart {
@@ -15,31 +16,29 @@ export interface QuotaAlteration {
   readonly ops: readonly { readonly key: string; readonly value: number; readonly remove: boolean }[]
 }
 
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
-
 /** One result per alteration, in order. Each entity's changes are atomic. */
 export function alterQuotas(
   controller: Commands,
   alterations: readonly QuotaAlteration[],
   validateOnly: boolean
-): Promise<Refusal[]> {
+): Promise<ApiError[]> {
   return controller.execute(
     'alter_quotas',
     () => {
       const records: MetadataRecord[] = []
-      const results = alterations.map((alteration): Refusal => {
+      const results = alterations.map((alteration): ApiError => {
         const entity = entityOf(alteration.entity)
-        if (typeof entity === 'string') return invalid(entity)
+        if (typeof entity === 'string') return apiError('INVALID_REQUEST', entity)
         const problem = alteration.ops.map(problemOf).find(each => each !== null)
-        if (problem !== undefined) return invalid(problem)
+        if (problem !== undefined) return apiError('INVALID_REQUEST', problem)
         for (const { key, value, remove } of alteration.ops) {
           records.push({ type: 'quota', entity, key: key as QuotaKey, limit: remove ? null : value })
         }
-        return DONE
+        return NO_ERROR
       })
       return { records: validateOnly ? [] : records, respond: () => results }
     },
-    refusal => alterations.map(() => refusal)
+    rejection => alterations.map(() => rejection)
   )
 }
 
@@ -57,12 +56,8 @@ export function entityOf(parts: readonly EntityPart[]): QuotaEntity | string {
 }
 
 function problemOf({ key, value, remove }: QuotaAlteration['ops'][number]): string | null {
-  if (!QUOTA_KEYS.some(known => known === key))
+  if (!QUOTA_KEYS.some(quotaKey => quotaKey === key))
     return `there is no quota "${key}"; the quotas are ${QUOTA_KEYS.join(', ')}`
   if (remove || (Number.isFinite(value) && value > 0)) return null
   return `quota ${key} must be greater than 0`
-}
-
-function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }

@@ -3,29 +3,33 @@ import { mark } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
-import { changed, completeReplicas, type Electorate, elect, eligibleAfter } from './election.ts'
+import { completeReplicas, type ElectionContext, elect, eligibleAfter, withChange } from './election.ts'
 
 /**
- * Starts a reassignment, or gives a running one another target. A replica that the earlier target added and that has
- * all committed records may be the only one that does. It stays until the end, in both `adding` and `removing`.
+ * Starts a reassignment, or changes the target of a running reassignment. A replica that the earlier target added may
+ * be the only replica with all committed records. If it has them, it stays until the end, in `adding` and `removing`.
  */
-export function reassign(partition: PartitionImage, target: readonly number[], electorate: Electorate): PartitionImage {
-  const original = originalReplicas(partition)
-  const abandoned = completeReplicas(partition).filter(id => !original.includes(id) && !target.includes(id))
-  const adding = [...target.filter(nodeId => !original.includes(nodeId)), ...abandoned]
-  const removing = [...original.filter(nodeId => !target.includes(nodeId)), ...abandoned]
-  const moved = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, electorate)
-  return finishReassignment(moved, electorate)
+export function reassign(
+  partition: PartitionImage,
+  target: readonly number[],
+  context: ElectionContext
+): PartitionImage {
+  const originalIds = originalReplicas(partition)
+  const abandonedReplicas = completeReplicas(partition).filter(id => !originalIds.includes(id) && !target.includes(id))
+  const adding = [...target.filter(nodeId => !originalIds.includes(nodeId)), ...abandonedReplicas]
+  const removing = [...originalIds.filter(nodeId => !target.includes(nodeId)), ...abandonedReplicas]
+  const updatedPartition = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, context)
+  return finishReassignment(updatedPartition, context)
 }
 
 /** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
-export function cancelReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage | ErrorName {
-  if (!isMoving(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
+export function cancelReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage | ErrorName {
+  if (!isReassigning(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
   const removesComplete = completeReplicas(partition).some(nodeId => !replicas.includes(nodeId))
-  const isTooFew = inSyncAmong(replicas, partition, electorate) < effectiveMinInSync(electorate.minInSync, { replicas })
-  if (removesComplete && isTooFew) return 'INVALID_REPLICA_ASSIGNMENT'
-  return withReplicas(partition, { replicas, adding: [], removing: [] }, electorate)
+  const isUnderMinIsr = countInSync(replicas, partition, context) < effectiveMinInSync(context.minInSync, { replicas })
+  if (removesComplete && isUnderMinIsr) return 'INVALID_REPLICA_ASSIGNMENT'
+  return withReplicas(partition, { replicas, adding: [], removing: [] }, context)
 }
 
 /**
@@ -33,17 +37,17 @@ export function cancelReassignment(partition: PartitionImage, electorate: Electo
  * target is in sync, it also needs as many in-sync replicas as the original replicas have now: a healthy replica is
  * never traded for one that is down.
  */
-export function finishReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage {
-  if (!isMoving(partition)) return partition
+export function finishReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage {
+  if (!isReassigning(partition)) return partition
   const { replicas, isr, adding = [], removing = [] } = partition
   const target = replicas.filter(nodeId => !removing.includes(nodeId))
   if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
-  const needed = Math.max(
-    effectiveMinInSync(electorate.minInSync, { replicas: target }),
-    Math.min(target.length, inSyncAmong(originalReplicas(partition), partition, electorate))
+  const requiredIsrSize = Math.max(
+    effectiveMinInSync(context.minInSync, { replicas: target }),
+    Math.min(target.length, countInSync(originalReplicas(partition), partition, context))
   )
-  if (inSyncAmong(target, partition, electorate) < needed) return partition
-  return withReplicas(partition, { replicas: target, adding: [], removing: [] }, electorate)
+  if (countInSync(target, partition, context) < requiredIsrSize) return partition
+  return withReplicas(partition, { replicas: target, adding: [], removing: [] }, context)
 }
 
 /**
@@ -60,7 +64,7 @@ export function fenceRemovedReplicas(before: PartitionImage, after: PartitionIma
   return { ...after, leaderEpoch, ...logStart }
 }
 
-export function isMoving({ adding = [], removing = [] }: PartitionImage): boolean {
+export function isReassigning({ adding = [], removing = [] }: PartitionImage): boolean {
   return adding.length + removing.length > 0
 }
 
@@ -69,17 +73,17 @@ export function originalReplicas({ replicas, adding = [] }: PartitionImage): rea
   return replicas.filter(nodeId => !adding.includes(nodeId))
 }
 
-function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, electorate: Electorate): number {
-  return replicas.filter(nodeId => isr.includes(nodeId) && electorate.isAvailable(nodeId)).length
+function countInSync(replicas: readonly number[], { isr }: PartitionImage, context: ElectionContext): number {
+  return replicas.filter(nodeId => isr.includes(nodeId) && context.isAvailable(nodeId)).length
 }
 
 type Replicas = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
 
 /** A removed replica also leaves the ISR and `eligible`, and gives up leadership. For the others, see `elect`. */
-function withReplicas(partition: PartitionImage, next: Replicas, electorate: Electorate): PartitionImage {
+function withReplicas(partition: PartitionImage, next: Replicas, context: ElectionContext): PartitionImage {
   const isr = partition.isr.filter(nodeId => next.replicas.includes(nodeId))
-  const eligible = electorate.comparesLogs
+  const eligible = context.comparesLogs
     ? next.replicas.filter(nodeId => partition.eligible?.includes(nodeId))
-    : eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync: electorate.minInSync })
-  return elect(changed(partition, { ...next, isr, eligible }), electorate)
+    : eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync: context.minInSync })
+  return elect(withChange(partition, { ...next, isr, eligible }), context)
 }

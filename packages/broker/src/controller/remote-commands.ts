@@ -1,15 +1,18 @@
 // The commands that change the remote logs and claim the object store. They alone decide which objects are valid.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
-import {
-  type RemoteBounds,
-  type RemoteLog,
-  type RemoteLogRecord,
-  type RemoteSegment
+import type {
+  RemoteBounds,
+  RemoteLog,
+  RemoteLogRecord,
+  RemoteSegment,
+  RemoteStoreRecord
 } from '../metadata/remote-table.ts'
-import type { Refusal } from './command-queue.ts'
+import type { ApiError } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
+type Store = Omit<RemoteStoreRecord, 'type'>
 type Controller = Pick<Commands, 'image' | 'execute'>
 
 export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
@@ -25,12 +28,12 @@ export type RemoteChange = { readonly topicId: string; readonly index: number; r
 
 /**
  * Commits the changes of partition leaders, at most one per partition. Returns an error name for each; INVALID_REQUEST
- * means that it no longer fits the remote log. After a Refusal the changes may or may not have been committed.
+ * means that it no longer fits the remote log. After an ApiError the changes may or may not have been committed.
  */
 export function changeRemoteLogs(
   controller: Controller,
   changes: readonly RemoteChange[]
-): Promise<readonly ErrorName[] | Refusal> {
+): Promise<readonly ErrorName[] | ApiError> {
   const decide = () => {
     const records = new Map<string, RemoteLogRecord>()
     const results = changes.map((change): ErrorName => {
@@ -42,7 +45,7 @@ export function changeRemoteLogs(
     })
     return { records: [...records.values()], respond: () => results }
   }
-  return controller.execute<readonly ErrorName[] | Refusal>('change_remote_logs', decide, refusal => refusal)
+  return controller.execute<readonly ErrorName[] | ApiError>('change_remote_logs', decide, rejection => rejection)
 }
 
 /** Whether any segment's object is in the cluster's own store. */
@@ -51,37 +54,36 @@ export function hasOwnSegments(image: MetadataImage): boolean {
   return false
 }
 
-/** Replaces the store `previousId`, unless it has segments. The image shows the outcome. */
+/** Claims `storeId` instead of `previousId`, unless that store has segments. Callers read the result from the image. */
 export function claimStore(
   controller: Controller,
   storeId: string,
   previousId: string | null
-): Promise<Refusal | null> {
+): Promise<ApiError | null> {
   const { image } = controller
-  const decide = () => {
-    const isFree = (image.remote.store?.storeId ?? null) === previousId && !hasOwnSegments(image)
-    return { records: isFree ? [{ type: 'remote-store', storeId } as const] : [], respond: () => null }
-  }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+  return updateStore(
+    controller,
+    { storeId },
+    store => (store?.storeId ?? null) === previousId && !hasOwnSegments(image)
+  )
 }
 
-/** Tells all brokers that the store `storeId` has a complete cut of this time. */
-export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
-  const decide = () => {
-    const isCurrent = controller.image.remote.store?.storeId === storeId
-    return { records: isCurrent ? [{ type: 'remote-store', storeId, lastCutMs } as const] : [], respond: () => null }
-  }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+/** Records in the metadata that the store `storeId` has a complete backup (a cut) as of `lastCutMs`. */
+export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
+  return updateStore(controller, { storeId, lastCutMs }, store => store?.storeId === storeId)
 }
 
-/** Tells all brokers that the cut of this time is about to be deleted, unless a later one was recorded. */
-export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
-  const decide = () => {
-    const { store } = controller.image.remote
-    const record = { type: 'remote-store', storeId, lastCutMs, isCutExpired: true } as const
-    return { records: store?.storeId === storeId && store.lastCutMs === lastCutMs ? [record] : [], respond: () => null }
-  }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+/** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
+export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
+  const expiredStore = { storeId, lastCutMs, isCutExpired: true }
+  return updateStore(controller, expiredStore, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
+}
+
+/** Commits `next` if `isExpected` accepts the committed state of the store. */
+function updateStore(controller: Controller, next: Store, isExpected: (store: Store | null) => boolean) {
+  const record = { type: 'remote-store', ...next } as const
+  const decide = () => ({ records: isExpected(controller.image.remote.store) ? [record] : [], respond: () => null })
+  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 
 function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {
@@ -90,28 +92,28 @@ function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord |
   if (partition === undefined) return 'UNKNOWN_TOPIC_ID'
   if (partition.leaderEpoch !== leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if ('storeId' in change && change.storeId !== image.remote.store?.storeId) return 'INVALID_REQUEST'
-  const log = image.remote.logOf(topicId, index) ?? { ...NEVER_TIERED, leaderEpoch }
-  const changed = changedBy(log, change)
-  if (changed === null) return 'INVALID_REQUEST'
+  const log = image.remote.logOf(topicId, index) ?? { ...EMPTY_REMOTE_LOG, leaderEpoch }
+  const changedFields = fieldsChangedBy(log, change)
+  if (changedFields === null) return 'INVALID_REQUEST'
   const { segments: _, sizeBytes: __, ...bounds } = log
-  return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changed }
+  return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changedFields }
 }
 
-const NEVER_TIERED = { startOffset: 0, endOffset: 0, sequence: 0, segments: [], sizeBytes: 0 }
+const EMPTY_REMOTE_LOG = { startOffset: 0, endOffset: 0, sequence: 0, segments: [], sizeBytes: 0 }
 
-type Changed = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
+type ChangedFields = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
 
-function changedBy(log: RemoteLog, change: RemoteChange): Changed | null {
+function fieldsChangedBy(log: RemoteLog, change: RemoteChange): ChangedFields | null {
   const { leaderEpoch } = change
   const sequence = log.sequence + 1
   switch (change.kind) {
     case 'append': {
       const { segment } = change
       const { baseOffset, endOffset } = segment
-      // A first segment may begin below the start, with the batch that the start lies in.
+      // The first segment may begin below the log start offset, with the batch that contains that offset.
       const isFirst = log.segments.length === 0
-      const fits = isFirst ? endOffset > log.endOffset : baseOffset === log.endOffset
-      if (!fits || segment.sequence !== log.sequence || endOffset <= baseOffset) return null
+      const extendsLog = isFirst ? endOffset > log.endOffset : baseOffset === log.endOffset
+      if (!extendsLog || segment.sequence !== log.sequence || endOffset <= baseOffset) return null
       const startOffset = isFirst ? Math.max(baseOffset, log.startOffset) : log.startOffset
       return { startOffset, endOffset, sequence, leaderEpoch, added: [segment] }
     }

@@ -2,65 +2,66 @@
 
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { ClusterCommands, Reassignment } from './cluster-commands.ts'
-import { isMoving } from './reassignment.ts'
+import { isReassigning } from './reassignment.ts'
 import { type HeldPartition, planReplicas } from './replica-plan.ts'
 
 export interface ReplicaGrowthOptions {
   readonly image: MetadataImage
   readonly cluster: Pick<ClusterCommands, 'reassign'>
   /** The internal topics, with the replication factor that each would get if it were created now. */
-  readonly wanted: () => ReadonlyMap<string, number>
+  readonly internalTopics: () => ReadonlyMap<string, number>
 }
 
 export class ReplicaGrowth {
   readonly #options: ReplicaGrowthOptions
   /** Per topic: its lowest replication factor, and the number of brokers, at the last check. */
-  readonly #known = new Map<string, { readonly least: number; readonly brokers: number }>()
+  readonly #lastCheckByTopic = new Map<string, { readonly factorMin: number; readonly brokers: number }>()
 
   constructor(options: ReplicaGrowthOptions) {
     this.#options = options
   }
 
   async tick(): Promise<void> {
-    const { image, cluster, wanted } = this.#options
-    const moves: Reassignment[] = []
-    for (const [name, replicationFactor] of wanted()) {
+    const { image, cluster, internalTopics } = this.#options
+    const reassignments: Reassignment[] = []
+    for (const [name, replicationFactor] of internalTopics()) {
       const topic = image.topicByName(name)
-      const short = topic?.partitions.filter(each => !isMoving(each) && each.replicas.length < replicationFactor) ?? []
-      if (topic === undefined || this.#isShrunk(topic) || short.length === 0) continue
-      const indexes = new Set(short.map(({ index }) => index))
+      const underReplicated =
+        topic?.partitions.filter(each => !isReassigning(each) && each.replicas.length < replicationFactor) ?? []
+      if (topic === undefined || this.#wasFactorLowered(topic) || underReplicated.length === 0) continue
+      const indexes = new Set(underReplicated.map(({ index }) => index))
       const plan = planReplicas({
         partitions: this.#allPartitions(),
-        isChosen: ({ topic: of, index }) => of === name && indexes.has(index),
+        isChosen: each => each.topic === name && indexes.has(each.index),
         brokers: [...image.brokers.values()].filter(({ isFenced, isStopping }) => !isFenced && !isStopping),
         replicationFactor,
         isSpread: false
       })
       // A replica that is temporarily down is not replaced.
-      const grown = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
-      moves.push(...grown.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
+      const expansions = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
+      reassignments.push(...expansions.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
     }
-    if (moves.length > 0) await cluster.reassign(moves)
+    if (reassignments.length > 0) await cluster.reassign(reassignments)
   }
 
   /**
    * An operator has lowered the replication factor, perhaps to decommission a broker. Holds until the broker count
    * changes.
    */
-  #isShrunk({ name, partitions }: TopicImage): boolean {
-    const least = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
+  #wasFactorLowered({ name, partitions }: TopicImage): boolean {
+    const factorMin = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
     const brokers = this.#options.image.brokers.size
-    const known = this.#known.get(name)
-    if (known !== undefined && least < known.least && brokers === known.brokers) return true
-    this.#known.set(name, { least, brokers })
+    const lastCheck = this.#lastCheckByTopic.get(name)
+    if (lastCheck !== undefined && factorMin < lastCheck.factorMin && brokers === lastCheck.brokers) return true
+    this.#lastCheckByTopic.set(name, { factorMin, brokers })
     return false
   }
 
   #allPartitions(): HeldPartition[] {
-    const all: HeldPartition[] = []
+    const allPartitions: HeldPartition[] = []
     for (const { name: topic, partitions } of this.#options.image.topics()) {
-      for (const { index, replicas } of partitions) all.push({ topic, index, replicas })
+      for (const { index, replicas } of partitions) allPartitions.push({ topic, index, replicas })
     }
-    return all
+    return allPartitions
   }
 }

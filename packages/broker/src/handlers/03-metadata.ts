@@ -1,91 +1,70 @@
 // Handles Metadata v0–13: describes brokers and topics, and creates missing topics if allowed. v0: an empty list means
-// all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in answers; v8: authorized
-// operations, of the cluster up to v10; v12: topics asked for by id. v13: a top-level error field. Creation is
-// finished before the answer.
-import type { Clock } from '@streambus/base'
-import {
-  Errors,
-  type Input,
-  type MetadataRequest,
-  type MetadataResponse,
-  metadataApi,
-  ZERO_UUID
-} from '@streambus/protocol'
-import type { Commands } from '../controller/controller.ts'
-import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
+// all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in responses; v8: authorized
+// operations, of the cluster up to v10; v12: topics requested by id. v13: a top-level error field. Creation is finished
+// before the response.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { Errors, type MetadataRequest, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { clusterOperations, operationsOn } from './authorized-operations.ts'
-import { addressOf } from './broker-address.ts'
-import type { Answer, Handler, RequestContext } from './handler.ts'
-import { missingTopicError } from './missing-topic.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
-import { ToldBrokers } from './told-brokers.ts'
+import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
+import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
+import { missingTopicError } from './errors.ts'
+import { type HandlerOf, type HandlerResponse, handler, type RequestContext, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
-type TopicAnswer = Input<MetadataResponse>['topics'][number]
+type TopicResponse = ResponseOf<typeof metadataApi>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
-/** Only then an answer can go without a name, and a topic may be asked for by its id. */
-const IDS_SINCE = 12
+/** From this version on, a topic may be requested by id, and its name in the response may be null. */
+const TOPIC_ID_SINCE = 12
 
-/** Describing and encoding that many takes some milliseconds. */
-const PARTITIONS_AT_ONCE = 2_000
+/** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
+const UNSLICED_PARTITIONS_MAX = 2_000
 
-type MetadataAnswer = Answer<Input<MetadataResponse>>
+type Response = HandlerResponse<ResponseOf<typeof metadataApi>>
 
 interface Call {
   readonly request: MetadataRequest
   readonly context: RequestContext
 }
 
-export interface MetadataDependencies {
-  /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void> | null
-  readonly controller: Commands
-  readonly clock: Clock
-  readonly nodeId: number
-  readonly offsetsTopic: Pick<InternalTopic, 'ensure'>
-  readonly isAutoCreateEnabled: () => boolean
-  readonly isOffline: (topic: string, partition: number) => boolean
-  /** Some records of this broker's replica are not what was written. Default: none are. */
-  readonly isDamaged?: (topic: string, partition: number) => boolean
+type MetadataServices = Services<
+  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic'
+>
+
+interface MetadataSources extends MetadataServices {
+  readonly advertised: AdvertisedBrokers
 }
 
-interface Parts extends MetadataDependencies {
-  readonly told: ToldBrokers
+export function metadataHandler(options: MetadataServices): HandlerOf<typeof metadataApi> {
+  const services = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
+  return handler(metadataApi, (request, context) => {
+    const leadersReady = services.settled?.() ?? null
+    const call = { request, context }
+    return leadersReady === null ? respond(services, call) : leadersReady.then(() => respond(services, call))
+  })
 }
 
-export function metadataHandler(options: MetadataDependencies): Handler<MetadataRequest, MetadataResponse> {
-  const dependencies = { ...options, told: new ToldBrokers(options.controller, options.clock) }
-  return {
-    api: metadataApi,
-    handle(request, context) {
-      const settled = dependencies.settled?.() ?? null
-      const call = { request, context }
-      return settled === null ? answer(dependencies, call) : settled.then(() => answer(dependencies, call))
-    }
-  }
-}
-
-function answer(dependencies: Parts, call: Call): MetadataAnswer | Promise<MetadataAnswer> {
+function respond(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { topics } = call.request
-  const isAll = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
-  if (isAll) return answerAll(dependencies, call)
-  const missing = missingNames(dependencies, call, topics)
-  if (missing.size === 0) return answerSome(dependencies, topics, call)
-  return createThenAnswer(dependencies, { topics, missing }, call)
+  const isAllTopics = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
+  if (isAllTopics) return describeAll(services, call)
+  const missing = missingNames(services, call, topics)
+  if (missing.size === 0) return describeRequested(services, topics, call)
+  return createAndDescribe(services, { topics, missing }, call)
 }
 
-/** Topics to create on the way: asked for by name, unknown, possible, and allowed by both sides. */
+/** The topics to auto-create: requested by name, unknown, and allowed by the request, the broker and the ACLs. */
 function missingNames(
-  { controller, isAutoCreateEnabled }: Parts,
+  { controller, settings }: MetadataSources,
   { request, context: { access } }: Call,
   topics: readonly TopicRequest[]
 ): Set<string> {
   const names = new Set<string>()
-  if (!request.allowAutoTopicCreation || !isAutoCreateEnabled()) return names
+  if (!request.allowAutoTopicCreation || !settings()['auto.create.topics.enable']) return names
   const { image } = controller
   for (const { name, topicId } of topics) {
     if (name === null || topicId !== ZERO_UUID || image.topicByName(name) !== undefined) continue
@@ -95,85 +74,93 @@ function missingNames(
   return names
 }
 
-/** As for CreateTopics: everywhere, or this one. */
+/** As for CreateTopics, the client needs the Create permission on the cluster or on the topic. */
 function mayCreate(access: Access, name: string): boolean {
   return access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME) || access.isAllowed('CREATE', 'TOPIC', name)
 }
 
-async function createThenAnswer(
-  dependencies: Parts,
+async function createAndDescribe(
+  services: MetadataSources,
   { topics, missing }: { topics: readonly TopicRequest[]; missing: Set<string> },
   call: Call
-): Promise<MetadataAnswer> {
-  const { controller, offsetsTopic } = dependencies
-  // It has settings of its own, and may be asked for before any group exists.
+): Promise<Response> {
+  const { controller, offsetsTopic } = services
+  // The offsets topic has its own settings, and may be requested before any group exists.
   const isOffsetsTopicMissing = missing.delete(OFFSETS_TOPIC)
-  const refusals = new Map(await controller.ensureTopics([...missing]))
+  const creationErrors = new Map(await controller.ensureTopics([...missing]))
   if (isOffsetsTopicMissing) {
     const errorName = await offsetsTopic.ensure()
-    if (errorName !== 'NONE') refusals.set(OFFSETS_TOPIC, Errors[errorName].code)
+    if (errorName !== 'NONE') creationErrors.set(OFFSETS_TOPIC, Errors[errorName].code)
   }
-  return answerSome(dependencies, topics, call, refusals)
+  return describeRequested(services, topics, call, creationErrors)
 }
 
-function answerAll(dependencies: Parts, call: Call): MetadataAnswer | Promise<MetadataAnswer> {
+function describeAll(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { access } = call.context
-  const all = [...dependencies.controller.image.topics()]
-  const topics = access === OPEN_ACCESS ? all : all.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
-  return answerWith(dependencies, call, { topics, describe: topic => describe(dependencies, topic, call) })
+  const allTopics = [...services.controller.image.topics()]
+  const topics =
+    access === OPEN_ACCESS ? allTopics : allTopics.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
+  return buildResponse(services, call, { topics, describe: topic => describe(services, topic, call) })
 }
 
-/** At once where there is little to say, as nearly always; else in turns. */
-function answerWith<T>(
-  dependencies: Parts,
+/** Builds a small response synchronously, and a large one time-sliced. */
+function buildResponse<T>(
+  services: MetadataSources,
   call: Call,
-  { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicAnswer }
-): MetadataAnswer | Promise<MetadataAnswer> {
-  const { clock, controller } = dependencies
-  const rest = frame(dependencies, call)
-  if (controller.image.partitionCount <= PARTITIONS_AT_ONCE && topics.length <= PARTITIONS_AT_ONCE) {
-    return { ...rest, topics: topics.map(describeTopic) }
+  { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicResponse }
+): Response | Promise<Response> {
+  const { clock, controller } = services
+  const commonFields = clusterFields(services, call)
+  if (controller.image.partitionCount <= UNSLICED_PARTITIONS_MAX && topics.length <= UNSLICED_PARTITIONS_MAX) {
+    return { ...commonFields, topics: topics.map(describeTopic) }
   }
-  const target = { response: metadataApi.response, version: call.context.apiVersion }
-  return oneByOne(clock, topics, describeTopic).then(all => encodedInTurns(clock, target, { ...rest, topics: all }))
+  return mapSequentially(clock, topics, describeTopic).then(topicResponses =>
+    encodeSliced(clock, metadataApi, call.context.apiVersion, { ...commonFields, topics: topicResponses })
+  )
 }
 
-/** Each topic once, however often it is asked for. An id decides: Java sends the empty name with it. */
-function answerSome(
-  dependencies: Parts,
-  asked: readonly TopicRequest[],
+/** Describes each requested topic once. The id has precedence, because the Java client sends an empty name with it. */
+function describeRequested(
+  services: MetadataSources,
+  requestedTopics: readonly TopicRequest[],
   call: Call,
-  refusals: ReadonlyMap<string, number> = new Map()
-): MetadataAnswer | Promise<MetadataAnswer> {
-  const { controller, isAutoCreateEnabled } = dependencies
+  creationErrors: ReadonlyMap<string, number> = new Map()
+): Response | Promise<Response> {
+  const { controller, settings } = services
   const { image } = controller
   const { access, apiVersion } = call.context
-  const wouldCreate = call.request.allowAutoTopicCreation && isAutoCreateEnabled()
-  const different = new Map(asked.map(each => [each.topicId === ZERO_UUID ? `/${each.name}` : each.topicId, each]))
-  const answerFor = ({ name, topicId }: TopicRequest): TopicAnswer => {
+  const wouldCreate = call.request.allowAutoTopicCreation && settings()['auto.create.topics.enable']
+  const uniqueTopics = new Map(
+    requestedTopics.map(topic => [topic.topicId === ZERO_UUID ? `/${topic.name}` : topic.topicId, topic])
+  )
+  const describeTopic = ({ name, topicId }: TopicRequest): TopicResponse => {
     const isById = topicId !== ZERO_UUID
-    if ((isById || name === null) && apiVersion < IDS_SINCE) {
-      return unknown(name ?? '', topicId, Errors.INVALID_REQUEST.code)
+    if ((isById || name === null) && apiVersion < TOPIC_ID_SINCE) {
+      return topicError(name ?? '', topicId, Errors.INVALID_REQUEST.code)
     }
     const topic = isById ? image.topicById(topicId) : image.topicByName(name ?? '')
-    if (isById && topic === undefined) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
+    if (isById && topic === undefined) return topicError(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
     if (!access.isAllowed('DESCRIBE', 'TOPIC', topic?.name ?? name ?? '')) {
-      return unknown(isById ? null : name, topicId, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+      return topicError(isById ? null : name, topicId, Errors.TOPIC_AUTHORIZATION_FAILED.code)
     }
-    if (topic !== undefined) return describe(dependencies, topic, call)
-    if (name === null) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
-    if (wouldCreate && !mayCreate(access, name)) return unknown(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-    return unknown(name, ZERO_UUID, refusals.get(name) ?? missingTopicError(name))
+    if (topic !== undefined) return describe(services, topic, call)
+    if (name === null) return topicError(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
+    if (wouldCreate && !mayCreate(access, name))
+      return topicError(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+    return topicError(name, ZERO_UUID, creationErrors.get(name) ?? missingTopicError(name))
   }
-  return answerWith(dependencies, call, { topics: [...different.values()], describe: answerFor })
+  return buildResponse(services, call, { topics: [...uniqueTopics.values()], describe: describeTopic })
 }
 
-/** Everything but the topics. Addresses are those that clients of the asking listener can reach. */
-function frame({ controller, nodeId, told }: Parts, { request, context: { session, access } }: Call) {
+/** All response fields but the topics. Broker addresses are those of the client's listener. */
+function clusterFields(
+  { controller, nodeId, advertised }: MetadataSources,
+  { request, context: { session, access } }: Call
+) {
   const { image } = controller
-  const isAlone = request.topics?.length === 0
+  const isBrokersOnly = request.topics?.length === 0
   return {
-    brokers: told.listFor(session, isAlone).map(broker => {
+    brokers: advertised.listFor(session, isBrokersOnly).map(broker => {
       const { host, port } = addressOf(broker, session, { nodeId, image })
       return { nodeId: broker.nodeId, host, port, rack: broker.rack }
     }),
@@ -185,10 +172,10 @@ function frame({ controller, nodeId, told }: Parts, { request, context: { sessio
 }
 
 function describe(
-  { isOffline, isDamaged, controller, nodeId }: Parts,
+  { partitions, controller, nodeId }: MetadataSources,
   topic: TopicImage,
   { request, context }: Call
-): TopicAnswer {
+): TopicResponse {
   const { brokers } = controller.image
   return {
     errorCode: Errors.NONE.code,
@@ -196,26 +183,27 @@ function describe(
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
     partitions: topic.partitions.map(partition => {
-      const isGone = partition.leader < 0 || isOffline(topic.name, partition.index)
-      const isOwnDamaged = isDamaged?.(topic.name, partition.index) === true
-      const isAway = (id: number): boolean => brokers.get(id)?.isFenced !== false || (id === nodeId && isOwnDamaged)
-      const away = partition.replicas.filter(isAway)
+      const isLeaderless = partition.leader < 0 || partitions.isOffline(topic.name, partition.index)
+      const isLocalCorrupt = partitions.find(topic.name, partition.index)?.isCorrupt === true
+      const isReplicaOffline = (id: number): boolean =>
+        brokers.get(id)?.isFenced !== false || (id === nodeId && isLocalCorrupt)
+      const offlineIds = partition.replicas.filter(isReplicaOffline)
       return {
-        errorCode: isGone ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,
+        errorCode: isLeaderless ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,
         partitionIndex: partition.index,
-        leaderId: isGone ? -1 : partition.leader,
+        leaderId: isLeaderless ? -1 : partition.leader,
         leaderEpoch: partition.leaderEpoch,
         replicaNodes: [...partition.replicas],
         isrNodes: [...partition.isr],
-        offlineReplicas: isGone && away.length === 0 ? [...partition.replicas] : away
+        offlineReplicas: isLeaderless && offlineIds.length === 0 ? [...partition.replicas] : offlineIds
       }
     }),
     ...(request.includeTopicAuthorizedOperations
-      ? { topicAuthorizedOperations: operationsOn(context.access, 'TOPIC', topic.name) }
+      ? { topicAuthorizedOperations: authorizedOperationsOf(context.access, 'TOPIC', topic.name) }
       : {})
   }
 }
 
-function unknown(name: string | null, topicId: string, errorCode: number): TopicAnswer {
+function topicError(name: string | null, topicId: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId, partitions: [] }
 }

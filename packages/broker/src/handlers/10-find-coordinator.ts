@@ -1,89 +1,67 @@
-// Handles FindCoordinator v0–6: tells clients which broker coordinates their group or transaction. v1: other types
+// Handles FindCoordinator v0–6: returns the coordinator of a group or a transactional id. v1: other types
 // than groups. v4: many keys per request. Old librdkafka enables LZ4 only when it sees this key.
-import {
-  Errors,
-  type FindCoordinatorRequest,
-  type FindCoordinatorResponse,
-  findCoordinatorApi,
-  type Input
-} from '@streambus/protocol'
+import { Errors, findCoordinatorApi } from '@streambus/protocol'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { addressOf } from './broker-address.ts'
-import type { Handler } from './handler.ts'
+import { addressOf } from './advertised-brokers.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-const GROUP = 0
-const TRANSACTION = 1
-const NOWHERE = { nodeId: -1, host: '', port: -1 }
-const NOBODY = { ...NOWHERE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
-const MANY_VERSION = 4
+const GROUP_KEY_TYPE = 0
+const TRANSACTION_KEY_TYPE = 1
+const NO_NODE = { nodeId: -1, host: '', port: -1 }
+const NOT_AVAILABLE = { ...NO_NODE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
+const BATCHED_VERSION = 4
 
-type Topic = Pick<InternalTopic, 'name' | 'ensure' | 'coordinatorOf'>
-type Coordinator = Omit<NonNullable<Input<FindCoordinatorResponse>['coordinators']>[number], 'key'>
+type Coordinator = Omit<NonNullable<ResponseOf<typeof findCoordinatorApi>['coordinators']>[number], 'key'>
 
-export interface FindCoordinatorDependencies {
-  /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void> | null
-  readonly nodeId: number
-  readonly image: Pick<MetadataImage, 'brokers'>
-  readonly offsetsTopic: Topic
-  readonly transactionsTopic: Topic
-}
-
-export function findCoordinatorHandler({
-  settled,
-  nodeId,
-  image,
-  offsetsTopic,
-  transactionsTopic
-}: FindCoordinatorDependencies): Handler<FindCoordinatorRequest, FindCoordinatorResponse> {
+export function findCoordinatorHandler(
+  services: Services<'settled' | 'nodeId' | 'image' | 'offsetsTopic' | 'transactions'>
+): HandlerOf<typeof findCoordinatorApi> {
+  const { settled, nodeId, image, offsetsTopic, transactions } = services
   const topics = new Map([
-    [GROUP, offsetsTopic],
-    [TRANSACTION, transactionsTopic]
+    [GROUP_KEY_TYPE, offsetsTopic],
+    [TRANSACTION_KEY_TYPE, transactions.topic]
   ])
-  return {
-    api: findCoordinatorApi,
-    async handle(request, { apiVersion, session, access }) {
-      await settled?.()
-      const { keyType } = request
-      const isMany = apiVersion >= MANY_VERSION
-      const keys = isMany ? request.coordinatorKeys : [request.key]
-      const refusals = keys.map(key => refusalOf(access, keyType, key))
-      const topic = refusals.includes(null) ? topics.get(keyType) : undefined
-      const problem = topic === undefined ? unknownType(keyType) : await creationProblem(topic)
-      const found = (key: string): Coordinator => {
-        const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
-        if (problem !== null || broker === undefined) return problem ?? { ...NOBODY, errorMessage: null }
-        const { host, port } = addressOf(broker, session, { nodeId, image })
-        return { nodeId: broker.nodeId, host, port, errorCode: Errors.NONE.code, errorMessage: null }
-      }
-      const coordinators = keys.map((key, i) => ({ key, ...(refusals[i] ?? found(key)) }))
-      if (isMany) return { coordinators }
-      const { key: _, ...only } = coordinators[0] as (typeof coordinators)[number]
-      return only
+  return handler(findCoordinatorApi, async (request, { apiVersion, session, access }) => {
+    await settled?.()
+    const { keyType } = request
+    const isBatched = apiVersion >= BATCHED_VERSION
+    const keys = isBatched ? request.coordinatorKeys : [request.key]
+    const denials = keys.map(key => authorizationError(access, keyType, key))
+    const topic = denials.includes(null) ? topics.get(keyType) : undefined
+    const problem = topic === undefined ? unknownTypeError(keyType) : await ensureTopic(topic)
+    const findCoordinator = (key: string): Coordinator => {
+      const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
+      if (problem !== null || broker === undefined) return problem ?? { ...NOT_AVAILABLE, errorMessage: null }
+      const { host, port } = addressOf(broker, session, { nodeId, image })
+      return { nodeId: broker.nodeId, host, port, errorCode: Errors.NONE.code, errorMessage: null }
     }
-  }
+    const coordinators = keys.map((key, i) => ({ key, ...(denials[i] ?? findCoordinator(key)) }))
+    if (isBatched) return { coordinators }
+    const { key: _, ...coordinator } = coordinators[0] as (typeof coordinators)[number]
+    return coordinator
+  })
 }
 
-function refusalOf(access: Access, keyType: number, key: string): Coordinator | null {
-  const refused = (errorCode: number): Coordinator => ({ ...NOWHERE, errorCode, errorMessage: null })
-  if (keyType === GROUP && !access.isAllowed('DESCRIBE', 'GROUP', key)) {
-    return refused(Errors.GROUP_AUTHORIZATION_FAILED.code)
+function authorizationError(access: Access, keyType: number, key: string): Coordinator | null {
+  const errorResponse = (errorCode: number): Coordinator => ({ ...NO_NODE, errorCode, errorMessage: null })
+  if (keyType === GROUP_KEY_TYPE && !access.isAllowed('DESCRIBE', 'GROUP', key)) {
+    return errorResponse(Errors.GROUP_AUTHORIZATION_FAILED.code)
   }
-  if (keyType === TRANSACTION && !access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', key)) {
-    return refused(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
+  if (keyType === TRANSACTION_KEY_TYPE && !access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', key)) {
+    return errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
   }
   return null
 }
 
-function unknownType(keyType: number): Coordinator {
+function unknownTypeError(keyType: number): Coordinator {
   const errorMessage = `coordinator type ${keyType} is not supported; use 0 (group) or 1 (transaction)`
-  return { ...NOWHERE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
+  return { ...NO_NODE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 
-/** A coordinator keeps its records in `topic`, created when somebody first looks for it. Null: it is there. */
-async function creationProblem(topic: Topic): Promise<Coordinator | null> {
+/** Creates the coordinator's internal topic on first use. Returns an error response, or null if the topic exists. */
+async function ensureTopic(topic: InternalTopic): Promise<Coordinator | null> {
   const error = await topic.ensure()
-  return error === 'NONE' ? null : { ...NOBODY, errorMessage: `${topic.name} cannot be created: ${error}` }
+  return error === 'NONE' ? null : { ...NOT_AVAILABLE, errorMessage: `${topic.name} cannot be created: ${error}` }
 }

@@ -1,69 +1,50 @@
 // Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
-import {
-  type ErrorName,
-  Errors,
-  type ExportMetadataRequest,
-  type ExportMetadataResponse,
-  exportMetadataApi,
-  type Input
-} from '@streambus/protocol'
-import { isShownSetting } from '../config/describe.ts'
-import type { ConfigValues } from '../config/schema.ts'
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { type ErrorName, Errors, exportMetadataApi } from '@streambus/protocol'
+import { isLoggableSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-const EMPTY = Buffer.alloc(0)
+const NO_RECORDS = Buffer.alloc(0)
 
-export interface ExportMetadataDependencies {
-  readonly image: MetadataImage
-  readonly settings: () => ConfigValues
-  readonly hasAuthorizer: boolean
-  /** True once `image` has everything that was committed before the call. Default: there is only this broker. */
-  readonly isUpToDate?: (() => Promise<boolean>) | undefined
-}
-
-export function exportMetadataHandler({
-  image,
-  settings,
-  hasAuthorizer,
-  isUpToDate = async () => true
-}: ExportMetadataDependencies): Handler<ExportMetadataRequest, ExportMetadataResponse> {
-  return {
-    api: exportMetadataApi,
-    async handle({ includeRecords }, { access, session }) {
-      if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
-        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
-      }
-      if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
-      // No other API discloses credentials, so "no authorizer" does not open this one to every user.
-      const superUsers = superUsersOf(settings()['super.users'])
-      if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
-        return refusal(
-          'CLUSTER_AUTHORIZATION_FAILED',
-          'without an authorizer, a backup requires a principal in super.users'
-        )
-      }
-      const values = settings()
-      const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
-        const { isCompacted, log } = topicSettings(configs, values)
-        const { deleteRetentionMs, segmentBytes } = log
-        const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
-        return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
-      })
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        clusterId: image.clusterId,
-        brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
-        topics,
-        records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : EMPTY
-      }
+export function exportMetadataHandler(
+  services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate'>
+): HandlerOf<typeof exportMetadataApi> {
+  const { image, settings, hasAuthorizer, isUpToDate = async () => true } = services
+  return handler(exportMetadataApi, async ({ includeRecords }, { access, session }) => {
+    if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
+      return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
     }
-  }
+    if (!(await isUpToDate())) return errorResponse('NOT_CONTROLLER', 'the metadata quorum has no leader')
+    // Only this API discloses credentials, so it is restricted even if no authorizer is configured.
+    const superUsers = superUsersOf(settings()['super.users'])
+    if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
+      return errorResponse(
+        'CLUSTER_AUTHORIZATION_FAILED',
+        'without an authorizer, a backup requires a principal in super.users'
+      )
+    }
+    const values = settings()
+    const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
+      const { isCompacted, log } = topicSettings(configs, values)
+      const { deleteRetentionMs, segmentBytes } = log
+      const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
+      return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
+    })
+    return {
+      errorCode: Errors.NONE.code,
+      errorMessage: null,
+      clusterId: image.clusterId,
+      brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
+      topics,
+      records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : NO_RECORDS
+    }
+  })
 }
 
 /** A backup fetches the records of remote segments, so it does not need their list, which can be very long. */
@@ -74,10 +55,10 @@ function isExported({ type }: MetadataRecord): boolean {
 function hasSecrets(image: MetadataImage): boolean {
   const isSecret = (record: MetadataRecord): boolean =>
     record.type === 'scram-user' ||
-    (record.type === 'config' && record.resource === 'broker' && !isShownSetting(record.key))
+    (record.type === 'config' && record.resource === 'broker' && !isLoggableSetting(record.key))
   return image.records().some(isSecret)
 }
 
-function refusal(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
-  return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: EMPTY }
+function errorResponse(error: ErrorName, errorMessage: string): ResponseOf<typeof exportMetadataApi> {
+  return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: NO_RECORDS }
 }

@@ -1,65 +1,44 @@
 // Handles DescribeGroups v0–6: shows the state and members of classic groups. v3: authorized operations. v4: instance
 // ids. v6: an unknown group is an error, not a dead group.
-import type { Clock } from '@streambus/base'
-import {
-  type DescribeGroupsRequest,
-  type DescribeGroupsResponse,
-  describeGroupsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { describeGroupsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
-import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { authorizedOperationsOf } from './authorized-operations.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const UNKNOWN_IS_ERROR_VERSION = 6
 
-type GroupAnswer = Input<DescribeGroupsResponse>['groups'][number]
+type GroupResponse = ResponseOf<typeof describeGroupsApi>['groups'][number]
 
-export function describeGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<DescribeGroupsRequest, DescribeGroupsResponse> {
-  return {
-    api: describeGroupsApi,
-    async handle({ groups: groupIds, includeAuthorizedOperations }, { apiVersion, access }) {
-      const operationsOf = (groupId: string): { authorizedOperations?: number } => {
-        if (apiVersion < 3) return {}
-        const isAsked = includeAuthorizedOperations
-        return { authorizedOperations: isAsked ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED }
-      }
-      const answer = async (groupId: string): Promise<GroupAnswer> => {
-        if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return noGroup(groupId, { errorName: 'GROUP_AUTHORIZATION_FAILED', state: '', message: null, apiVersion })
-        }
-        const described = await describe(groups, groupId, apiVersion)
-        return described.errorCode === Errors.NONE.code ? { ...described, ...operationsOf(groupId) } : described
-      }
-      const described = await eachInTurns(clock, groupIds, answer)
-      const codec = { response: describeGroupsApi.response, version: apiVersion }
-      return encodedInTurns(clock, codec, { groups: described })
+export function describeGroupsHandler(services: Services<'groups' | 'clock'>): HandlerOf<typeof describeGroupsApi> {
+  const { groups, clock } = services
+  return handler(describeGroupsApi, async (request, { apiVersion, access }) => {
+    const { groups: groupIds, includeAuthorizedOperations } = request
+    const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
+      if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED')
+      const description = await describe(groups, groupId, apiVersion)
+      if (description.errorCode !== Errors.NONE.code || !includeAuthorizedOperations) return description
+      return { ...description, authorizedOperations: authorizedOperationsOf(access, 'GROUP', groupId) }
     }
-  }
+    const descriptions = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: descriptions })
+  })
 }
 
-async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupAnswer> {
-  let found: Awaited<ReturnType<GroupCoordinator['describe']>>
+async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupResponse> {
+  let group: Awaited<ReturnType<GroupCoordinator['describe']>>
   try {
-    found = await groups.describe(groupId)
+    group = await groups.describe(groupId)
   } catch (error) {
-    return noGroup(groupId, { errorName: errorNameOf(error), state: '', message: null, apiVersion })
+    return errorResponse(groupId, errorNameOf(error))
   }
-  if (found === null) {
-    const isError = apiVersion >= UNKNOWN_IS_ERROR_VERSION
-    const errorName = isError ? 'GROUP_ID_NOT_FOUND' : 'NONE'
-    return noGroup(groupId, { errorName, state: 'Dead', message: `Group ${groupId} not found.`, apiVersion })
+  if (group === null) {
+    const deadGroup = { ...errorResponse(groupId, 'NONE'), groupState: 'Dead' }
+    if (apiVersion < UNKNOWN_IS_ERROR_VERSION) return deadGroup
+    return { ...deadGroup, errorCode: Errors.GROUP_ID_NOT_FOUND.code, errorMessage: `Group ${groupId} not found.` }
   }
-  const { state, protocolType, protocol, members } = found
+  const { state, protocolType, protocol, members } = group
   return {
     errorCode: Errors.NONE.code,
     groupId,
@@ -77,16 +56,6 @@ async function describe(groups: GroupCoordinator, groupId: string, apiVersion: n
   }
 }
 
-function noGroup(
-  groupId: string,
-  of: {
-    readonly errorName: ErrorName
-    readonly state: string
-    readonly message: string | null
-    readonly apiVersion: number
-  }
-): GroupAnswer {
-  const errorCode = Errors[of.errorName].code
-  const errorMessage = of.apiVersion >= UNKNOWN_IS_ERROR_VERSION ? { errorMessage: of.message } : {}
-  return { errorCode, ...errorMessage, groupId, groupState: of.state, protocolType: '', protocolData: '', members: [] }
+function errorResponse(groupId: string, errorName: ErrorName): GroupResponse {
+  return { errorCode: Errors[errorName].code, groupId, groupState: '', protocolType: '', protocolData: '', members: [] }
 }

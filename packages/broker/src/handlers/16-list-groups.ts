@@ -1,42 +1,36 @@
 // Handles ListGroups v0–5: lists the groups that this broker coordinates. v4: filter by state. v5: filter by type.
-import type { Clock } from '@streambus/base'
-import { Errors, type ListGroupsRequest, type ListGroupsResponse, listGroupsApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
-import { encodedInTurns } from './one-by-one.ts'
 
-export function listGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<ListGroupsRequest, ListGroupsResponse> {
-  return {
-    api: listGroupsApi,
-    async handle({ statesFilter, typesFilter }, { apiVersion: version, access }) {
-      const isState = filterOf(statesFilter)
-      const isType = filterOf(typesFilter)
-      try {
-        const found = await groups.list()
-        const seesAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
-        const isSeen = (groupId: string): boolean => seesAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
-        const wanted = found.filter(({ groupId, state, type }) => isState(state) && isType(type) && isSeen(groupId))
-        const listed = wanted.map(({ groupId, protocolType, state, type }) => {
-          return { groupId, protocolType, groupState: state, groupType: type }
-        })
-        const answer = { errorCode: Errors.NONE.code, groups: listed }
-        return await encodedInTurns(clock, { response: listGroupsApi.response, version }, answer)
-      } catch (error) {
-        return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
-      }
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { Errors, listGroupsApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced } from './time-slicing.ts'
+
+export function listGroupsHandler({ groups, clock }: Services<'groups' | 'clock'>): HandlerOf<typeof listGroupsApi> {
+  return handler(listGroupsApi, async ({ statesFilter, typesFilter }, { apiVersion, access }) => {
+    const matchesState = filterOf(statesFilter)
+    const matchesType = filterOf(typesFilter)
+    try {
+      const allGroups = await groups.list()
+      const mayDescribeAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
+      const isVisible = (groupId: string): boolean => mayDescribeAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
+      const matchingGroups = allGroups.filter(
+        ({ groupId, state, type }) => matchesState(state) && matchesType(type) && isVisible(groupId)
+      )
+      const listings = matchingGroups.map(({ groupId, protocolType, state, type }) => {
+        return { groupId, protocolType, groupState: state, groupType: type }
+      })
+      const response = { errorCode: Errors.NONE.code, groups: listings }
+      return await encodeSliced(clock, listGroupsApi, apiVersion, response)
+    } catch (error) {
+      return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
     }
-  }
+  })
 }
 
-/** Upper and lower case are the same. */
-function filterOf(allowed: readonly string[]): (value: string) => boolean {
-  const lower = new Set(allowed.map(each => each.toLowerCase()))
-  return value => lower.size === 0 || lower.has(value.toLowerCase())
+/** A case-insensitive filter. An empty list matches every value. */
+function filterOf(allowedValues: readonly string[]): (value: string) => boolean {
+  const lowercaseValues = new Set(allowedValues.map(each => each.toLowerCase()))
+  return value => lowercaseValues.size === 0 || lowercaseValues.has(value.toLowerCase())
 }

@@ -1,134 +1,121 @@
-// Handles DeleteTopics v0–6: deletes topics by name or id. v3: deletion switched off has its own error. v5: messages.
-// v6: topics by name or id.
-import type { Clock } from '@streambus/base'
-import {
-  type DeleteTopicsRequest,
-  type DeleteTopicsResponse,
-  deleteTopicsApi,
-  Errors,
-  type Input,
-  ZERO_UUID
-} from '@streambus/protocol'
-import type { Commands, Refusal } from '../controller/controller.ts'
+// Handles DeleteTopics v0–6: deletes topics by name or id. v3: TOPIC_DELETION_DISABLED. v5: messages. v6: topics by
+// name or id.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
+import type { ApiError, Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { invalid } from './config-resource.ts'
-import type { Handler, RequestContext } from './handler.ts'
-import { oneByOne } from './one-by-one.ts'
-import { THROTTLED } from './refusals.ts'
+import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_DENIED } from './errors.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { mapSequentially } from './time-slicing.ts'
 
-const IDS_SINCE = 6
+const TOPIC_ID_SINCE = 6
 const DISABLED_SINCE = 3
-/** Older clients do not know the error for too many changes. */
+/** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 5
-const NOT_CONFIRMED = {
+const STALE_METADATA_ERROR = {
   errorCode: Errors.NOT_CONTROLLER.code,
   errorMessage: 'this broker does not know the topic, and no active controller confirms that its metadata is current'
 }
 
-type TopicAnswer = Input<DeleteTopicsResponse>['responses'][number]
+type TopicResponse = ResponseOf<typeof deleteTopicsApi>['responses'][number]
 
-interface Wish {
+interface TopicRequest {
   readonly name: string | null
   readonly topicId: string
 }
 
-export interface DeleteTopicsDependencies {
-  readonly clock: Clock
-  readonly controller: Commands
-  /** `delete.topic.enable`. */
-  readonly isEnabled: () => boolean
-  /** See Peers.isUpToDate. Default: there is no other broker. */
-  readonly isUpToDate?: (() => Promise<boolean>) | undefined
-}
-
 export function deleteTopicsHandler(
-  dependencies: DeleteTopicsDependencies
-): Handler<DeleteTopicsRequest, DeleteTopicsResponse> {
-  return {
-    api: deleteTopicsApi,
-    async handle(request, context) {
-      const wishes =
-        context.apiVersion >= IDS_SINCE
-          ? request.topics
-          : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
-      if (!dependencies.isEnabled()) return { responses: wishes.map(wish => ({ ...wish, ...disabled(context) })) }
-      const { image } = dependencies.controller
-      const find = ({ name, topicId }: Wish): TopicImage | undefined =>
-        name === null ? image.topicById(topicId) : image.topicByName(name)
-      // Clients take an unknown topic for a deleted one, and this broker may have missed its creation. A name
-      // may also belong to a newer topic by now.
-      const isResolved = wishes.every(wish => wish.name === null && find(wish) !== undefined)
-      const isCertain = isResolved || (await dependencies.isUpToDate?.()) !== false
-      const found = wishes.map(find)
-      const repeated = repeats(wishes, found)
-      const answer = ([i, wish]: readonly [number, Wish]): TopicAnswer | Promise<TopicAnswer> => {
-        const refusal = repeated.has(i) ? invalid('the topic appears twice in the request') : malformed(wish)
-        if (refusal !== null) return { ...wish, ...refusal }
-        const denied = notAllowed(context.access, wish, found[i])
-        if (denied !== null) return denied
-        const count = found[i]?.partitions.length ?? 0
-        const mayGo = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
-        return mayGo ? remove(dependencies.controller, wish, found[i], isCertain) : { ...wish, ...THROTTLED }
-      }
-      return { responses: await oneByOne(dependencies.clock, wishes.entries(), answer) }
+  services: Services<'clock' | 'controller' | 'settings' | 'isUpToDate'>
+): HandlerOf<typeof deleteTopicsApi> {
+  return handler(deleteTopicsApi, async (request, context) => {
+    const targets =
+      context.apiVersion >= TOPIC_ID_SINCE
+        ? request.topics
+        : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
+    if (!services.settings()['delete.topic.enable'])
+      return { responses: targets.map(target => ({ ...target, ...deletionDisabledError(context) })) }
+    const { image } = services.controller
+    const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
+      name === null ? image.topicById(topicId) : image.topicByName(name)
+    // Clients treat an unknown topic as deleted, and this broker may have missed its creation. A name may also belong
+    // to a newer topic by now.
+    const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
+    const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
+    const topics = targets.map(find)
+    const duplicates = duplicateIndexes(targets, topics)
+    const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
+      const failure = duplicates.has(i) ? invalid('the topic appears twice in the request') : identifierError(target)
+      if (failure !== null) return { ...target, ...failure }
+      const denial = authorizationError(context.access, target, topics[i])
+      if (denial !== null) return denial
+      const count = topics[i]?.partitions.length ?? 0
+      const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
+      return isWithinQuota
+        ? deleteTopic(services.controller, target, topics[i], isMetadataCurrent)
+        : { ...target, ...QUOTA_EXCEEDED_ERROR }
     }
-  }
-}
-
-/** Positions of wishes that mean a topic which another wish means, too, be it by name or by id. */
-function repeats(wishes: readonly Wish[], found: readonly (TopicImage | undefined)[]): ReadonlySet<number> {
-  const firstOf = new Map<string, number>()
-  const repeated = new Set<number>()
-  wishes.forEach((wish, i) => {
-    const key = found[i]?.id ?? wish.name ?? wish.topicId
-    const first = firstOf.get(key)
-    if (first === undefined) firstOf.set(key, i)
-    else repeated.add(first).add(i)
+    return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
   })
-  return repeated
 }
 
-function malformed({ name, topicId }: Wish): Refusal | null {
-  const isNamed = name !== null
-  const isIdentified = topicId !== ZERO_UUID
-  if (isNamed === isIdentified) return invalid('specify either the topic name or the topic id, not both')
+/** The indexes of the entries that refer to the same topic as another entry, by name or by id. */
+function duplicateIndexes(
+  targets: readonly TopicRequest[],
+  topics: readonly (TopicImage | undefined)[]
+): ReadonlySet<number> {
+  const firstIndexByKey = new Map<string, number>()
+  const duplicates = new Set<number>()
+  targets.forEach((target, i) => {
+    const key = topics[i]?.id ?? target.name ?? target.topicId
+    const firstIndex = firstIndexByKey.get(key)
+    if (firstIndex === undefined) firstIndexByKey.set(key, i)
+    else duplicates.add(firstIndex).add(i)
+  })
+  return duplicates
+}
+
+function identifierError({ name, topicId }: TopicRequest): ApiError | null {
+  const hasName = name !== null
+  const hasId = topicId !== ZERO_UUID
+  if (hasName === hasId) return invalid('specify either the topic name or the topic id, not both')
   return null
 }
 
-/** Null: the client may delete it. Who may not describe it does not learn the name that belongs to an id. */
-function notAllowed(access: Access, wish: Wish, topic: TopicImage | undefined): TopicAnswer | null {
-  const name = topic?.name ?? wish.name
+/** Returns null if the deletion is authorized. Without Describe, a client does not learn the name for an id. */
+function authorizationError(access: Access, target: TopicRequest, topic: TopicImage | undefined): TopicResponse | null {
+  const name = topic?.name ?? target.name
   if (name === null || access.wouldAllow('DELETE', 'CLUSTER', CLUSTER_NAME)) return null
   if (access.isAllowed('DELETE', 'TOPIC', name)) return null
-  const refusal = { errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, errorMessage: 'Topic authorization failed.' }
   const mayDescribe = access.wouldAllow('DESCRIBE', 'TOPIC', name)
-  // Who could see it may learn that there is none.
+  // A client with the Describe permission may learn that the topic does not exist.
   if (topic === undefined && mayDescribe) return null
-  const isSeen = wish.name !== null || mayDescribe
-  return { name: isSeen ? name : null, topicId: wish.topicId, ...refusal }
+  const isNameVisible = target.name !== null || mayDescribe
+  return { name: isNameVisible ? name : null, topicId: target.topicId, ...TOPIC_DENIED }
 }
 
-async function remove(
+async function deleteTopic(
   controller: Commands,
-  wish: Wish,
+  target: TopicRequest,
   topic: TopicImage | undefined,
-  isCertain: boolean
-): Promise<TopicAnswer> {
-  const answer = topic === undefined ? null : await controller.deleteTopic(topic.id)
-  if (topic !== undefined && answer?.errorCode === Errors.NONE.code) {
+  isMetadataCurrent: boolean
+): Promise<TopicResponse> {
+  const result = topic === undefined ? null : await controller.deleteTopic(topic.id)
+  if (topic !== undefined && result?.errorCode === Errors.NONE.code) {
     return { name: topic.name, topicId: topic.id, errorCode: Errors.NONE.code }
   }
-  // Nobody may be able to delete it now: clients that take it for gone would leave it.
-  if (answer !== null && answer.errorCode !== Errors.UNKNOWN_TOPIC_ID.code) return { ...wish, ...answer }
-  if (!isCertain) return { ...wish, ...NOT_CONFIRMED }
-  const error = wish.name === null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION
-  const errorMessage = wish.name === null ? `no topic has the id ${wish.topicId}` : `topic ${wish.name} does not exist`
-  return { ...wish, errorCode: error.code, errorMessage }
+  // Reporting an unknown topic here would stop the client from retrying a deletion that failed.
+  if (result !== null && result.errorCode !== Errors.UNKNOWN_TOPIC_ID.code) return { ...target, ...result }
+  if (!isMetadataCurrent) return { ...target, ...STALE_METADATA_ERROR }
+  const error = target.name === null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION
+  const errorMessage =
+    target.name === null ? `no topic has the id ${target.topicId}` : `topic ${target.name} does not exist`
+  return { ...target, errorCode: error.code, errorMessage }
 }
 
-function disabled({ apiVersion }: RequestContext): Refusal {
+function deletionDisabledError({ apiVersion }: RequestContext): ApiError {
   const error = apiVersion < DISABLED_SINCE ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED
   return {
     errorCode: error.code,

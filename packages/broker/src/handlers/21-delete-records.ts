@@ -1,38 +1,30 @@
 // Handles DeleteRecords v0–2: deletes the records of a partition that lie before a given offset. Moves log starts;
 // offset −1 is the high watermark. Responds when every replica that can be elected has the new log start (KIP-107).
 import { type Clock, DiskError, type DiskWork } from '@streambus/base'
-import {
-  type DeleteRecordsRequest,
-  type DeleteRecordsResponse,
-  deleteRecordsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { runInLockstep } from '@streambus/base/scheduling'
+import { type DeleteRecordsRequest, deleteRecordsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
-import { untilAllCommitted } from '../partition/all-committed.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { inStep } from '../scheduling/time-slices.ts'
-import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
-import type { Handler } from './handler.ts'
+import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
 const NO_WATERMARK = -1
-const NOBODY: ReadonlySet<Leadership> = new Set()
+const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number]
-type PartitionAnswer = Input<DeleteRecordsResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof deleteRecordsApi>['topics'][number]['partitions'][number]
 
 export interface DeleteRecordsDependencies {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
-  /** Whether the topic's `cleanup.policy` is `compact` alone: there each key's last record is kept for good. */
-  readonly isOnlyCompacted: (topic: string) => boolean
+  readonly partitions: Pick<ReplicaManager, 'leader'>
+  /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
+  readonly isOnlyCompacted: (topic: string, index: number) => boolean
   readonly controller: TrimController
 }
 
-/** A requested partition whose remote start was to be moved first. */
+/** A requested partition whose remote log start must be moved before the local one. */
 interface Trim {
   readonly leader: Leadership
   readonly offset: number
@@ -40,59 +32,59 @@ interface Trim {
   error?: ErrorName | undefined
 }
 
-export function deleteRecordsHandler(
-  dependencies: DeleteRecordsDependencies
-): Handler<DeleteRecordsRequest, DeleteRecordsResponse> {
-  return {
-    api: deleteRecordsApi,
-    async handle(request, { access }) {
-      const { clock } = dependencies
-      const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
-      const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
-      const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
-      const late = (await wait) ?? NOBODY
-      const trims = trimsOf(dependencies, allowed, late)
-      if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
-      const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionAnswer[] }))
-      const replicating: Promise<void>[] = []
-      const unconfirmed: Unconfirmed[] = []
-      function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
-        const { name, partitions } = topics[topic] as (typeof topics)[number]
-        const leader = dependencies.partitions.leader(name, part.partitionIndex)
-        const trim = trims.get(part)
-        const offset = trim?.offset ?? part.offset
-        const response = yield* answer(
-          trim?.error ?? leader,
-          { ...part, offset },
-          late,
-          dependencies.isOnlyCompacted(name)
-        )
-        if (trim !== undefined && trim.error === undefined)
-          trim.leader.replica.lastDeletion = { startOffset: trim.previousStart, atMs: clock.monotonicMs() }
-        partitions[at] = response
-        if (typeof leader === 'string' || leader.inSync === null) return
-        if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
-        if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
-      }
-      const deletions = request.topics.flatMap((asked, topic) => {
-        if (allowed.has(asked)) return asked.partitions.map((part, at) => deletion(topic, at, part))
-        topics[topic]?.partitions.push(...asked.partitions.map(notAllowed))
-        return []
-      })
-      await inStep(clock, deletions)
-      await Promise.all([...replicating, confirmLeaders(unconfirmed)])
-      return { topics }
+export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): HandlerOf<typeof deleteRecordsApi> {
+  return handler(deleteRecordsApi, async (request, { access }) => {
+    const { clock } = dependencies
+    const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
+    const allowedTopics = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
+    const commitWait = untilAllCommitted(
+      leadersAwaitingCommit(dependencies, allowedTopics),
+      Math.max(0, request.timeoutMs)
+    )
+    const uncommittedLeaders = (await commitWait) ?? NO_PARTITIONS
+    const trims = trimsOf(dependencies, allowedTopics, uncommittedLeaders)
+    if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
+    const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
+    const replicationWaits: Promise<void>[] = []
+    const unconfirmedResponses: UnconfirmedResponse[] = []
+    function* deletion(topic: number, position: number, partition: PartitionRequest): DiskWork {
+      const { name, partitions } = topics[topic] as (typeof topics)[number]
+      const leader = dependencies.partitions.leader(name, partition.partitionIndex)
+      const trim = trims.get(partition)
+      const offset = trim?.offset ?? partition.offset
+      const response = yield* deleteFromPartition(
+        trim?.error ?? leader,
+        { ...partition, offset },
+        uncommittedLeaders,
+        dependencies.isOnlyCompacted(name, partition.partitionIndex)
+      )
+      if (trim !== undefined && trim.error === undefined)
+        trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
+      partitions[position] = response
+      if (typeof leader === 'string' || leader.inSync === null) return
+      if (response.errorCode === Errors.NONE.code)
+        replicationWaits.push(waitForLogStartReplication(leader, response, deadlineMs))
+      if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmedResponses.push({ leader, response })
     }
-  }
+    const deletions = request.topics.flatMap((topicRequest, topic) => {
+      if (allowedTopics.has(topicRequest))
+        return topicRequest.partitions.map((partition, position) => deletion(topic, position, partition))
+      topics[topic]?.partitions.push(...topicRequest.partitions.map(unauthorizedResponse))
+      return []
+    })
+    await runInLockstep(clock, deletions)
+    await Promise.all([...replicationWaits, confirmLeaders(unconfirmedResponses)])
+    return { topics }
+  })
 }
 
-/** What a producer with acks=1 has been told is written can be deleted: once it is on disk. */
-function notYetCommitted(
+/** The partitions to wait for: records that were acknowledged with acks=1 can be deleted once they are committed. */
+function leadersAwaitingCommit(
   { partitions }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>
 ): readonly Leadership[] {
-  return [...topics].flatMap(({ name, partitions: parts }) =>
-    parts.flatMap(({ partitionIndex, offset }) => {
+  return [...topics].flatMap(({ name, partitions: partitionRequests }) =>
+    partitionRequests.flatMap(({ partitionIndex, offset }) => {
       const leader = partitions.leader(name, partitionIndex)
       if (typeof leader === 'string') return []
       return offset === -1 || offset > leader.replica.highWatermark ? [leader] : []
@@ -103,16 +95,17 @@ function notYetCommitted(
 function trimsOf(
   { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>,
-  late: ReadonlySet<Leadership>
+  uncommittedLeaders: ReadonlySet<Leadership>
 ): ReadonlyMap<PartitionRequest, Trim> {
   const trims = new Map<PartitionRequest, Trim>()
-  for (const { name, partitions: parts } of topics) {
-    for (const part of parts) {
-      const leader = partitions.leader(name, part.partitionIndex)
-      if (typeof leader === 'string' || late.has(leader) || isOnlyCompacted(name)) continue
+  for (const { name, partitions: partitionRequests } of topics) {
+    for (const partition of partitionRequests) {
+      const leader = partitions.leader(name, partition.partitionIndex)
+      if (typeof leader === 'string' || uncommittedLeaders.has(leader)) continue
+      if (isOnlyCompacted(name, partition.partitionIndex)) continue
       const { replica } = leader
-      const offset = part.offset === -1 ? replica.highWatermark : part.offset
-      if (needsTrim(replica, offset)) trims.set(part, { leader, offset, previousStart: replica.clientLogStart })
+      const offset = partition.offset === -1 ? replica.highWatermark : partition.offset
+      if (needsTrim(replica, offset)) trims.set(partition, { leader, offset, previousStart: replica.clientLogStart })
     }
   }
   return trims
@@ -126,7 +119,11 @@ async function commitTrims(controller: TrimController, trims: readonly Trim[]): 
 }
 
 /** Turns `response` into an error unless the followers have its low watermark in time. */
-function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: number): Promise<void> {
+function waitForLogStartReplication(
+  leader: Leadership,
+  response: PartitionResponse,
+  deadlineMs: number
+): Promise<void> {
   return new Promise(resolve => {
     leader.whenLogStartReplicated(deadlineMs, {
       committed: resolve,
@@ -138,30 +135,34 @@ function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: n
   })
 }
 
-function notAllowed({ partitionIndex }: PartitionRequest): PartitionAnswer {
+function unauthorizedResponse({ partitionIndex }: PartitionRequest): PartitionResponse {
   return { partitionIndex, lowWatermark: NO_WATERMARK, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
 }
 
-function* answer(
+function* deleteFromPartition(
   leader: Leadership | ErrorName,
   { partitionIndex, offset }: PartitionRequest,
-  late: ReadonlySet<Leadership>,
+  uncommittedLeaders: ReadonlySet<Leadership>,
   isOnlyCompacted: boolean
-): Generator<() => Promise<void>, PartitionAnswer, void> {
-  const refused = (errorCode: number): PartitionAnswer => ({ partitionIndex, lowWatermark: NO_WATERMARK, errorCode })
-  if (typeof leader === 'string') return refused(Errors[leader].code)
-  if (late.has(leader)) return refused(Errors.REQUEST_TIMED_OUT.code)
-  if (isOnlyCompacted) return refused(Errors.POLICY_VIOLATION.code)
+): Generator<() => Promise<void>, PartitionResponse, void> {
+  const errorResponse = (errorCode: number): PartitionResponse => ({
+    partitionIndex,
+    lowWatermark: NO_WATERMARK,
+    errorCode
+  })
+  if (typeof leader === 'string') return errorResponse(Errors[leader].code)
+  if (uncommittedLeaders.has(leader)) return errorResponse(Errors.REQUEST_TIMED_OUT.code)
+  if (isOnlyCompacted) return errorResponse(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
-  // Records that come meanwhile stay.
+  // Records that are appended during the deletion are kept.
   const target = offset === -1 ? replica.highWatermark : offset
   if (target <= replica.highWatermark) yield* replica.prepareLogStart(target)
-  if (leader.endedBy !== null) return refused(Errors[leader.endedBy].code)
+  if (leader.endedBy !== null) return errorResponse(Errors[leader.endedBy].code)
   try {
     return { partitionIndex, lowWatermark: leader.deleteRecordsBefore(target), errorCode: Errors.NONE.code }
   } catch (error) {
-    if (error instanceof OffsetOutOfRange) return refused(Errors.OFFSET_OUT_OF_RANGE.code)
-    if (error instanceof DiskError) return refused(Errors.KAFKA_STORAGE_ERROR.code)
+    if (error instanceof OffsetOutOfRange) return errorResponse(Errors.OFFSET_OUT_OF_RANGE.code)
+    if (error instanceof DiskError) return errorResponse(Errors.KAFKA_STORAGE_ERROR.code)
     throw error
   }
 }

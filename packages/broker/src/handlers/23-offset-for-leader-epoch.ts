@@ -1,81 +1,69 @@
-// Handles OffsetForLeaderEpoch v2–4: tells clients where a leader epoch ended, so that they notice lost records. Needs
+// Handles OffsetForLeaderEpoch v2–4: returns a leader epoch's end offset, so that clients detect truncation. Needs
 // no more than Describe; v3 adds the replica id, which only followers set.
-import type { Clock } from '@streambus/base'
-import {
-  type ErrorName,
-  Errors,
-  type Input,
-  type OffsetForLeaderEpochRequest,
-  type OffsetForLeaderEpochResponse,
-  offsetForLeaderEpochApi
-} from '@streambus/protocol'
-import { epochEnd, whenLoaded } from '../partition/across-tiers.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { RemoteMiss } from '../partition/remote-tier.ts'
+import { type ErrorName, Errors, type OffsetForLeaderEpochRequest, offsetForLeaderEpochApi } from '@streambus/protocol'
+import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
+import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Access } from '../security/access.ts'
-import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
-import type { Handler } from './handler.ts'
+import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-/** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */
+/** How long a lookup waits for a remote segment's index. The wait delays the whole response. */
 const REMOTE_WAIT_MS = 1_000
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]
-type PartitionAnswer = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof offsetForLeaderEpochApi>['topics'][number]['partitions'][number]
 
-/** Where an epoch ended in our log: clients find out by it whether what they read was truncated (KIP-101, 320). */
-export function offsetForLeaderEpochHandler(dependencies: {
-  readonly partitions: PartitionSet
-  readonly clock: Clock
-}): Handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> {
-  const answer = (
+/** Clients use the end offset of an epoch to detect log truncation (KIP-101, KIP-320). */
+export function offsetForLeaderEpochHandler(
+  services: Services<'partitions' | 'clock'>
+): HandlerOf<typeof offsetForLeaderEpochApi> {
+  const lookUp = (
     access: Access,
     topic: string,
     request: PartitionRequest,
-    unconfirmed: Unconfirmed[]
-  ): PartitionAnswer => {
+    unconfirmedResponses: UnconfirmedResponse[]
+  ): PartitionResponse => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
-      ? dependencies.partitions.leader(topic, partition, currentLeaderEpoch)
+      ? services.partitions.leader(topic, partition, currentLeaderEpoch)
       : 'TOPIC_AUTHORIZATION_FAILED'
-    if (typeof leader === 'string') return failed(request, leader)
+    if (typeof leader === 'string') return errorResponse(request, leader)
     const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
     const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
     // A newer leader may know the epoch.
-    if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmed.push({ leader, response })
+    if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmedResponses.push({ leader, response })
     return response
   }
-  return {
-    api: offsetForLeaderEpochApi,
-    handle(request, { access }) {
-      const unconfirmed: Unconfirmed[] = []
-      const downloads: Promise<void>[] = []
-      const topics = request.topics.map(({ topic, partitions: parts }) => {
-        const partitions = parts.map((part, at): PartitionAnswer => {
-          const attempt = (): PartitionAnswer => answer(access, topic, part, unconfirmed)
-          try {
-            return attempt()
-          } catch (error) {
-            if (!(error instanceof RemoteMiss)) throw error
-            const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, attempt)
-            downloads.push(loaded.then(late => void (partitions[at] = late), keepError))
-            return failed(part, 'KAFKA_STORAGE_ERROR')
-          }
-        })
-        return { topic, partitions }
+  return handler(offsetForLeaderEpochApi, (request, { access }) => {
+    const unconfirmedResponses: UnconfirmedResponse[] = []
+    const downloads: Promise<void>[] = []
+    const topics = request.topics.map(({ topic, partitions: partitionRequests }) => {
+      const partitions = partitionRequests.map((partition, position): PartitionResponse => {
+        const attempt = (): PartitionResponse => lookUp(access, topic, partition, unconfirmedResponses)
+        try {
+          return attempt()
+        } catch (error) {
+          if (!(error instanceof RemoteMiss)) throw error
+          const remoteLookup = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
+          downloads.push(remoteLookup.then(result => void (partitions[position] = result), ignoreRemoteMiss))
+          return errorResponse(partition, 'KAFKA_STORAGE_ERROR')
+        }
       })
-      if (unconfirmed.length + downloads.length === 0) return { topics }
-      return Promise.all(downloads)
-        .then(() => confirmLeaders(unconfirmed))
-        .then(() => ({ topics }))
-    }
-  }
+      return { topic, partitions }
+    })
+    if (unconfirmedResponses.length + downloads.length === 0) return { topics }
+    return Promise.all(downloads)
+      .then(() => confirmLeaders(unconfirmedResponses))
+      .then(() => ({ topics }))
+  })
 }
 
-function failed({ partition }: PartitionRequest, error: ErrorName): PartitionAnswer {
+function errorResponse({ partition }: PartitionRequest, error: ErrorName): PartitionResponse {
   return { partition, errorCode: Errors[error].code, leaderEpoch: -1, endOffset: -1 }
 }
 
 /** The client retries, and the download continues meanwhile. */
-function keepError(error: unknown): void {
+function ignoreRemoteMiss(error: unknown): void {
   if (!(error instanceof RemoteMiss)) throw error
 }

@@ -1,85 +1,64 @@
-// Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to end one that hangs, because
-// its coordinator does not know it. v2: whether the marker has an epoch of its own (KIP-890).
-import type { Clock } from '@streambus/base'
-import { DiskError } from '@streambus/base'
-import {
-  type ErrorName,
-  Errors,
-  type Input,
-  type WriteTxnMarkersRequest,
-  type WriteTxnMarkersResponse,
-  writeTxnMarkersApi
-} from '@streambus/protocol'
-import { AppendRefused } from '@streambus/storage-log'
-import type { MarkerWriter } from '../coordinator/transaction/marker-writer.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
-import { eachInTurns } from './one-by-one.ts'
+// Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to abort a hanging transaction,
+// which its coordinator does not know. v2: whether the marker bumps the producer epoch (KIP-890).
 
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { DiskError } from '@streambus/base'
+import { type ErrorName, Errors, type WriteTxnMarkersRequest, writeTxnMarkersApi } from '@streambus/protocol'
+import { AppendError } from '@streambus/storage-log'
+import type { Replica } from '../replica/replica.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { mapConcurrently } from './time-slicing.ts'
+
+type TopicPartition = Pick<Replica, 'topic' | 'index'>
 type Marker = WriteTxnMarkersRequest['markers'][number]
 
-export interface WriteTxnMarkersDependencies {
-  readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
-  readonly markers: Pick<MarkerWriter, 'end'>
-}
+type WriteTxnMarkersServices = Services<'clock' | 'partitions' | 'transactions'>
 
-interface Place {
-  readonly topic: string
-  readonly index: number
-}
-
-export function writeTxnMarkersHandler(
-  dependencies: WriteTxnMarkersDependencies
-): Handler<WriteTxnMarkersRequest, WriteTxnMarkersResponse> {
-  return {
-    api: writeTxnMarkersApi,
-    async handle(request, { access }) {
-      const isAllowed =
-        access.wouldAllow('ALTER', 'CLUSTER', CLUSTER_NAME) ||
-        access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
-      const wanted = request.markers.flatMap(marker =>
-        marker.topics.flatMap(({ name: topic, partitionIndexes }) =>
-          partitionIndexes.map(index => ({ marker, place: { topic, index } }))
-        )
+export function writeTxnMarkersHandler(services: WriteTxnMarkersServices): HandlerOf<typeof writeTxnMarkersApi> {
+  return handler(writeTxnMarkersApi, async (request, { access }) => {
+    const isAllowed =
+      access.wouldAllow('ALTER', 'CLUSTER', CLUSTER_NAME) || access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
+    const writes = request.markers.flatMap(marker =>
+      marker.topics.flatMap(({ name: topic, partitionIndexes }) =>
+        partitionIndexes.map(index => ({ marker, partition: { topic, index } }))
       )
-      const answers = await eachInTurns(dependencies.clock, wanted, async ({ marker, place }) => {
-        const error = isAllowed ? await write(dependencies, marker, place) : 'CLUSTER_AUTHORIZATION_FAILED'
-        return { ...place, producerId: marker.producerId, error }
-      })
-      return { markers: byProducer(answers) }
-    }
-  }
+    )
+    const results = await mapConcurrently(services.clock, writes, async ({ marker, partition }) => {
+      const error = isAllowed ? await write(services, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
+      return { ...partition, producerId: marker.producerId, error }
+    })
+    return { markers: byProducer(results) }
+  })
 }
 
 async function write(
-  { clock, partitions, markers }: WriteTxnMarkersDependencies,
+  { clock, partitions, transactions }: WriteTxnMarkersServices,
   marker: Marker,
-  place: Place
+  partition: TopicPartition
 ): Promise<ErrorName> {
   const { producerId, producerEpoch, transactionResult: isCommit, coordinatorEpoch } = marker
   if (producerId < 0 || producerEpoch < 0) return 'INVALID_REQUEST'
-  const leader = partitions.leader(place.topic, place.index)
+  const leader = partitions.leader(partition.topic, partition.index)
   if (typeof leader === 'string') return leader
   try {
     const producer = { producerId, producerEpoch, endsEpoch: marker.transactionVersion >= 2 }
-    await markers.end(place, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
+    await transactions.markers.end(partition, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
     return 'NONE'
   } catch (error) {
     if (error instanceof DiskError) return 'KAFKA_STORAGE_ERROR'
-    if (error instanceof AppendRefused || error instanceof CoordinatorError) return error.errorName
+    if (error instanceof AppendError || error instanceof CoordinatorError) return error.errorName
     throw error
   }
 }
 
-/** One entry for each producer, as in Kafka: clients look it up by the id. */
+/** Groups the results by producer, as Kafka does, because clients look up their entry by producer id. */
 function byProducer(
-  answers: readonly (Place & { readonly producerId: number; readonly error: ErrorName })[]
-): Input<WriteTxnMarkersResponse>['markers'] {
+  results: readonly (TopicPartition & { readonly producerId: number; readonly error: ErrorName })[]
+): ResponseOf<typeof writeTxnMarkersApi>['markers'] {
   const producers = new Map<number, Map<string, Map<number, ErrorName>>>()
-  for (const { producerId, topic, index, error } of answers) {
+  for (const { producerId, topic, index, error } of results) {
     const topics = producers.get(producerId) ?? new Map<string, Map<number, ErrorName>>()
     producers.set(producerId, topics.set(topic, (topics.get(topic) ?? new Map<number, ErrorName>()).set(index, error)))
   }

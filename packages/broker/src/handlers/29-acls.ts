@@ -1,109 +1,76 @@
-// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is
-// no access control: MirrorMaker 2 then leaves rules alone, and user interfaces hide them.
+// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
+// access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
+
 import {
-  type CreateAclsRequest,
-  type CreateAclsResponse,
-  createAclsApi,
-  type DeleteAclsRequest,
-  type DeleteAclsResponse,
-  type DescribeAclsRequest,
-  type DescribeAclsResponse,
-  deleteAclsApi,
-  describeAclsApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
-import type { Commands, Refusal } from '../controller/controller.ts'
-import type { AclRule } from '../security/acl/rule.ts'
-import { ruleFilter } from '../security/acl/rule-filter.ts'
-import {
+  type AclRule,
   CLUSTER_NAME,
   OPERATION_CODES,
   PATTERN_CODES,
   PERMISSION_CODES,
   RESOURCE_CODES,
+  ruleFilter,
   wordOf
-} from '../security/acl/terms.ts'
-import type { AnyHandler, Handler, RequestContext } from './handler.ts'
+} from '@streambus/admin/acl'
+import {
+  type CreateAclsRequest,
+  createAclsApi,
+  type DescribeAclsRequest,
+  deleteAclsApi,
+  describeAclsApi,
+  Errors
+} from '@streambus/protocol'
+import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
+import type { ApiError } from '../controller/controller.ts'
+import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-export interface AclDependencies {
-  readonly controller: Commands
-  /** There is an authorizer. */
-  readonly isEnabled: boolean
+type AclServices = Services<'controller' | 'hasAuthorizer'>
+
+const NO_AUTHORIZER_ERROR: ApiError = {
+  errorCode: Errors.SECURITY_DISABLED.code,
+  errorMessage: 'No Authorizer is configured.'
 }
 
-const DISABLED: Refusal = { errorCode: Errors.SECURITY_DISABLED.code, errorMessage: 'No Authorizer is configured.' }
-const NOT_ALLOWED: Refusal = {
-  errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code,
-  errorMessage: 'Cluster authorization failed.'
+/** Returns an error if the client is not authorized or ACLs are disabled, and null otherwise. */
+function requestError({ hasAuthorizer }: AclServices, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
+  if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return CLUSTER_DENIED
+  return hasAuthorizer ? null : NO_AUTHORIZER_ERROR
 }
 
-/** Why the client gets nothing; null: it may. */
-function refusalOf({ isEnabled }: AclDependencies, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
-  if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return NOT_ALLOWED
-  return isEnabled ? null : DISABLED
+export function describeAclsHandler(services: AclServices): HandlerOf<typeof describeAclsApi> {
+  return handler(describeAclsApi, (request, context) => {
+    const error = requestError(services, context, 'DESCRIBE')
+    if (error !== null) return { ...error, resources: [] }
+    const filter = filterOf(request)
+    if (typeof filter !== 'function') return { ...filter, resources: [] }
+    const rules = [...services.controller.image.acls.all()].filter(filter)
+    return { errorCode: Errors.NONE.code, errorMessage: null, resources: byResource(rules) }
+  })
 }
 
-export function aclHandlers(dependencies: AclDependencies): readonly AnyHandler[] {
-  return [describeAclsHandler(dependencies), createAclsHandler(dependencies), deleteAclsHandler(dependencies)]
+export function createAclsHandler(services: AclServices): HandlerOf<typeof createAclsApi> {
+  return handler(createAclsApi, async ({ creations }, context) => {
+    const error = requestError(services, context, 'ALTER')
+    if (error !== null) return { results: creations.map(() => error) }
+    return { results: (await createAcls(services.controller, creations.map(ruleOf))).map(resultFields) }
+  })
 }
 
-export function describeAclsHandler(dependencies: AclDependencies): Handler<DescribeAclsRequest, DescribeAclsResponse> {
-  return {
-    api: describeAclsApi,
-    handle(request, context) {
-      const refusal = refusalOf(dependencies, context, 'DESCRIBE')
-      if (refusal !== null) return { ...refusal, resources: [] }
-      const filter = filterOf(request)
-      if (typeof filter !== 'function') return { ...filter, resources: [] }
-      const rules = [...dependencies.controller.image.acls.all()].filter(filter)
-      return { errorCode: Errors.NONE.code, errorMessage: null, resources: byResource(rules) }
-    }
-  }
+export function deleteAclsHandler(services: AclServices): HandlerOf<typeof deleteAclsApi> {
+  return handler(deleteAclsApi, async ({ filters }, context) => {
+    const error = requestError(services, context, 'ALTER')
+    if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
+    const deletions = await deleteAcls(services.controller, filters.map(filterOf))
+    const filterResults = deletions.map(({ rules, ...result }) => ({
+      ...resultFields(result),
+      matchingAcls: rules.map(rule => ({ ...NO_ERROR, ...resourceOf(rule), ...entryOf(rule) }))
+    }))
+    return { filterResults }
+  })
 }
 
-export function createAclsHandler(dependencies: AclDependencies): Handler<CreateAclsRequest, CreateAclsResponse> {
-  return {
-    api: createAclsApi,
-    async handle({ creations }, context) {
-      const refusal = refusalOf(dependencies, context, 'ALTER')
-      if (refusal !== null) return { results: creations.map(() => refusal) }
-      return { results: (await createAcls(dependencies.controller, creations.map(ruleOf))).map(shown) }
-    }
-  }
-}
-
-export function deleteAclsHandler(dependencies: AclDependencies): Handler<DeleteAclsRequest, DeleteAclsResponse> {
-  return {
-    api: deleteAclsApi,
-    async handle({ filters }, context) {
-      const refusal = refusalOf(dependencies, context, 'ALTER')
-      if (refusal !== null) return { filterResults: filters.map(() => ({ ...refusal, matchingAcls: [] })) }
-      const deleted = await deleteAcls(dependencies.controller, filters.map(filterOf))
-      const filterResults = deleted.map(({ rules, ...answer }) => ({
-        ...shown(answer),
-        matchingAcls: rules.map(rule => ({
-          errorCode: Errors.NONE.code,
-          errorMessage: null,
-          ...resourceOf(rule),
-          ...entryOf(rule)
-        }))
-      }))
-      return { filterResults }
-    }
-  }
-}
-
-function shown({ errorCode, errorMessage }: Refusal) {
-  return { errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
-}
-
-function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
-}
-
-function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | Refusal {
+function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | ApiError {
   const filter = ruleFilter({
     resourceType: request.resourceTypeFilter,
     resourceName: request.resourceNameFilter,
@@ -116,7 +83,7 @@ function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | 
   return typeof filter === 'string' ? invalid(filter) : filter
 }
 
-function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | Refusal {
+function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | ApiError {
   const resourceType = wordOf(RESOURCE_CODES, creation.resourceType)
   const patternType = wordOf(PATTERN_CODES, creation.resourcePatternType)
   const operation = wordOf(OPERATION_CODES, creation.operation)
@@ -137,15 +104,15 @@ function entryOf({ principal, host, operation, permission }: AclRule) {
   return { principal, host, operation: OPERATION_CODES[operation], permissionType: PERMISSION_CODES[permission] }
 }
 
-type ResourceAnswer = Input<DescribeAclsResponse>['resources'][number]
+type ResourceResponse = ResponseOf<typeof describeAclsApi>['resources'][number]
 
-function byResource(rules: readonly AclRule[]): ResourceAnswer[] {
-  const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceAnswer['acls'][number][] }>()
+function byResource(rules: readonly AclRule[]): ResourceResponse[] {
+  const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceResponse['acls'][number][] }>()
   for (const rule of rules) {
     const key = `${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
-    const known = resources.get(key) ?? { resource: rule, acls: [] }
-    known.acls.push(entryOf(rule))
-    resources.set(key, known)
+    const entry = resources.get(key) ?? { resource: rule, acls: [] }
+    entry.acls.push(entryOf(rule))
+    resources.set(key, entry)
   }
   return Array.from(resources.values(), ({ resource, acls }) => ({ ...resourceOf(resource), acls }))
 }

@@ -1,24 +1,21 @@
 // Handles AlterConfigs v0–2: replaces all settings of a resource; those not listed return to their defaults.
-import { type AlterConfigsRequest, type AlterConfigsResponse, alterConfigsApi } from '@streambus/protocol'
-import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
-import { type AlterConfigsDependencies, alterResources } from './alter-resources.ts'
-import { invalid } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
+import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
+import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
+import { invalid } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
 
 type ResourceRequest = AlterConfigsRequest['resources'][number]
 
-export function alterConfigsHandler(
-  dependencies: AlterConfigsDependencies
-): Handler<AlterConfigsRequest, AlterConfigsResponse> {
-  return {
-    api: alterConfigsApi,
-    async handle(request, { access }) {
-      return { responses: await alterResources({ ...dependencies, access }, request, replacementOf) }
-    }
-  }
+export function alterConfigsHandler(services: AlterConfigsServices): HandlerOf<typeof alterConfigsApi> {
+  return handler(alterConfigsApi, async (request, { access }) => {
+    return { responses: await alterResources({ ...services, access }, request, replacementOf) }
+  })
 }
 
-function replacementOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal {
+function replacementOf({
+  configs
+}: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {
   const operations = new Map<string, ConfigOperation>()
   for (const { name, value } of configs) {
     if (operations.has(name)) return invalid(`${name} appears twice for one resource`)

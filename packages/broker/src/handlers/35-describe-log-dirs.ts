@@ -1,74 +1,44 @@
 // Handles DescribeLogDirs v1–5: shows the log directories, their free space and their partitions. v3: a top-level
-// error. v4: the size of the volume. v5: directories that get no new partitions, of which there are none.
-import {
-  type DescribeLogDirsRequest,
-  type DescribeLogDirsResponse,
-  describeLogDirsApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+// error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
 
-/** One `log.dirs` entry as clients see it. */
-export interface LogDirView {
-  readonly path: string
-  /** Not zero: the directory cannot be used. */
-  readonly errorCode: number
-  /** Size of the volume; −1 if unknown. */
-  readonly totalBytes: number
-  readonly usableBytes: number
-  readonly partitions: readonly LogDirPartition[]
-}
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { type DescribeLogDirsRequest, describeLogDirsApi, Errors } from '@streambus/protocol'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { LogDirPartition, Services } from './services.ts'
 
-export interface LogDirPartition {
-  readonly topic: string
-  readonly partition: number
-  readonly sizeBytes: number
-  /** How far the replica's end is behind the high watermark; 0 for a leader. */
-  readonly offsetLag: number
-  /** True while the replica is being copied here from another directory. */
-  readonly isFuture: boolean
-}
+type TopicResponse = ResponseOf<typeof describeLogDirsApi>['results'][number]['topics'][number]
 
-type TopicAnswer = Input<DescribeLogDirsResponse>['results'][number]['topics'][number]
-
-export function describeLogDirsHandler(dependencies: {
-  readonly logDirs: () => readonly LogDirView[]
-}): Handler<DescribeLogDirsRequest, DescribeLogDirsResponse> {
-  return {
-    api: describeLogDirsApi,
-    handle(request, { access }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
-      }
-      const isWanted = filterOf(request)
-      const results = dependencies.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
-        return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isWanted)) }
-      })
-      return { results }
+export function describeLogDirsHandler(services: Services<'logDirs'>): HandlerOf<typeof describeLogDirsApi> {
+  return handler(describeLogDirsApi, (request, { access }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
     }
-  }
+    const isRequested = filterOf(request)
+    const results = services.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
+      return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isRequested)) }
+    })
+    return { results }
+  })
 }
 
-/** Null topics mean all. */
+/** Returns a filter for the requested partitions. A null topic list matches all partitions. */
 function filterOf({ topics }: DescribeLogDirsRequest): (partition: LogDirPartition) => boolean {
   if (topics === null) return () => true
-  const wanted = new Map<string, Set<number>>()
+  const indexesByTopic = new Map<string, Set<number>>()
   for (const { topic, partitions } of topics) {
-    const indexes = wanted.get(topic) ?? new Set()
+    const indexes = indexesByTopic.get(topic) ?? new Set()
     for (const index of partitions) indexes.add(index)
-    wanted.set(topic, indexes)
+    indexesByTopic.set(topic, indexes)
   }
-  return ({ topic, partition }) => wanted.get(topic)?.has(partition) === true
+  return ({ topic, partition }) => indexesByTopic.get(topic)?.has(partition) === true
 }
 
-function byTopic(partitions: readonly LogDirPartition[]): TopicAnswer[] {
-  const topics = new Map<string, TopicAnswer['partitions'][number][]>()
+function byTopic(partitions: readonly LogDirPartition[]): TopicResponse[] {
+  const topics = new Map<string, TopicResponse['partitions'][number][]>()
   for (const { topic, partition, sizeBytes, offsetLag, isFuture } of partitions) {
-    const answers = topics.get(topic) ?? []
-    answers.push({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: isFuture })
-    topics.set(topic, answers)
+    const responses = topics.get(topic) ?? []
+    responses.push({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: isFuture })
+    topics.set(topic, responses)
   }
-  return [...topics].map(([name, answers]) => ({ name, partitions: answers }))
+  return [...topics].map(([name, responses]) => ({ name, partitions: responses }))
 }

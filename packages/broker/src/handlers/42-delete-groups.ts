@@ -1,19 +1,12 @@
 // Handles DeleteGroups v0–3: deletes groups that have no members, together with their offsets. v3: error messages.
+import { deleteGroupsApi } from '@streambus/protocol'
+import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
+import { mapConcurrently } from './time-slicing.ts'
 
-import type { Clock } from '@streambus/base'
-import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi } from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
-import type { Handler } from './handler.ts'
-import { eachInTurns } from './one-by-one.ts'
-
-export function deleteGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<DeleteGroupsRequest, DeleteGroupsResponse> {
+export function deleteGroupsHandler(services: Services<'groups' | 'clock'>): HandlerOf<typeof deleteGroupsApi> {
+  const { groups, clock } = services
   const remove = async (groupId: string): Promise<{ groupId: string } & ErrorFields> => {
     try {
       await groups.deleteGroup(groupId)
@@ -22,12 +15,9 @@ export function deleteGroupsHandler({
       return { groupId, ...coordinatorErrorFields(error) }
     }
   }
-  return {
-    api: deleteGroupsApi,
-    async handle({ groupsNames }, { access }) {
-      const answer = (groupId: string) =>
-        access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
-      return { results: await eachInTurns(clock, [...new Set(groupsNames)], answer) }
-    }
-  }
+  return handler(deleteGroupsApi, async ({ groupsNames }, { access }) => {
+    const deleteIfAllowed = (groupId: string) =>
+      access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
+    return { results: await mapConcurrently(clock, [...new Set(groupsNames)], deleteIfAllowed) }
+  })
 }

@@ -1,16 +1,11 @@
 // Handles ElectLeaders v0–2: runs preferred or unclean leader elections.
-import {
-  type ElectLeadersRequest,
-  type ElectLeadersResponse,
-  type ErrorName,
-  Errors,
-  electLeadersApi
-} from '@streambus/protocol'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import type { MetadataImage, TopicImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
-import { answerOf, byTopic } from './partition-answers.ts'
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { type ErrorName, Errors, electLeadersApi } from '@streambus/protocol'
+import type { TopicImage } from '../metadata/image.ts'
+import { partitionErrorFields } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -19,40 +14,37 @@ const NO_CANDIDATE = {
     'No running replica has records, and electing an empty one would truncate the others. Start another replica, or remove each permanently lost broker with `streambus cluster leave ID --unclean`.'
 }
 
-export function electLeadersHandler({
-  cluster,
-  image
-}: {
-  readonly cluster: Pick<ClusterCommands, 'electLeaders'>
-  readonly image: MetadataImage
-}): Handler<ElectLeadersRequest, ElectLeadersResponse> {
-  return {
-    api: electLeadersApi,
-    async handle({ electionType, topicPartitions }, { access }) {
-      const refused = (error: ErrorName) => ({ errorCode: Errors[error].code, replicaElectionResults: [] })
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return refused('CLUSTER_AUTHORIZATION_FAILED')
-      if (electionType !== PREFERRED && electionType !== UNCLEAN) return refused('INVALID_REQUEST')
-      const asked =
-        topicPartitions?.flatMap(({ topic, partitions }) => partitions.map(index => ({ topic, index }))) ??
-        [...image.topics()].flatMap(allOf)
-      const named = asked.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
-      const answers = await cluster.electLeaders(named, electionType === UNCLEAN)
-      const results = asked.map(({ topic, index }, i) => {
-        const isRefused = electionType === UNCLEAN && answers[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
-        return { topic, answer: { partitionId: index, ...answerOf(answers[i]), ...(isRefused && NO_CANDIDATE) } }
-      })
-      // Of all partitions only those that have a new leader are of interest.
-      const told = topicPartitions === null ? results.filter(each => isNews(each.answer.errorCode)) : results
-      const replicaElectionResults = byTopic(told).map(([topic, partitionResult]) => ({ topic, partitionResult }))
-      return { errorCode: Errors.NONE.code, replicaElectionResults }
-    }
-  }
+export function electLeadersHandler(services: Services<'cluster' | 'image'>): HandlerOf<typeof electLeadersApi> {
+  const { cluster, image } = services
+  return handler(electLeadersApi, async ({ electionType, topicPartitions }, { access }) => {
+    const errorResponse = (error: ErrorName) => ({ errorCode: Errors[error].code, replicaElectionResults: [] })
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return errorResponse('CLUSTER_AUTHORIZATION_FAILED')
+    if (electionType !== PREFERRED && electionType !== UNCLEAN) return errorResponse('INVALID_REQUEST')
+    const requestedPartitions =
+      topicPartitions?.flatMap(({ topic, partitions }) => partitions.map(index => ({ topic, index }))) ??
+      [...image.topics()].flatMap(partitionsOf)
+    const ids = requestedPartitions.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
+    const errors = await cluster.electLeaders(ids, electionType === UNCLEAN)
+    const results = requestedPartitions.map(({ topic, index }, i) => {
+      const hasNoCandidate = electionType === UNCLEAN && errors[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
+      const response = { partitionId: index, ...partitionErrorFields(errors[i]), ...(hasNoCandidate && NO_CANDIDATE) }
+      return { topic, response }
+    })
+    // The response to a request for all partitions omits those that needed no election.
+    const reportedResults =
+      topicPartitions === null ? results.filter(each => wasElectionNeeded(each.response.errorCode)) : results
+    const byTopic = Map.groupBy(reportedResults, ({ topic }) => topic)
+    const replicaElectionResults = Array.from(byTopic, ([topic, entries]) => {
+      return { topic, partitionResult: entries.map(({ response }) => response) }
+    })
+    return { errorCode: Errors.NONE.code, replicaElectionResults }
+  })
 }
 
-function allOf({ name: topic, partitions }: TopicImage): readonly { topic: string; index: number }[] {
+function partitionsOf({ name: topic, partitions }: TopicImage): readonly { topic: string; index: number }[] {
   return partitions.map(({ index }) => ({ topic, index }))
 }
 
-function isNews(errorCode: number): boolean {
+function wasElectionNeeded(errorCode: number): boolean {
   return errorCode !== Errors.ELECTION_NOT_NEEDED.code
 }

@@ -1,31 +1,24 @@
 // Handles IncrementalAlterConfigs v0–1 (KIP-339): changes single settings of a resource and leaves the others alone.
-import {
-  type IncrementalAlterConfigsRequest,
-  type IncrementalAlterConfigsResponse,
-  incrementalAlterConfigsApi
-} from '@streambus/protocol'
-import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
-import { type AlterConfigsDependencies, alterResources } from './alter-resources.ts'
-import { invalid } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
+import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
+import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
+import { invalid } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
 
-/** By the numbers that requests have for them. */
+/** Indexed by the operation's code in the request. */
 const OPERATIONS = ['set', 'delete', 'append', 'subtract'] as const
 
 type ResourceRequest = IncrementalAlterConfigsRequest['resources'][number]
 
 export function incrementalAlterConfigsHandler(
-  dependencies: AlterConfigsDependencies
-): Handler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse> {
-  return {
-    api: incrementalAlterConfigsApi,
-    async handle(request, { access }) {
-      return { responses: await alterResources({ ...dependencies, access }, request, changeOf) }
-    }
-  }
+  services: AlterConfigsServices
+): HandlerOf<typeof incrementalAlterConfigsApi> {
+  return handler(incrementalAlterConfigsApi, async (request, { access }) => {
+    return { responses: await alterResources({ ...services, access }, request, changeOf) }
+  })
 }
 
-function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal {
+function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {
   const operations = new Map<string, ConfigOperation>()
   for (const config of configs) {
     const { name } = config
@@ -37,7 +30,7 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
   return { operations: [...operations.values()], isReplacement: false }
 }
 
-function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | Refusal {
+function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | ApiError {
   const operation = OPERATIONS[configOperation]
   if (operation === undefined) {
     return invalid(`${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`)

@@ -1,26 +1,19 @@
 // Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
-import {
-  type AlterPartitionReassignmentsRequest,
-  type AlterPartitionReassignmentsResponse,
-  alterPartitionReassignmentsApi,
-  Errors
-} from '@streambus/protocol'
-import type { ClusterCommands, Reassignment } from '../controller/cluster-commands.ts'
-import { originalReplicas } from '../controller/reassignment.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
-import { answerOf, byTopic, type PartitionAnswer } from './partition-answers.ts'
 
-export function alterPartitionReassignmentsHandler({
-  cluster,
-  image
-}: {
-  readonly cluster: Pick<ClusterCommands, 'reassign'>
-  readonly image: MetadataImage
-}): Handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse> {
-  /** Null: it has as many replicas as before. */
-  const sizeProblem = ({ topicId, index, replicas }: Reassignment): PartitionAnswer | null => {
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
+import type { Reassignment } from '../controller/cluster-commands.ts'
+import { originalReplicas } from '../controller/reassignment.ts'
+import { type ErrorFields, partitionErrorFields, standardError } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function alterPartitionReassignmentsHandler(
+  services: Services<'cluster' | 'image'>
+): HandlerOf<typeof alterPartitionReassignmentsApi> {
+  const { cluster, image } = services
+  /** Returns an error if the reassignment changes the replication factor. */
+  const replicationFactorError = ({ topicId, index, replicas }: Reassignment): ErrorFields | null => {
     const partition = image.topicById(topicId)?.partitions[index]
     if (partition === undefined || replicas === null) return null
     const count = originalReplicas(partition).length
@@ -28,26 +21,28 @@ export function alterPartitionReassignmentsHandler({
     const errorMessage = `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the request does not allow`
     return { errorCode: Errors.INVALID_REPLICATION_FACTOR.code, errorMessage }
   }
-  return {
-    api: alterPartitionReassignmentsApi,
-    async handle({ topics, allowReplicationFactorChange }, { access }) {
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { allowReplicationFactorChange, errorCode, errorMessage, responses: [] }
-      }
-      const wishes = topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex: index, replicas }) => {
-          return { topic: name, wish: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
-        })
-      )
-      const problems = wishes.map(({ wish }) => (allowReplicationFactorChange ? null : sizeProblem(wish)))
-      const possible = wishes.filter((_, i) => problems[i] === null).map(({ wish }) => wish)
-      const answers = (await cluster.reassign(possible)).values()
-      const results = wishes.map(({ topic, wish }, i) => {
-        return { topic, answer: { partitionIndex: wish.index, ...(problems[i] ?? answerOf(answers.next().value)) } }
-      })
-      const responses = byTopic(results).map(([name, partitions]) => ({ name, partitions }))
-      return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }
+  return handler(alterPartitionReassignmentsApi, async ({ topics, allowReplicationFactorChange }, { access }) => {
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
+      return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
     }
-  }
+    const requests = topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex: index, replicas }) => {
+        return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
+      })
+    )
+    const problems = requests.map(({ reassignment }) =>
+      allowReplicationFactorChange ? null : replicationFactorError(reassignment)
+    )
+    const validReassignments = requests.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
+    const errors = (await cluster.reassign(validReassignments)).values()
+    const results = requests.map(({ topic, reassignment }, i) => {
+      const error = problems[i] ?? partitionErrorFields(errors.next().value)
+      return { topic, response: { partitionIndex: reassignment.index, ...error } }
+    })
+    const byTopic = Map.groupBy(results, ({ topic }) => topic)
+    const responses = Array.from(byTopic, ([name, entries]) => {
+      return { name, partitions: entries.map(({ response }) => response) }
+    })
+    return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }
+  })
 }

@@ -1,45 +1,38 @@
 // Handles ListPartitionReassignments v0: lists the reassignments in progress.
-import {
-  Errors,
-  type ListPartitionReassignmentsRequest,
-  type ListPartitionReassignmentsResponse,
-  listPartitionReassignmentsApi
-} from '@streambus/protocol'
-import { isMoving } from '../controller/reassignment.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
+import { isReassigning } from '../controller/reassignment.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { standardError } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
 export function listPartitionReassignmentsHandler({
   image
-}: {
-  readonly image: MetadataImage
-}): Handler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse> {
-  const movesOf = (topic: TopicImage | undefined, isAsked: (index: number) => boolean) => {
-    const partitions = topic?.partitions.filter(partition => isMoving(partition) && isAsked(partition.index)) ?? []
+}: Services<'image'>): HandlerOf<typeof listPartitionReassignmentsApi> {
+  const reassignmentsOf = (topic: TopicImage | undefined, isRequested: (index: number) => boolean) => {
+    const partitions =
+      topic?.partitions.filter(partition => isReassigning(partition) && isRequested(partition.index)) ?? []
     return partitions.length === 0 || topic === undefined
       ? []
-      : [{ name: topic.name, partitions: partitions.map(move) }]
+      : [{ name: topic.name, partitions: partitions.map(describeReassignment) }]
   }
-  return {
-    api: listPartitionReassignmentsApi,
-    handle({ topics }, { access }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { errorCode, errorMessage, topics: [] }
-      }
-      const moving =
-        topics?.flatMap(({ name, partitionIndexes }) => {
-          const asked = new Set(partitionIndexes)
-          return movesOf(image.topicByName(name), index => asked.has(index))
-        }) ?? [...image.topics()].flatMap(topic => movesOf(topic, () => true))
-      return { errorCode: Errors.NONE.code, errorMessage: null, topics: moving }
+  return handler(listPartitionReassignmentsApi, ({ topics }, { access }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), topics: [] }
     }
-  }
+    const reassigningTopics =
+      topics?.flatMap(({ name, partitionIndexes }) => {
+        const requestedIndexes = new Set(partitionIndexes)
+        return reassignmentsOf(image.topicByName(name), index => requestedIndexes.has(index))
+      }) ?? [...image.topics()].flatMap(topic => reassignmentsOf(topic, () => true))
+    return { errorCode: Errors.NONE.code, errorMessage: null, topics: reassigningTopics }
+  })
 }
 
-function move({ index, replicas, adding = [], removing = [] }: PartitionImage) {
-  // A replica that only an earlier target added is in both lists; Kafka's tools expect them to be disjoint.
+function describeReassignment({ index, replicas, adding = [], removing = [] }: PartitionImage) {
+  // A replica added by a superseded reassignment is in both lists, but Kafka's tools expect them to be disjoint.
   const addingReplicas = adding.filter(nodeId => !removing.includes(nodeId))
   return { partitionIndex: index, replicas, addingReplicas, removingReplicas: removing }
 }

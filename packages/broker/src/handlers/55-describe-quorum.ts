@@ -1,69 +1,60 @@
 // Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
-import {
-  type DescribeQuorumRequest,
-  type DescribeQuorumResponse,
-  describeQuorumApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum-admin.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { addressOf } from './broker-address.ts'
-import type { Handler } from './handler.ts'
 
-/** As Kafka's tools call the log of the metadata. */
-const TOPIC = '__cluster_metadata'
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { describeQuorumApi, Errors } from '@streambus/protocol'
+import type { MemberProgress, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
+import { addressOf } from './advertised-brokers.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-/** From there on a member is told with its disk and its address (KIP-853). */
-const DISKS_VERSION = 2
+/** Kafka's name for the metadata log. */
+const METADATA_TOPIC = '__cluster_metadata'
 
-type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][number]
+/** From this version on, the response has each member's directory id and endpoints (KIP-853). */
+const DIRECTORY_ID_VERSION = 2
 
-export function describeQuorumHandler(dependencies: {
-  readonly nodeId: number
-  readonly image: MetadataImage
-  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum'>
-}): Handler<DescribeQuorumRequest, DescribeQuorumResponse> {
-  const { nodeId, image, quorumAdmin } = dependencies
-  return {
-    api: describeQuorumApi,
-    async handle({ topics }, { session, access, apiVersion }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, topics: [] }
-      }
-      const description = await quorumAdmin.describeQuorum()
-      const nodes = [...description.voters, ...description.learners].flatMap(voter => {
-        const broker = image.brokers.get(voter.nodeId)
-        if (broker === undefined) return []
-        return [
-          {
-            nodeId: voter.nodeId,
-            listeners: [{ name: session.listener, ...addressOf(broker, session, { nodeId, image }) }]
-          }
-        ]
-      })
-      const isNew = apiVersion >= DISKS_VERSION
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        topics: topics.map(({ topicName, partitions }) => ({
-          topicName,
-          partitions: partitions.map(({ partitionIndex }) =>
-            topicName === TOPIC && partitionIndex === 0 ? described(description, isNew) : unknown(partitionIndex)
-          )
-        })),
-        ...(isNew && { nodes })
-      }
+type Partition = ResponseOf<typeof describeQuorumApi>['topics'][number]['partitions'][number]
+
+export function describeQuorumHandler(
+  services: Services<'nodeId' | 'image' | 'quorumAdmin'>
+): HandlerOf<typeof describeQuorumApi> {
+  const { nodeId, image, quorumAdmin } = services
+  return handler(describeQuorumApi, async ({ topics }, { session, access, apiVersion }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, topics: [] }
     }
-  }
+    const description = await quorumAdmin.describeQuorum()
+    const nodes = [...description.voters, ...description.learners].flatMap(voter => {
+      const broker = image.brokers.get(voter.nodeId)
+      if (broker === undefined) return []
+      const listener = { name: session.listener, ...addressOf(broker, session, { nodeId, image }) }
+      return [{ nodeId: voter.nodeId, listeners: [listener] }]
+    })
+    const hasDirectoryIds = apiVersion >= DIRECTORY_ID_VERSION
+    return {
+      errorCode: Errors.NONE.code,
+      errorMessage: null,
+      topics: topics.map(({ topicName, partitions }) => ({
+        topicName,
+        partitions: partitions.map(({ partitionIndex }) =>
+          topicName === METADATA_TOPIC && partitionIndex === 0
+            ? quorumPartition(description, hasDirectoryIds)
+            : unknownPartition(partitionIndex)
+        )
+      })),
+      ...(hasDirectoryIds && { nodes })
+    }
+  })
 }
 
-/** Indexes begin at 1, offsets are one past the last entry. */
-function described({ term, leader, voters, learners, commitIndex }: QuorumDescription, isNew: boolean): Partition {
+/** Converts Raft's indexes, which begin at 1, to end offsets, which are one past the last entry. */
+function quorumPartition(
+  { term, leader, voters, learners, commitIndex }: QuorumDescription,
+  hasDirectoryIds: boolean
+): Partition {
   const state = ({ nodeId, directoryId, lastIndex, heardMs, caughtUpMs }: MemberProgress) => ({
     replicaId: nodeId,
-    ...(isNew && { replicaDirectoryId: directoryId }),
+    ...(hasDirectoryIds && { replicaDirectoryId: directoryId }),
     logEndOffset: lastIndex < 0 ? -1 : lastIndex + 1,
     lastFetchTimestamp: heardMs,
     lastCaughtUpTimestamp: caughtUpMs
@@ -80,7 +71,7 @@ function described({ term, leader, voters, learners, commitIndex }: QuorumDescri
   }
 }
 
-function unknown(partitionIndex: number): Partition {
-  const nothing = { leaderId: -1, leaderEpoch: -1, highWatermark: -1, currentVoters: [], observers: [] }
-  return { partitionIndex, errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: null, ...nothing }
+function unknownPartition(partitionIndex: number): Partition {
+  const emptyFields = { leaderId: -1, leaderEpoch: -1, highWatermark: -1, currentVoters: [], observers: [] }
+  return { partitionIndex, errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: null, ...emptyFields }
 }

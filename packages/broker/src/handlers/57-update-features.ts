@@ -1,44 +1,36 @@
-// Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1: only
-// checked if the client wants that; the direction has to be named. v2: no results of single features.
-import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
-import { metadataLevelOf, SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
+// Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1:
+// validate_only and the upgrade type. v2: no per-feature results.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
+import type { ApiError, Commands, ConfigAlteration } from '../controller/controller.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
-import type { Handler } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
 const UPGRADE = 1
 const DOWNGRADES: ReadonlySet<number> = new Set([2, 3])
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
+const SUCCESS: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
 
-export interface UpdateFeaturesDependencies {
-  readonly controller: Commands
-  readonly cluster: Pick<ClusterCommands, 'raiseVersion'>
-  readonly versions: () => Versions
-}
+type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
 
-export function updateFeaturesHandler(
-  dependencies: UpdateFeaturesDependencies
-): Handler<UpdateFeaturesRequest, UpdateFeaturesResponse> {
-  return {
-    api: updateFeaturesApi,
-    async handle({ featureUpdates, validateOnly }, { access }) {
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
-      }
-      const { errorCode, errorMessage } =
-        refusalOf(featureUpdates, dependencies.versions()) ?? (await update(dependencies, featureUpdates, validateOnly))
-      const isDone = errorCode === Errors.NONE.code
-      return {
-        errorCode,
-        errorMessage: isDone ? warningOf(featureUpdates) : errorMessage,
-        results: isDone ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
-      }
+export function updateFeaturesHandler(services: UpdateFeaturesServices): HandlerOf<typeof updateFeaturesApi> {
+  return handler(updateFeaturesApi, async ({ featureUpdates, validateOnly }, { access }) => {
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
     }
-  }
+    const { errorCode, errorMessage } =
+      validateUpdates(featureUpdates, services.versions()) ?? (await update(services, featureUpdates, validateOnly))
+    const isSuccess = errorCode === Errors.NONE.code
+    return {
+      errorCode,
+      errorMessage: isSuccess ? warningOf(featureUpdates) : errorMessage,
+      results: isSuccess ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
+    }
+  })
 }
 
 /** The message of a successful response, which `streambus feature set` prints. */
@@ -47,16 +39,16 @@ function warningOf(updates: readonly Update[]): string | null {
   return `${SHARE.name}=1 has no effect: the level is ${SHARE.maxVersion}, and dead-letter topics stay enabled`
 }
 
-/** metadata.version comes first, because it is the one that the controller may reject. */
+/** Applies the updates. metadata.version is applied first, because the controller may reject that update. */
 async function update(
-  { controller, cluster, versions }: UpdateFeaturesDependencies,
+  { controller, cluster, versions }: UpdateFeaturesServices,
   updates: readonly Update[],
   validateOnly: boolean
-): Promise<Refusal> {
+): Promise<ApiError> {
   const level = requestedMetadataLevel(updates)
   if (level !== undefined && level !== levelOf(METADATA, versions())) {
-    const raised = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
-    if (raised.errorCode !== Errors.NONE.code) return { ...raised, errorCode: updateErrorOf(raised.errorCode) }
+    const result = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
+    if (result.errorCode !== Errors.NONE.code) return { ...result, errorCode: updateErrorOf(result.errorCode) }
   }
   return updateTransactions(controller, updates, validateOnly)
 }
@@ -65,45 +57,45 @@ function requestedMetadataLevel(updates: readonly Update[]): number | undefined 
   return updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
 }
 
-/** Clients take UNSUPPORTED_VERSION to be about their own request. */
+/** Clients would take UNSUPPORTED_VERSION to mean that their request version is unsupported. */
 function updateErrorOf(errorCode: number): number {
   return errorCode === Errors.UNSUPPORTED_VERSION.code ? Errors.INVALID_UPDATE_VERSION.code : errorCode
 }
 
-/** The level is the setting of all brokers: one that a single broker has would contradict it. */
+/** Stores the level as a cluster-wide setting, and deletes the per-broker overrides, which would contradict it. */
 async function updateTransactions(
   controller: Pick<Commands, 'image' | 'alterAllConfigs'>,
   updates: readonly Update[],
   validateOnly: boolean
-): Promise<Refusal> {
+): Promise<ApiError> {
   const { name: setting } = TRANSACTIONS
-  const wanted = updates.findLast(({ feature }) => feature === setting)
-  if (wanted === undefined) return DONE
-  const common = { resource: 'broker', validateOnly, isReplacement: false } as const
-  const value = String(wanted.maxVersionLevel)
+  const featureUpdate = updates.findLast(({ feature }) => feature === setting)
+  if (featureUpdate === undefined) return SUCCESS
+  const commonFields = { resource: 'broker', validateOnly, isReplacement: false } as const
+  const value = String(featureUpdate.maxVersionLevel)
   const alterations: ConfigAlteration[] = [
-    { ...common, name: '', operations: [{ name: setting, do: 'set', value }] },
+    { ...commonFields, name: '', operations: [{ name: setting, do: 'set', value }] },
     ...[...controller.image.brokers.keys()].map(String).map(name => {
-      return { ...common, name, operations: [{ name: setting, do: 'delete' } as const] }
+      return { ...commonFields, name, operations: [{ name: setting, do: 'delete' } as const] }
     })
   ]
-  const answers = await controller.alterAllConfigs(alterations)
-  return answers.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
+  const outcomes = await controller.alterAllConfigs(alterations)
+  return outcomes.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? SUCCESS
 }
 
-function refusalOf(updates: readonly Update[], versions: Versions): Refusal | null {
-  const raisedTo = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
-  // The other features are checked against the metadata.version that the request leaves.
-  const after = { ...versions, protocolVersion: Math.max(versions.protocolVersion, raisedTo) }
-  for (const wanted of updates) {
-    const problem = problemOf(wanted, wanted.feature === METADATA.name ? versions : after)
+function validateUpdates(updates: readonly Update[], versions: Versions): ApiError | null {
+  const targetVersion = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
+  // The other features are validated against the metadata.version that applies after this request.
+  const updatedVersions = { ...versions, protocolVersion: Math.max(versions.protocolVersion, targetVersion) }
+  for (const featureUpdate of updates) {
+    const problem = problemOf(featureUpdate, featureUpdate.feature === METADATA.name ? versions : updatedVersions)
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
   return null
 }
 
-/** Why a level cannot be, by Kafka's rules; null when it can. */
+/** Why the update is invalid by Kafka's rules, or null if it is valid. */
 function problemOf(
   { feature: name, maxVersionLevel: level, upgradeType, allowDowngrade }: Update,
   versions: Versions
@@ -111,19 +103,21 @@ function problemOf(
   const feature = FEATURES.find(each => each.name === name)
   if (feature === undefined) return `${name} is not a feature of this broker`
   const { minVersion, maxVersion } = feature
-  const present = levelOf(feature, versions)
-  if (level === present) return null
+  const currentLevel = levelOf(feature, versions)
+  if (level === currentLevel) return null
   // Earlier releases report the same share group features as level 1, so scripts may still request that level.
-  if (feature === SHARE && level === 1 && present > level) return null
+  if (feature === SHARE && level === 1 && currentLevel > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
-  if (level > present && isDowngrade) return `${name} is ${present}: ${level} would not be a downgrade`
-  if (level < present && !isDowngrade) return `${name} is ${present}: ${level} must be requested as a downgrade`
-  if (feature === METADATA) return level > present ? null : `${name} cannot be lowered`
-  if (feature === SHARE && level > present) {
-    const needed = metadataLevelOf(SHARE_GROUP_VERSION)
-    return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${needed}\``
+  if (level > currentLevel && isDowngrade) return `${name} is ${currentLevel}: ${level} would not be a downgrade`
+  if (level < currentLevel && !isDowngrade)
+    return `${name} is ${currentLevel}: ${level} must be requested as a downgrade`
+  if (feature === METADATA) return level > currentLevel ? null : `${name} cannot be lowered`
+  if (feature === SHARE && level > currentLevel) {
+    const requiredLevel = metadataLevelOf(SHARE_GROUP_VERSION)
+    const command = `streambus feature set metadata.version=${requiredLevel}`
+    return `${name} follows metadata.version: upgrade all brokers, then run \`${command}\``
   }
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

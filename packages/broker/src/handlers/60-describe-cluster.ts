@@ -1,51 +1,35 @@
 // Handles DescribeCluster v0–2: shows the cluster's id, controller and brokers. v1: endpoint types (KIP-919). v2:
-// fenced brokers, if the client wants to see them.
-import {
-  type DescribeClusterRequest,
-  type DescribeClusterResponse,
-  describeClusterApi,
-  Errors
-} from '@streambus/protocol'
-import type { MetadataImage } from '../metadata/image.ts'
-import { clusterOperations, OPERATIONS_NOT_ASKED } from './authorized-operations.ts'
-import { addressOf } from './broker-address.ts'
-import type { Handler } from './handler.ts'
+// fenced brokers, if the client requests them.
+import { describeClusterApi, Errors } from '@streambus/protocol'
+import { addressOf } from './advertised-brokers.ts'
+import { clusterOperations, OPERATIONS_OMITTED } from './authorized-operations.ts'
+import { NO_ERROR } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
-const BROKERS = 1
-const CONTROLLERS = 2
+const BROKER_ENDPOINT_TYPE = 1
+const CONTROLLER_ENDPOINT_TYPE = 2
 
-/** Addresses are those that clients of the asking listener can reach. */
-export function describeClusterHandler(dependencies: {
-  readonly nodeId: number
-  readonly image: MetadataImage
-}): Handler<DescribeClusterRequest, DescribeClusterResponse> {
-  const { nodeId, image } = dependencies
-  return {
-    api: describeClusterApi,
-    handle({ endpointType, includeClusterAuthorizedOperations, includeFencedBrokers }, { session, access }) {
-      const { clusterId, controllerId } = image
-      if (endpointType !== BROKERS) {
-        const error = endpointType === CONTROLLERS ? Errors.UNSUPPORTED_ENDPOINT_TYPE : Errors.INVALID_REQUEST
-        const errorMessage = `endpoint type ${endpointType} is not supported: this listener is a broker endpoint (1)`
-        return { errorCode: error.code, errorMessage, endpointType, clusterId, controllerId: -1, brokers: [] }
-      }
-      const shown = [...image.brokers.values()].filter(({ isFenced }) => includeFencedBrokers || !isFenced)
-      const brokers = shown.map(broker => {
-        const { host, port } = addressOf(broker, session, { nodeId, image })
-        return { brokerId: broker.nodeId, host, port, rack: broker.rack, isFenced: broker.isFenced }
-      })
-      const clusterAuthorizedOperations = includeClusterAuthorizedOperations
-        ? clusterOperations(access)
-        : OPERATIONS_NOT_ASKED
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        endpointType,
-        clusterId,
-        controllerId,
-        brokers,
-        clusterAuthorizedOperations
-      }
+/** Reports the broker addresses of the client's listener. */
+export function describeClusterHandler(services: Services<'nodeId' | 'image'>): HandlerOf<typeof describeClusterApi> {
+  const { nodeId, image } = services
+  return handler(describeClusterApi, (request, { session, access }) => {
+    const { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers } = request
+    const { clusterId, controllerId } = image
+    if (endpointType !== BROKER_ENDPOINT_TYPE) {
+      const error =
+        endpointType === CONTROLLER_ENDPOINT_TYPE ? Errors.UNSUPPORTED_ENDPOINT_TYPE : Errors.INVALID_REQUEST
+      const errorMessage = `endpoint type ${endpointType} is not supported: this listener is a broker endpoint (1)`
+      return { errorCode: error.code, errorMessage, endpointType, clusterId, controllerId: -1, brokers: [] }
     }
-  }
+    const listedBrokers = [...image.brokers.values()].filter(({ isFenced }) => includeFencedBrokers || !isFenced)
+    const brokers = listedBrokers.map(broker => {
+      const { host, port } = addressOf(broker, session, { nodeId, image })
+      return { brokerId: broker.nodeId, host, port, rack: broker.rack, isFenced: broker.isFenced }
+    })
+    const clusterAuthorizedOperations = includeClusterAuthorizedOperations
+      ? clusterOperations(access)
+      : OPERATIONS_OMITTED
+    return { ...NO_ERROR, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations }
+  })
 }

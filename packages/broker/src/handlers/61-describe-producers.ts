@@ -1,43 +1,33 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
 // Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
-import type { Clock } from '@streambus/base'
-import {
-  type DescribeProducersRequest,
-  type DescribeProducersResponse,
-  describeProducersApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import type { Handler } from './handler.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
+import { describeProducersApi, Errors } from '@streambus/protocol'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
-type PartitionAnswer = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
-type Partitions = Pick<PartitionSet, 'leader' | 'find'>
+type PartitionResponse = ResponseOf<typeof describeProducersApi>['topics'][number]['partitions'][number]
 
-export function describeProducersHandler(dependencies: {
-  readonly clock: Clock
-  readonly partitions: Partitions
-}): Handler<DescribeProducersRequest, DescribeProducersResponse> {
-  const { clock, partitions } = dependencies
-  return {
-    api: describeProducersApi,
-    async handle(request, { apiVersion: version, access }) {
-      const topics = await oneByOne(clock, request.topics, async ({ name, partitionIndexes }) => {
-        const isAllowed = access.isAllowed('READ', 'TOPIC', name)
-        const one = (index: number) => (isAllowed ? answer(partitions, name, index) : refused(index))
-        return { name, partitions: await oneByOne(clock, partitionIndexes, one) }
-      })
-      return encodedInTurns(clock, { response: describeProducersApi.response, version }, { throttleTimeMs: 0, topics })
-    }
-  }
+export function describeProducersHandler(
+  services: Services<'clock' | 'partitions'>
+): HandlerOf<typeof describeProducersApi> {
+  const { clock, partitions } = services
+  return handler(describeProducersApi, async (request, { apiVersion, access }) => {
+    const topics = await mapSequentially(clock, request.topics, async ({ name, partitionIndexes }) => {
+      const isAllowed = access.isAllowed('READ', 'TOPIC', name)
+      const describeIfAllowed = (index: number) =>
+        isAllowed ? describePartition(partitions, name, index) : unauthorizedResponse(index)
+      return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
+    })
+    return encodeSliced(clock, describeProducersApi, apiVersion, { throttleTimeMs: 0, topics })
+  })
 }
 
-function refused(partitionIndex: number): PartitionAnswer {
+function unauthorizedResponse(partitionIndex: number): PartitionResponse {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 
-function answer(partitions: Partitions, topic: string, partitionIndex: number): PartitionAnswer {
+function describePartition(partitions: ReplicaManager, topic: string, partitionIndex: number): PartitionResponse {
   const leader = partitions.leader(topic, partitionIndex)
   const follower = leader === 'NOT_LEADER_OR_FOLLOWER' ? partitions.find(topic, partitionIndex) : undefined
   const replica = typeof leader === 'string' ? (follower ?? leader) : leader.replica

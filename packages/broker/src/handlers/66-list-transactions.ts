@@ -1,53 +1,38 @@
 // Handles ListTransactions v0–2: lists the transactional ids of this coordinator, by state and producer. v1: by the age
 // of their last transaction. v2: by a pattern that the whole id has to match.
-import type { Clock } from '@streambus/base'
-import {
-  Errors,
-  type ListTransactionsRequest,
-  type ListTransactionsResponse,
-  listTransactionsApi
-} from '@streambus/protocol'
+import { slicedResult } from '@streambus/base/scheduling'
+import { Errors, type ListTransactionsRequest, listTransactionsApi } from '@streambus/protocol'
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
-import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
-import { slicedResult } from '../scheduling/time-slices.ts'
-import type { Handler } from './handler.ts'
-import { encodedInTurns } from './one-by-one.ts'
-import { transactionErrorOf } from './transaction-error.ts'
+import { transactionErrorOf } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, TURN_MS } from './time-slicing.ts'
 
-/** Time budget per event loop turn: matching a pattern can take half a millisecond per id. */
-const TURN_MS = 5
-
-export function listTransactionsHandler({
-  transactions,
-  clock
-}: {
-  readonly transactions: TransactionCoordinator
-  readonly clock: Clock
-}): Handler<ListTransactionsRequest, ListTransactionsResponse> {
-  return {
-    api: listTransactionsApi,
-    async handle(request, { apiVersion: version, access }) {
-      try {
-        const passes = await filterOf(request, clock.wallMs())
-        const isWanted = (each: Transaction): boolean =>
-          passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-        const found = await slicedResult(clock, chosen(await transactions.list(), isWanted), TURN_MS)
-        const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
-        const transactionStates = found.map(({ transactionalId, producerId, state }) => {
-          return { transactionalId, producerId, transactionState: state }
-        })
-        const answer = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
-        return await encodedInTurns(clock, { response: listTransactionsApi.response, version }, answer)
-      } catch (error) {
-        const errorName = transactionErrorOf(error, { isFencedKnown: true })
-        return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
-      }
+export function listTransactionsHandler(
+  services: Services<'transactions' | 'clock'>
+): HandlerOf<typeof listTransactionsApi> {
+  const { transactions, clock } = services
+  return handler(listTransactionsApi, async (request, { apiVersion, access }) => {
+    try {
+      const matchesFilters = await filterOf(request, clock.wallMs())
+      const isListed = (transaction: Transaction): boolean =>
+        matchesFilters(transaction) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', transaction.transactionalId)
+      const matches = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
+      const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
+      const transactionStates = matches.map(({ transactionalId, producerId, state }) => {
+        return { transactionalId, producerId, transactionState: state }
+      })
+      const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
+      return await encodeSliced(clock, listTransactionsApi, apiVersion, body)
+    } catch (error) {
+      const errorName = transactionErrorOf(error, { supportsProducerFenced: true })
+      return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
     }
-  }
+  })
 }
 
-/** Empty filters let everything pass. Rejects with CoordinatorError for what is no pattern. */
+/** An empty filter matches every transaction. Rejects with CoordinatorError if the pattern is invalid. */
 async function filterOf(
   { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }: ListTransactionsRequest,
   nowMs: number
@@ -58,20 +43,21 @@ async function filterOf(
   return ({ transactionalId, state, producerId, startedMs }) => {
     if (states.size > 0 && !states.has(state)) return false
     if (producerIds.size > 0 && !producerIds.has(producerId)) return false
-    // As in Kafka, also what is over counts from its beginning, and what has never begun passes.
+    // As in Kafka, a completed transaction's duration also runs until now, and an id without a transaction matches.
     if (durationFilter >= 0 && nowMs - startedMs <= durationFilter) return false
     return pattern === null || pattern.matches(transactionalId)
   }
 }
 
-function* chosen(
+/** Yields after each transaction, because matching a pattern can take half a millisecond per id. */
+function* filterInSteps(
   transactions: readonly Transaction[],
-  isWanted: (transaction: Transaction) => boolean
+  isListed: (transaction: Transaction) => boolean
 ): Generator<void, Transaction[]> {
-  const found: Transaction[] = []
+  const matches: Transaction[] = []
   for (const transaction of transactions) {
-    if (isWanted(transaction)) found.push(transaction)
+    if (isListed(transaction)) matches.push(transaction)
     yield
   }
-  return found
+  return matches
 }

@@ -1,57 +1,39 @@
-// Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: patterns,
-// and members choose their ids.
-import {
-  type ConsumerGroupHeartbeatRequest,
-  type ConsumerGroupHeartbeatResponse,
-  consumerGroupHeartbeatApi,
-  Errors
-} from '@streambus/protocol'
+// Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: regex
+// subscriptions and client-generated member ids.
+import { consumerGroupHeartbeatApi, Errors } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
-import type { Handler } from './handler.ts'
-import { memberHost } from './member-host.ts'
+import { memberHost } from '../security/session.ts'
+import { coordinatorErrorFields, GROUP_DENIED, heartbeatError, invalid, TOPIC_DENIED } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
 export function consumerGroupHeartbeatHandler({
   groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> {
-  return {
-    api: consumerGroupHeartbeatApi,
-    async handle(request, { apiVersion, clientId, session, access }) {
-      const { groupId, subscribedTopicNames, topicPartitions, ...said } = request
-      if (groupId.trim() === '') return failure(Errors.INVALID_REQUEST.code, "GroupId can't be empty.")
-      if (!access.isAllowed('READ', 'GROUP', groupId)) {
-        return failure(Errors.GROUP_AUTHORIZATION_FAILED.code, 'Group authorization failed.')
+}: Services<'groups'>): HandlerOf<typeof consumerGroupHeartbeatApi> {
+  return handler(consumerGroupHeartbeatApi, async (request, { apiVersion, clientId, session, access }) => {
+    const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
+    if (groupId.trim() === '') return heartbeatError(invalid('the group id is empty'))
+    if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
+    if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
+      return heartbeatError(TOPIC_DENIED)
+    try {
+      const { assignment, ...response } = await groups.consumerHeartbeat(groupId, {
+        ...member,
+        apiVersion,
+        clientId,
+        clientHost: memberHost(session.host),
+        subscribedTopics: subscribedTopicNames,
+        subscribedRegex: member.subscribedTopicRegex,
+        isVisible: topic => access.wouldAllow('DESCRIBE', 'TOPIC', topic),
+        owned: topicPartitions && fromList(topicPartitions)
+      })
+      return {
+        errorCode: Errors.NONE.code,
+        ...response,
+        assignment: assignment && { topicPartitions: toList(assignment) }
       }
-      if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name))) {
-        return failure(Errors.TOPIC_AUTHORIZATION_FAILED.code, 'Topic authorization failed.')
-      }
-      try {
-        const { assignment, ...answer } = await groups.consumerHeartbeat(groupId, {
-          ...said,
-          apiVersion,
-          clientId,
-          clientHost: memberHost(session.host),
-          subscribedTopics: subscribedTopicNames,
-          subscribedRegex: said.subscribedTopicRegex,
-          isVisible: topic => access.wouldAllow('DESCRIBE', 'TOPIC', topic),
-          owned: topicPartitions && fromList(topicPartitions)
-        })
-        return {
-          errorCode: Errors.NONE.code,
-          ...answer,
-          assignment: assignment && { topicPartitions: toList(assignment) }
-        }
-      } catch (error) {
-        if (!(error instanceof CoordinatorError)) throw error
-        return failure(Errors[error.errorName].code, error.message)
-      }
+    } catch (error) {
+      return heartbeatError(coordinatorErrorFields(error))
     }
-  }
-}
-
-function failure(errorCode: number, errorMessage: string) {
-  return { errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 }
+  })
 }

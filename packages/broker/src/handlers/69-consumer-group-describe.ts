@@ -1,57 +1,46 @@
-// Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: which protocol a
-// member speaks.
-import type { Clock } from '@streambus/base'
-import {
-  type ConsumerGroupDescribeRequest,
-  type ConsumerGroupDescribeResponse,
-  consumerGroupDescribeApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+// Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: the member type
+// (classic or consumer).
+import { consumerGroupDescribeApi, type ErrorName, Errors } from '@streambus/protocol'
 import type { ConsumerMemberDescription } from '../coordinator/group/describe.ts'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
-import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
-const CLASSIC = 0
-const CONSUMER = 1
-const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not authorized to describe.'
+const CLASSIC_MEMBER_TYPE = 0
+const CONSUMER_MEMBER_TYPE = 1
+const TOPICS_DENIED_MESSAGE = 'describing this group requires the Describe permission on all its assigned topics'
 
-type GroupAnswer = Input<ConsumerGroupDescribeResponse>['groups'][number]
-type MemberAnswer = GroupAnswer['members'][number]
+type GroupResponse = ResponseOf<typeof consumerGroupDescribeApi>['groups'][number]
+type MemberResponse = GroupResponse['members'][number]
 
-export function consumerGroupDescribeHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse> {
-  return {
-    api: consumerGroupDescribeApi,
-    async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const answer = async (groupId: string): Promise<GroupAnswer> => {
-        if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return noGroup(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
-        }
-        const described = await describe(groups, groupId)
-        if (described.errorCode !== Errors.NONE.code) return described
-        if (!seesTopicsOf(described, access)) return noGroup(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
-        const isAsked = includeAuthorizedOperations
-        const authorizedOperations = isAsked ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED
-        return { ...described, authorizedOperations }
+export function consumerGroupDescribeHandler(
+  services: Services<'groups' | 'clock'>
+): HandlerOf<typeof consumerGroupDescribeApi> {
+  const { groups, clock } = services
+  return handler(consumerGroupDescribeApi, async (request, { apiVersion, access }) => {
+    const { groupIds, includeAuthorizedOperations } = request
+    const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
+      if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
+        return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
       }
-      const described = await eachInTurns(clock, groupIds, answer)
-      return encodedInTurns(clock, { response: consumerGroupDescribeApi.response, version }, { groups: described })
+      const description = await describe(groups, groupId)
+      if (description.errorCode !== Errors.NONE.code) return description
+      if (!mayDescribeTopics(description, access))
+        return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', TOPICS_DENIED_MESSAGE)
+      const isRequested = includeAuthorizedOperations
+      const authorizedOperations = isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
+      return { ...description, authorizedOperations }
     }
-  }
+    const descriptions = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, consumerGroupDescribeApi, apiVersion, { groups: descriptions })
+  })
 }
 
 /** Whether the client may describe every topic in the members' current and target assignments. */
-function seesTopicsOf({ members }: GroupAnswer, access: Access): boolean {
+function mayDescribeTopics({ members }: GroupResponse, access: Access): boolean {
   if (access === OPEN_ACCESS) return true
   return members.every(({ assignment, targetAssignment }) =>
     [...assignment.topicPartitions, ...targetAssignment.topicPartitions].every(({ topicName }) =>
@@ -60,14 +49,14 @@ function seesTopicsOf({ members }: GroupAnswer, access: Access): boolean {
   )
 }
 
-async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupAnswer> {
-  if (groupId === '') return noGroup(groupId, 'INVALID_GROUP_ID', "GroupId can't be empty.")
+async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupResponse> {
+  if (groupId === '') return errorResponse(groupId, 'INVALID_GROUP_ID', 'the group id is empty')
   try {
-    const found = await groups.describeConsumer(groupId)
-    if (found === null) {
-      return noGroup(groupId, 'GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
+    const group = await groups.describeConsumer(groupId)
+    if (group === null) {
+      return errorResponse(groupId, 'GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
     }
-    const { state, epoch, assignmentEpoch, assignor, members } = found
+    const { state, epoch, assignmentEpoch, assignor, members } = group
     return {
       errorCode: Errors.NONE.code,
       groupId,
@@ -75,14 +64,14 @@ async function describe(groups: GroupCoordinator, groupId: string): Promise<Grou
       groupEpoch: epoch,
       assignmentEpoch,
       assignorName: assignor,
-      members: members.map(memberAnswer)
+      members: members.map(memberResponse)
     }
   } catch (error) {
-    return noGroup(groupId, errorNameOf(error), null)
+    return errorResponse(groupId, errorNameOf(error), null)
   }
 }
 
-function memberAnswer(member: ConsumerMemberDescription): MemberAnswer {
+function memberResponse(member: ConsumerMemberDescription): MemberResponse {
   return {
     memberId: member.memberId,
     instanceId: member.instanceId,
@@ -94,11 +83,11 @@ function memberAnswer(member: ConsumerMemberDescription): MemberAnswer {
     subscribedTopicRegex: member.subscribedRegex,
     assignment: { topicPartitions: member.assigned },
     targetAssignment: { topicPartitions: member.target },
-    memberType: member.isClassic ? CLASSIC : CONSUMER
+    memberType: member.isClassic ? CLASSIC_MEMBER_TYPE : CONSUMER_MEMBER_TYPE
   }
 }
 
-function noGroup(groupId: string, errorName: ErrorName, errorMessage: string | null): GroupAnswer {
+function errorResponse(groupId: string, errorName: ErrorName, errorMessage: string | null): GroupResponse {
   return {
     errorCode: Errors[errorName].code,
     errorMessage,

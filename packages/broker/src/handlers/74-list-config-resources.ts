@@ -1,51 +1,34 @@
 // Handles ListConfigResources v0–1: lists topics, brokers, and groups that have settings of their own. v0 lists client
 // metrics subscriptions, of which there are none; v1 any types (KIP-1142).
-import {
-  Errors,
-  type Input,
-  type ListConfigResourcesRequest,
-  type ListConfigResourcesResponse,
-  listConfigResourcesApi
-} from '@streambus/protocol'
-import type { MetadataImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { Errors, listConfigResourcesApi } from '@streambus/protocol'
 import { ResourceTypes } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
+import type { Services } from './services.ts'
 
-const KNOWN: ReadonlySet<number> = new Set(Object.values(ResourceTypes))
+const KNOWN_TYPES: ReadonlySet<number> = new Set(Object.values(ResourceTypes))
 
-type ResourceAnswer = Input<ListConfigResourcesResponse>['configResources'][number]
-
-/** Known types that this broker has no resources of are empty; unknown ones are an error, as in Kafka. */
-export function listConfigResourcesHandler(dependencies: {
-  readonly image: MetadataImage
-}): Handler<ListConfigResourcesRequest, ListConfigResourcesResponse> {
-  const { image } = dependencies
-  return {
-    api: listConfigResourcesApi,
-    handle({ resourceTypes }, { apiVersion, access }) {
-      if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, configResources: [] }
-      }
-      if (apiVersion === 0) return { errorCode: Errors.NONE.code, configResources: [] }
-      const wanted = new Set(resourceTypes.length === 0 ? KNOWN : resourceTypes)
-      for (const type of wanted) {
-        if (!KNOWN.has(type)) return { errorCode: Errors.UNSUPPORTED_VERSION.code, configResources: [] }
-      }
-      const configResources: ResourceAnswer[] = []
-      if (wanted.has(ResourceTypes.TOPIC)) {
-        for (const { name } of image.topics())
-          configResources.push({ resourceName: name, resourceType: ResourceTypes.TOPIC })
-      }
-      if (wanted.has(ResourceTypes.BROKER)) {
-        for (const id of image.brokers.keys())
-          configResources.push({ resourceName: String(id), resourceType: ResourceTypes.BROKER })
-      }
-      if (wanted.has(ResourceTypes.GROUP)) {
-        for (const name of image.configuredGroups())
-          configResources.push({ resourceName: name, resourceType: ResourceTypes.GROUP })
-      }
-      return { errorCode: Errors.NONE.code, configResources }
+/** As in Kafka, a known resource type without resources gives an empty list, and an unknown type is an error. */
+export function listConfigResourcesHandler({ image }: Services<'image'>): HandlerOf<typeof listConfigResourcesApi> {
+  return handler(listConfigResourcesApi, ({ resourceTypes }, { apiVersion, access }) => {
+    if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, configResources: [] }
     }
-  }
+    if (apiVersion === 0) return { errorCode: Errors.NONE.code, configResources: [] }
+    const requestedTypes = new Set(resourceTypes.length === 0 ? KNOWN_TYPES : resourceTypes)
+    for (const type of requestedTypes) {
+      if (!KNOWN_TYPES.has(type)) return { errorCode: Errors.UNSUPPORTED_VERSION.code, configResources: [] }
+    }
+    const resourcesOf = (resourceType: number, names: () => Iterable<string | number>) =>
+      requestedTypes.has(resourceType)
+        ? Array.from(names(), name => ({ resourceName: String(name), resourceType }))
+        : []
+    const configResources = [
+      ...resourcesOf(ResourceTypes.TOPIC, () => Array.from(image.topics(), ({ name }) => name)),
+      ...resourcesOf(ResourceTypes.BROKER, () => image.brokers.keys()),
+      ...resourcesOf(ResourceTypes.GROUP, () => image.configuredGroups())
+    ]
+    return { errorCode: Errors.NONE.code, configResources }
+  })
 }

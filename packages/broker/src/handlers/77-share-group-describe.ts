@@ -1,38 +1,26 @@
 // Handles ShareGroupDescribe v1 (KIP-932): shows the state and members of share groups.
-import type { Clock } from '@streambus/base'
-import {
-  type Input,
-  type ShareGroupDescribeRequest,
-  type ShareGroupDescribeResponse,
-  shareGroupDescribeApi
-} from '@streambus/protocol'
+import { shareGroupDescribeApi } from '@streambus/protocol'
 import { namedAssignment } from '../coordinator/group/describe.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
-import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
-import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
+import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
-const HIDDEN_TOPICS = errorFields(
+const TOPICS_DENIED_ERROR = errorFields(
   'TOPIC_AUTHORIZATION_FAILED',
   'The group is assigned topics that the client is not authorized to describe.'
 )
 
-type DescribedGroup = Input<ShareGroupDescribeResponse>['groups'][number]
+type DescribedGroup = ResponseOf<typeof shareGroupDescribeApi>['groups'][number]
 
-export function shareGroupDescribeHandler({
-  groups,
-  image,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-  readonly clock: Clock
-}): Handler<ShareGroupDescribeRequest, ShareGroupDescribeResponse> {
+export function shareGroupDescribeHandler(
+  services: Services<'groups' | 'image' | 'clock'>
+): HandlerOf<typeof shareGroupDescribeApi> {
+  const { groups, image, clock } = services
   const describe = async (groupId: string, access: Access, withOperations: boolean): Promise<DescribedGroup> => {
-    if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return failure(groupId, GROUP_DENIED)
+    if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return errorResponse(groupId, GROUP_DENIED)
     const { state, epoch, assignor, ...group } = await groups.share.describe(groupId)
     const members = group.members.map(member => {
       const { memberId, rackId, memberEpoch, clientId, clientHost, subscribedTopics: subscribedTopicNames } = member
@@ -41,7 +29,7 @@ export function shareGroupDescribeHandler({
     })
     const topics = members.flatMap(({ assignment }) => assignment.topicPartitions)
     if (topics.some(({ topicName }) => !access.wouldAllow('DESCRIBE', 'TOPIC', topicName))) {
-      return failure(groupId, HIDDEN_TOPICS)
+      return errorResponse(groupId, TOPICS_DENIED_ERROR)
     }
     return {
       ...NO_ERROR,
@@ -51,22 +39,20 @@ export function shareGroupDescribeHandler({
       assignmentEpoch: epoch,
       assignorName: assignor,
       members,
-      authorizedOperations: withOperations ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED
+      authorizedOperations: withOperations ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
     }
   }
-  return {
-    api: shareGroupDescribeApi,
-    async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const described = await eachInTurns(clock, groupIds, groupId =>
-        describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
-          failure(groupId, coordinatorErrorFields(error))
-        )
+  return handler(shareGroupDescribeApi, async (request, { apiVersion, access }) => {
+    const { groupIds, includeAuthorizedOperations } = request
+    const descriptions = await mapConcurrently(clock, groupIds, groupId =>
+      describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
+        errorResponse(groupId, coordinatorErrorFields(error))
       )
-      return encodedInTurns(clock, { response: shareGroupDescribeApi.response, version }, { groups: described })
-    }
-  }
+    )
+    return encodeSliced(clock, shareGroupDescribeApi, apiVersion, { groups: descriptions })
+  })
 }
 
-function failure(groupId: string, error: ErrorFields): DescribedGroup {
+function errorResponse(groupId: string, error: ErrorFields): DescribedGroup {
   return { ...error, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
 }

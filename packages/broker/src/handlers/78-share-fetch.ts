@@ -1,51 +1,46 @@
 // Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
 // differ here because a response never exceeds its record limit, and renewals (KIP-1222).
-import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
-import type { SharePartitionId } from '../inter-broker/share-state.ts'
+import { type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
+import type { SharePartitionId } from '../rpc/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
-import type { Handler } from './handler.ts'
-import { ShareFetchCall, type ShareFetchDependencies } from './share/share-fetch-call.ts'
+import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
+import { ShareFetchCall } from './share/share-fetch-call.ts'
 import {
   acknowledgeAll,
-  codeOf,
   errorResponse,
   NO_LEADER,
   type ShareRequest,
+  type ShareServices,
+  shareErrorFields,
   shareResponse
 } from './share/share-request.ts'
 import { partitionKey, ShareSession } from './share/share-session.ts'
 import { OPEN_EPOCH } from './share/share-sessions.ts'
 
-/** The longest that a response waits to keep a client without a session from retrying in a tight loop. */
+/** Maximum delay of a SHARE_SESSION_LIMIT_REACHED response. The delay keeps clients from retrying in a tight loop. */
 const LIMIT_WAIT_MS_MAX = 5_000
 const NO_RECORDS: Buffer = Buffer.alloc(0)
 
-type Response = Input<ShareFetchResponse>
+type Response = ResponseOf<typeof shareFetchApi>
 type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
-type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
-export function shareFetchHandler(
-  dependencies: ShareFetchDependencies
-): Handler<ShareFetchRequest, ShareFetchResponse> {
-  return {
-    api: shareFetchApi,
-    // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
-    pipelined: true,
-    handle(request, context) {
-      const session = renewalProblem(request) ?? dependencies.shareSessions.forFetch(request, context)
-      if (session instanceof ShareSession) return respond(dependencies, { request, context, session })
-      const response = errorResponse(session)
-      if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
-      const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
-      return new Promise(resolve => {
-        dependencies.clock.after(waitMs, () => {
-          // A deliberate wait must not count as a slow request.
-          context.unpark()
-          resolve(response)
-        })
+export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
+  // Pipelined: the session's next request ends this request's wait, so that an acknowledgement is not delayed.
+  return pipelinedHandler(shareFetchApi, (request, context) => {
+    const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
+    if (session instanceof ShareSession) return respond(services, { request, context, session })
+    const response = errorResponse(session)
+    if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
+    const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
+    return new Promise(resolve => {
+      services.clock.after(waitMs, () => {
+        // A deliberate wait must not count as a slow request.
+        context.unpark()
+        resolve(response)
       })
-    }
-  }
+    })
+  })
 }
 
 function renewalProblem(request: ShareFetchRequest): ShareError | null {
@@ -54,36 +49,37 @@ function renewalProblem(request: ShareFetchRequest): ShareError | null {
   return invalidRequest('with IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0')
 }
 
-async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
+async function respond(services: ShareServices, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
   const { request, session } = call
-  const partitions = new Map<string, readonly [string, Draft]>()
-  const responseOf = (id: SharePartitionId): Draft => {
+  const partitions = new Map<string, readonly [string, MutablePartitionResponse]>()
+  const responseOf = (id: SharePartitionId): MutablePartitionResponse => {
     const entry = partitions.get(partitionKey(id)) ?? [id.topicId, emptyResponse(id.partition)]
     partitions.set(partitionKey(id), entry)
     return entry[1]
   }
   if (request.shareSessionEpoch === OPEN_EPOCH) for (const { id } of session.partitions()) responseOf(id)
-  const [acknowledged, fetched] = await Promise.all([
-    acknowledgeAll(dependencies, call),
-    new ShareFetchCall(dependencies, call).run()
+  const [ackResults, fetchResults] = await Promise.all([
+    acknowledgeAll(services, call),
+    new ShareFetchCall(services, call).run()
   ])
-  for (const { id, error } of acknowledged) {
+  for (const { id, error } of ackResults) {
     const response = responseOf(id)
     if (error === null) continue
-    const { errorCode, errorMessage } = codeOf(error)
+    const { errorCode, errorMessage } = shareErrorFields(error)
     Object.assign(response, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage })
   }
-  for (const { id, result } of fetched) {
-    const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
+  for (const { id, result } of fetchResults) {
+    const fields =
+      'errorName' in result ? shareErrorFields(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
-  return shareResponse(dependencies, call, partitions.values())
+  return shareResponse(services, call, partitions.values())
 }
 
-function emptyResponse(partitionIndex: number): Draft {
+function emptyResponse(partitionIndex: number): MutablePartitionResponse {
   return {
     partitionIndex,
-    ...codeOf(null),
+    ...shareErrorFields(null),
     acknowledgeErrorCode: 0,
     acknowledgeErrorMessage: null,
     currentLeader: NO_LEADER,

@@ -1,7 +1,22 @@
-// Interface through which request handlers read and check settings.
-import type { DescribedSetting } from '../config/describe.ts'
-import type { TopicImage } from '../metadata/image.ts'
+// Describes and validates the current settings for the requests that show or change them.
+import {
+  type DescribedSetting,
+  describeBroker,
+  describeGroup,
+  describeTopic,
+  describeTopicDefaults,
+  overridesProblem
+} from '../config/describe.ts'
+import { ConfigSource, dynamicLayers, effectiveValues } from '../config/dynamic.ts'
+import { groupConfigsProblem, groupValue } from '../config/group.ts'
+import type { DynamicLayers } from '../config/listener-settings.ts'
+import type { Config } from '../config/load.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { acceptsDeadLetters } from '../config/topic.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigResource } from '../metadata/records.ts'
+import { nameProblem } from '../metadata/topic-names.ts'
 
 /** Kafka's `ConfigType` code of strings. */
 export const STRING_TYPE = 2
@@ -9,38 +24,112 @@ export const STRING_TYPE = 2
 /** Kafka's `ConfigType` code of lists, the only type that can be appended to. */
 export const LIST_TYPE = 7
 
-/** What the admin handlers need to know of settings: every key there is, and what may be set. */
+/** Describes and validates settings. `overrides` are the dynamic settings that are stored for a resource. */
 export interface ConfigCatalogue {
-  /** Every topic setting, in force for a topic with these settings of its own. `topic`: for computed defaults. */
-  describeTopic(own: ReadonlyMap<string, string>, topic?: TopicImage): readonly DescribedSetting[]
+  /** The effective value of every topic setting. `topic` is needed for computed defaults. */
+  describeTopic(overrides: ReadonlyMap<string, string>, topic?: TopicImage): readonly DescribedSetting[]
   /** Every setting of this broker. */
   describeBroker(): readonly DescribedSetting[]
-  /** Every setting that a group may have of its own, in force for one with these. */
-  describeGroup(own: ReadonlyMap<string, string>): readonly DescribedSetting[]
+  /** The effective value of every group setting. */
+  describeGroup(overrides: ReadonlyMap<string, string>): readonly DescribedSetting[]
   /**
-   * Why a topic, a broker or a group cannot have exactly these settings of its own; null when it can. Names key, value
-   * and what is allowed. Unknown keys and, for brokers, keys that are read only at start are problems. `changes`: the
-   * entries of `own` that are being set; default: all.
+   * Validates the complete overrides of a resource, and returns null or a message with the key, its value and the
+   * allowed values. Unknown keys and static broker settings are invalid. `changes` are the overrides that are being
+   * set, by default all.
    */
   problem(
     resource: ConfigResource,
-    own: ReadonlyMap<string, string>,
+    overrides: ReadonlyMap<string, string>,
     changes?: ReadonlyMap<string, string>
   ): string | null
 }
 
-/** Every setting of a resource that has these of its own. */
-export function rowsOf(
+/** Describes every setting of a resource. */
+export function describeSettings(
   configs: ConfigCatalogue,
   resource: ConfigResource,
-  own: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
   switch (resource) {
     case 'topic':
-      return configs.describeTopic(own)
+      return configs.describeTopic(overrides)
     case 'group':
-      return configs.describeGroup(own)
+      return configs.describeGroup(overrides)
     case 'broker':
       return configs.describeBroker()
   }
+}
+
+/** Describes and validates settings for the admin APIs: the static configuration, overridden by the image. */
+export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
+  const { config, image } = options
+  const layers = (): DynamicLayers => dynamicLayers(config, image)
+  let cachedLayers = layers()
+  let defaults = describeTopicDefaults(config, cachedLayers)
+  // A change of dynamic settings replaces the maps of the image; until then all topics share one description.
+  const topicDefaults = (): readonly DescribedSetting[] => {
+    const currentLayers = layers()
+    if (currentLayers.broker === cachedLayers.broker && currentLayers.clusterDefault === cachedLayers.clusterDefault)
+      return defaults
+    cachedLayers = currentLayers
+    defaults = describeTopicDefaults(config, currentLayers)
+    return defaults
+  }
+  /** The default of min.insync.replicas depends on the topic's replication factor. */
+  const defaultsOf = (topic: TopicImage): readonly DescribedSetting[] =>
+    topicDefaults().map(row => (row.name === MIN_IN_SYNC ? inheritedMinInSync(row, topic) : row))
+  return {
+    describeTopic: (overrides, topic) =>
+      describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), overrides),
+    describeBroker: () => describeBroker(config, layers()),
+    describeGroup: overrides => describeGroup(config, layers(), overrides),
+    problem(resource, overrides, changes = overrides) {
+      if (resource !== 'group') return overridesProblem(resource, overrides)
+      const broker = effectiveValues(config, layers())
+      return groupConfigsProblem(overrides, broker) ?? deadLetterSettingProblem(changes, broker, image)
+    }
+  }
+}
+
+/** Describes the min.insync.replicas that a topic inherits. `row` describes the broker's setting. */
+function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
+  const brokerValue = row.source === ConfigSource.default ? null : Number(row.value)
+  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, brokerValue) : brokerValue
+  const replicationFactor = topic.partitions.reduce(
+    (count, partition) => Math.max(count, replicationFactorOf(partition)),
+    0
+  )
+  const value = String(setting ?? defaultMinInSync(replicationFactor))
+  const source = ConfigSource.default
+  return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
+}
+
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+const DEAD_LETTER_PREFIX = 'errors.deadletterqueue.topic.name.prefix'
+
+/**
+ * Validates a group's dead-letter topic only if it is in `changes`, so that a later change of the topic or the prefix
+ * does not block the group's other settings. The topic need not exist yet.
+ */
+function deadLetterSettingProblem(
+  changes: ReadonlyMap<string, string>,
+  broker: ConfigValues,
+  image: Pick<MetadataImage, 'topicByName'>
+): string | null {
+  const name = groupValue(DEAD_LETTER_TOPIC, changes, broker)
+  const problem =
+    name === '' ? null : (nameProblem(name) ?? deadLetterTopicProblem(name, broker[DEAD_LETTER_PREFIX], image))
+  return problem === null ? null : `${DEAD_LETTER_TOPIC} is "${name}": ${problem}`
+}
+
+function deadLetterTopicProblem(
+  name: string,
+  prefix: string,
+  image: Pick<MetadataImage, 'topicByName'>
+): string | null {
+  if (name.startsWith('__')) return 'names that begin with "__" are reserved for internal topics'
+  if (!name.startsWith(prefix)) return `must begin with "${prefix}" (${DEAD_LETTER_PREFIX})`
+  const topic = image.topicByName(name)
+  if (topic === undefined || acceptsDeadLetters(topic.configs)) return null
+  return 'that topic does not accept dead letters; set errors.deadletterqueue.group.enable=true on it first'
 }

@@ -1,16 +1,18 @@
 // Finds out which topic, group or broker a request to show or change settings refers to.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { Refusal } from '../controller/controller.ts'
+import type { ApiError } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { errorFields, invalid } from './errors.ts'
 
 /** Kafka's `ConfigResource.Type` codes. */
 export const ResourceTypes = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const
 
-/** What a request names: a topic, a group, this broker, or with the empty name the defaults of all brokers. */
+/** The resource that a request names: a topic, a group or this broker. Broker "" is the cluster-wide default. */
 export interface ConfigTarget {
   readonly resource: ConfigResource
   readonly name: string
@@ -25,16 +27,16 @@ export interface ResolveOptions {
   readonly image: MetadataImage
   readonly nodeId: number
   readonly access: Access
-  /** What the client wants to do with the settings. */
+  /** The operation to authorize. */
   readonly operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS'
 }
 
-/** The resource that a request means, or why this broker cannot serve it. */
-export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | Refusal {
+/** Resolves and authorizes the requested resource. Returns an error if this broker cannot serve it. */
+export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | ApiError {
   const { resourceType, resourceName: name } = request
   const { image, nodeId } = options
-  const denied = notAllowed(request, options)
-  if (denied !== null) return denied
+  const denial = authorizationError(request, options)
+  if (denial !== null) return denial
   if (resourceType === ResourceTypes.TOPIC) {
     if (image.topicByName(name) !== undefined) return { resource: 'topic', name }
     if (name === '') return invalid('a topic name is required: topics have no default resource')
@@ -53,45 +55,38 @@ export function resolveResource(request: NamedResource, options: ResolveOptions)
   return invalid(`resource type ${resourceType} is not supported; only topics (2), brokers (4) and groups (32) are`)
 }
 
-/** Settings of brokers and of what is not listed belong to the cluster. */
-const RIGHTS: ReadonlyMap<number, { readonly type: 'TOPIC' | 'GROUP'; readonly error: ErrorName }> = new Map([
+/** The ACL resource type for each config resource type. All other types are authorized on the cluster. */
+const ACL_RESOURCES: ReadonlyMap<number, { readonly type: 'TOPIC' | 'GROUP'; readonly error: ErrorName }> = new Map([
   [ResourceTypes.TOPIC, { type: 'TOPIC', error: 'TOPIC_AUTHORIZATION_FAILED' }],
   [ResourceTypes.GROUP, { type: 'GROUP', error: 'GROUP_AUTHORIZATION_FAILED' }]
 ])
 
-/** Asked before anybody looks for the resource: a refusal does not tell whether it exists. */
-function notAllowed(
+/** Runs before the resource is looked up, so that a denial does not reveal whether it exists. */
+function authorizationError(
   { resourceType, resourceName }: NamedResource,
   { access, operation }: ResolveOptions
-): Refusal | null {
-  const right = RIGHTS.get(resourceType)
+): ApiError | null {
+  const acl = ACL_RESOURCES.get(resourceType)
   const isAllowed =
-    right === undefined
+    acl === undefined
       ? access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)
-      : access.isAllowed(operation, right.type, resourceName)
+      : access.isAllowed(operation, acl.type, resourceName)
   if (isAllowed) return null
-  return {
-    errorCode: Errors[right?.error ?? 'CLUSTER_AUTHORIZATION_FAILED'].code,
-    errorMessage: 'Authorization failed.'
-  }
+  return errorFields(acl?.error ?? 'CLUSTER_AUTHORIZATION_FAILED', 'Authorization failed.')
 }
 
-/** The same for requests that change: there each resource may appear once, or the outcome would depend on order. */
+/** The keys of the resources that appear more than once. The result of altering them would depend on the order. */
 export function repeatedResources(resources: readonly NamedResource[]): ReadonlySet<string> {
-  const seen = new Set<string>()
-  const repeated = new Set<string>()
+  const seenKeys = new Set<string>()
+  const duplicateKeys = new Set<string>()
   for (const resource of resources) {
     const key = resourceKey(resource)
-    if (seen.has(key)) repeated.add(key)
-    seen.add(key)
+    if (seenKeys.has(key)) duplicateKeys.add(key)
+    seenKeys.add(key)
   }
-  return repeated
+  return duplicateKeys
 }
 
 export function resourceKey({ resourceType, resourceName }: NamedResource): string {
   return `${resourceType}/${resourceName}`
-}
-
-export function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }

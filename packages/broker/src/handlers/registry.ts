@@ -10,7 +10,7 @@ export interface AdvertisedRange {
   readonly maxVersion: number
 }
 
-/** The explicit list of what this broker answers. ApiVersions reads from here and nowhere else, so it cannot lie. */
+/** The APIs that this broker serves. ApiVersions advertises exactly these. */
 export class HandlerRegistry {
   readonly #byKey: (AnyHandler | undefined)[] = Array.from({ length: API_KEY_MAX + 1 })
 
@@ -34,10 +34,6 @@ export class HandlerRegistry {
 
   /** Advertised ranges in key order. */
   ranges(): readonly AdvertisedRange[] {
-    return this.#byKey.flatMap(handler => {
-      if (handler === undefined) return []
-      const { key, versions } = handler.api
-      return [{ apiKey: key, minVersion: versions.min, maxVersion: versions.max }]
-    })
+    return this.apis().map(({ key, versions }) => ({ apiKey: key, minVersion: versions.min, maxVersion: versions.max }))
   }
 }

@@ -2,8 +2,8 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { Commands } from '../controller/controller.ts'
 import { changeRemoteLogs, type RemoteChange } from '../controller/remote-commands.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { Replica } from '../partition/replica.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { Replica } from '../replica/replica.ts'
 
 export type TrimController = Pick<Commands, 'image' | 'execute' | 'applied'>
 
@@ -24,9 +24,9 @@ export async function trimRemoteLogs(
   const results = await changeRemoteLogs(controller, changes)
   await controller.applied()
   const errors = new Map<Leadership, ErrorName>()
-  for (const [at, leader] of [...offsets.keys()].entries()) {
+  for (const [position, leader] of [...offsets.keys()].entries()) {
     if ('errorCode' in results) errors.set(leader, 'REQUEST_TIMED_OUT')
-    else if (results[at] !== 'NONE') errors.set(leader, 'NOT_LEADER_OR_FOLLOWER')
+    else if (results[position] !== 'NONE') errors.set(leader, 'NOT_LEADER_OR_FOLLOWER')
   }
   return errors
 }

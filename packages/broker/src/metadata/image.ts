@@ -1,14 +1,14 @@
 // The current state of the cluster's metadata, built by applying the metadata records in order.
+
+import { RuleSet } from '@streambus/admin/acl'
 import { assert, unreachable } from '@streambus/base'
-import { RuleSet } from '../security/acl/rule-set.ts'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
-import { DeletedTopics } from './deleted-topics.ts'
-import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'
+import type { BrokerInfo, BrokerState, ConfigResource, Endpoint, MetadataRecord, PartitionImage } from './records.ts'
 import { RemoteTable } from './remote-table.ts'
 import { collisionKey } from './topic-names.ts'
 
-export type { PartitionImage }
+export type { BrokerInfo, BrokerState, Endpoint, PartitionImage }
 
 export interface TopicImage {
   readonly name: string
@@ -17,35 +17,8 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** The topic's own settings, without the broker's defaults. */
   readonly configs: ReadonlyMap<string, string>
-  /** Settings that the controller stored as defaults; they follow the replication factor. Undefined: none. */
+  /** The settings that the controller stored as defaults, if any. Their values depend on the replication factor. */
   readonly automatic?: ReadonlySet<string>
-}
-
-/** Whether a broker may lead partitions and count among their replicas. */
-export interface BrokerState {
-  /** Its session has timed out, or its process is known to have exited. */
-  readonly isFenced: boolean
-  /** It is in controlled shutdown, so its leaderships move to other brokers. */
-  readonly isStopping: boolean
-  /** One of its disks is full, so elections prefer other ISR members. Undefined: false. */
-  readonly isFull?: boolean
-}
-
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
-}
-
-/** `host` and `port` are those of the first listener. */
-export interface BrokerInfo extends Endpoint {
-  readonly nodeId: number
-  /** By the name of the listener. Undefined: written before this was recorded. */
-  readonly endpoints?: Readonly<Record<string, Endpoint>>
-  readonly rack: string | null
-  /** The highest inter-broker protocol version of its release. Undefined: 0. */
-  readonly maxVersion?: number
-  /** Its release stores the broker epoch in the clean shutdown marker. Undefined: false. */
-  readonly hasEpochMarker?: boolean
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
@@ -75,7 +48,7 @@ export interface MetadataImage {
   readonly remote: RemoteTable
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
-  /** True only with evidence: false for an id that is unknown, or was deleted too long ago. */
+  /** Whether the topic is known to be deleted. False for an id that is unknown, or was deleted too long ago. */
   wasDeleted(topicId: string): boolean
   topics(): Iterable<TopicImage>
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>
@@ -85,6 +58,8 @@ export interface MetadataImage {
   records(): MetadataRecord[]
 }
 
+/** Limits the deleted topic ids in a snapshot to 230 kB. Directories of topics deleted earlier are quarantined. */
+export const DELETED_TOPICS_MAX = 10_000
 const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
@@ -114,8 +89,9 @@ export class MetadataState implements MetadataImage {
   readonly remote = new RemoteTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
-  readonly #deleted = new DeletedTopics()
-  readonly #nameByKey = new Map<string, string>()
+  /** The ids of deleted topics, oldest first, as evidence for a broker that was down during the deletion. */
+  readonly #deletedTopicIds = new Set<string>()
+  readonly #nameByCollisionKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
   /** Topics copied since the last `publish`. No reader has seen them, so they may be edited in place. */
@@ -135,7 +111,7 @@ export class MetadataState implements MetadataImage {
   }
 
   wasDeleted(topicId: string): boolean {
-    return this.#deleted.has(topicId) && !this.#nameById.has(topicId)
+    return this.#deletedTopicIds.has(topicId) && !this.#nameById.has(topicId)
   }
 
   topics(): Iterable<TopicImage> {
@@ -144,7 +120,7 @@ export class MetadataState implements MetadataImage {
 
   /** The topic whose name has this collision key, if any. */
   collidingTopic(key: string): string | undefined {
-    return this.#nameByKey.get(key)
+    return this.#nameByCollisionKey.get(key)
   }
 
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string> {
@@ -159,15 +135,15 @@ export class MetadataState implements MetadataImage {
 
   /** Applies one batch. Returns the names of the topics that changed or inherit a changed setting. */
   applyAll(records: Iterable<MetadataRecord>): ReadonlySet<string> {
-    const changed = new Set<string>()
+    const changedTopics = new Set<string>()
     for (const record of records) {
       const topic = this.apply(record)
-      if (topic !== null) changed.add(topic)
+      if (topic !== null) changedTopics.add(topic)
       if (!isInheritable(record)) continue
-      for (const name of this.#byName.keys()) changed.add(name)
+      for (const name of this.#byName.keys()) changedTopics.add(name)
     }
     this.publish()
-    return changed
+    return changedTopics
   }
 
   /** Freezes the current topic images. Until this is called, the next `apply` may edit them in place. */
@@ -180,9 +156,9 @@ export class MetadataState implements MetadataImage {
    */
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    const { ids: deletedTopicIds } = this.#deleted
-    const deleted = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
-    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deleted })
+    const deletedTopicIds = [...this.#deletedTopicIds]
+    const deletionFields = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
+    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deletionFields })
     if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
     const brokers = [...this.brokers.values()]
     for (const { isFenced: _, isStopping: __, isFull: ___, ...broker } of brokers) {
@@ -192,8 +168,8 @@ export class MetadataState implements MetadataImage {
       records.push({ type: 'broker-removed', nodeId: NO_BROKER, epoch: this.lastBrokerEpoch })
     }
     // Applying a registration sets `controllerId`, so the current controller's registration is repeated last.
-    const last = records.findLast(record => record.type === 'broker' && record.nodeId === this.controllerId)
-    if (last !== undefined) records.push(last)
+    const controllerRecord = records.findLast(record => record.type === 'broker' && record.nodeId === this.controllerId)
+    if (controllerRecord !== undefined) records.push(controllerRecord)
     for (const { nodeId, isFenced, isStopping, isFull = false } of brokers.toSorted(
       (a, b) => this.#rankOf(a) - this.#rankOf(b)
     )) {
@@ -229,8 +205,8 @@ export class MetadataState implements MetadataImage {
     const tables = [
       this.#byName,
       this.#nameById,
-      this.#nameByKey,
-      this.#deleted,
+      this.#nameByCollisionKey,
+      this.#deletedTopicIds,
       this.#drafts,
       this.#brokerConfigs,
       this.#groupConfigs
@@ -245,7 +221,7 @@ export class MetadataState implements MetadataImage {
     switch (record.type) {
       case 'cluster':
         this.clusterId = record.clusterId
-        for (const id of record.deletedTopicIds ?? []) this.#deleted.add(id)
+        for (const id of record.deletedTopicIds ?? []) this.#rememberDeleted(id)
         return null
       case 'protocol-version':
         this.protocolVersion = record.version
@@ -301,7 +277,7 @@ export class MetadataState implements MetadataImage {
     assert(!this.#byName.has(name), 'a topic name is free before it is used again')
     this.#setDraft({ name, id, partitions: [], configs: new Map(), automatic: new Set() })
     this.#nameById.set(id, name)
-    this.#nameByKey.set(collisionKey(name), name)
+    this.#nameByCollisionKey.set(collisionKey(name), name)
     this.topicsVersion++
     return name
   }
@@ -312,8 +288,8 @@ export class MetadataState implements MetadataImage {
   }
 
   #draft(topic: TopicImage): TopicDraft {
-    const present = this.#drafts.get(topic.name)
-    if (present !== undefined) return present
+    const existingDraft = this.#drafts.get(topic.name)
+    if (existingDraft !== undefined) return existingDraft
     const { partitions, configs, automatic } = topic
     const copies = { partitions: [...partitions], configs: new Map(configs), automatic: new Set(automatic) }
     const draft = { ...topic, ...copies }
@@ -321,7 +297,7 @@ export class MetadataState implements MetadataImage {
     return draft
   }
 
-  /** An unclean start may have lost an unsynced tail: a new epoch lets clients notice (KIP-320). */
+  /** After an unclean shutdown, bumps the broker's leader epochs so that clients detect lost records (KIP-320). */
   #register(record: Extract<MetadataRecord, { type: 'broker' }>): void {
     const { type: _, isClean, ...broker } = record
     const { nodeId } = broker
@@ -351,9 +327,9 @@ export class MetadataState implements MetadataImage {
     if (nodeId === this.controllerId && (isFenced || isStopping)) this.#findController(nodeId)
   }
 
-  #findController(otherwise: number): void {
-    const available = [...this.brokers.values()].find(each => !each.isFenced && !each.isStopping)
-    this.controllerId = available?.nodeId ?? otherwise
+  #findController(fallbackId: number): void {
+    const liveBroker = [...this.brokers.values()].find(each => !each.isFenced && !each.isStopping)
+    this.controllerId = liveBroker?.nodeId ?? fallbackId
   }
 
   #setPartition(record: Extract<MetadataRecord, { type: 'partition' }>): string {
@@ -384,11 +360,18 @@ export class MetadataState implements MetadataImage {
     this.#byName.delete(topic.name)
     this.#drafts.delete(topic.name)
     this.#nameById.delete(topicId)
-    this.#deleted.add(topicId)
+    this.#rememberDeleted(topicId)
     this.remote.removeTopic(topicId)
-    this.#nameByKey.delete(collisionKey(topic.name))
+    this.#nameByCollisionKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name
+  }
+
+  #rememberDeleted(topicId: string): void {
+    this.#deletedTopicIds.add(topicId)
+    const [oldestId] = this.#deletedTopicIds
+    if (this.#deletedTopicIds.size > DELETED_TOPICS_MAX && oldestId !== undefined)
+      this.#deletedTopicIds.delete(oldestId)
   }
 
   #setConfig(record: Extract<MetadataRecord, { type: 'config' }>): string | null {
@@ -435,4 +418,14 @@ function isInheritable(record: MetadataRecord): boolean {
 function setOrDelete(configs: Map<string, string>, key: string, value: string | null): void {
   if (value === null) configs.delete(key)
   else configs.set(key, value)
+}
+
+/** Returns the directory id for a broker's next new replica; '' leaves the choice to that broker. */
+export type Placement = (nodeId: number) => string
+
+/** The directory in which a broker has found or created a replica. */
+export interface DirectoryAssignment {
+  readonly topicId: string
+  readonly index: number
+  readonly directoryId: string
 }

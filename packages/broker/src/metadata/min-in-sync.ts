@@ -3,11 +3,12 @@ import type { PartitionImage, TopicImage } from './image.ts'
 
 export const MIN_IN_SYNC = 'min.insync.replicas'
 /** From this replication factor on the default is 2: one disk may be lost, and one broker may be down. */
-const REPLICAS_FOR_TWO = 3
+const REPLICAS_FOR_MIN_ISR_2 = 3
 
 /** The configured min.insync.replicas; null: it is not set anywhere, so the replication factor decides. */
 export type MinInSyncSetting = number | null
 
+type TopicConfigs = Pick<TopicImage, 'configs' | 'automatic'>
 type Assignment = Pick<PartitionImage, 'replicas' | 'adding'>
 
 /** Replicas that a reassignment is adding do not count, or writes would stop until they have caught up. */
@@ -16,7 +17,7 @@ export function replicationFactorOf({ replicas, adding }: Assignment): number {
 }
 
 export function defaultMinInSync(replicationFactor: number): number {
-  return replicationFactor < REPLICAS_FOR_TWO ? 1 : 2
+  return replicationFactor < REPLICAS_FOR_MIN_ISR_2 ? 1 : 2
 }
 
 /** The smallest ISR with which the partition commits records. As in Kafka 4, it is capped at the replication factor. */
@@ -26,29 +27,26 @@ export function effectiveMinInSync(setting: MinInSyncSetting, partition: Assignm
 }
 
 /**
- * The setting of a topic on a broker whose own setting is `ofBroker`. A default that is stored for older brokers (see
- * MinInSyncPolicy) is a lower bound: the controller may rely on it.
+ * The setting of a topic on a broker whose own setting is `brokerSetting`. A default that is stored for older brokers
+ * (see MinInSyncPolicy) is a lower bound: the controller may rely on it.
  */
 export function minInSyncOfTopic(
-  { configs, automatic }: Pick<TopicImage, 'configs' | 'automatic'>,
-  ofBroker: MinInSyncSetting
+  { configs, automatic }: TopicConfigs,
+  brokerSetting: MinInSyncSetting
 ): MinInSyncSetting {
-  const own = parseMinInSync(configs.get(MIN_IN_SYNC))
-  if (own === null) return ofBroker
-  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(own, ofBroker ?? own) : own
+  const topicSetting = parseMinInSync(configs.get(MIN_IN_SYNC))
+  if (topicSetting === null) return brokerSetting
+  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(topicSetting, brokerSetting ?? topicSetting) : topicSetting
 }
 
-/** Like every stored setting, one that cannot be parsed counts as not set. */
+/** Returns null for a missing or unparsable value. As with every stored setting, both count as unset. */
 export function parseMinInSync(text: string | null | undefined): MinInSyncSetting {
   const value = Number(text ?? Number.NaN)
   return Number.isInteger(value) && value >= 1 ? value : null
 }
 
 /** The settings that a user has set on the topic, without stored defaults. */
-export function explicitConfigs({
-  configs,
-  automatic
-}: Pick<TopicImage, 'configs' | 'automatic'>): ReadonlyMap<string, string> {
+export function explicitConfigs({ configs, automatic }: TopicConfigs): ReadonlyMap<string, string> {
   if (automatic === undefined || automatic.size === 0) return configs
   return new Map([...configs].filter(([key]) => !automatic.has(key)))
 }

@@ -1,8 +1,10 @@
 // The metadata record types and their encoding. The msgpackr entry points used here have no native addon, so the
 // `streambus` package can bundle them and needs no install script.
+
+import type { AclRule } from '@streambus/admin/acl'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
-import type { Shape } from '../inter-broker/shape.ts'
+import type { Shape } from '../rpc/shape.ts'
 import {
   isRecordType,
   LATEST_VERSION,
@@ -10,17 +12,17 @@ import {
   metadataRecord,
   RECORDS,
   SUBJECT_ACL_VERSION
-} from '../inter-broker/table.ts'
-import type { AclRule } from '../security/acl/rule.ts'
+} from '../rpc/table.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
 import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'
 
 export interface PartitionImage {
   readonly index: number
-  /** −1: none. */
+  /** The leader's broker id, or −1 if there is no leader. */
   readonly leader: number
   readonly leaderEpoch: number
+  /** Increases with every change of the partition's state. */
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
@@ -31,7 +33,7 @@ export interface PartitionImage {
   /** The last leader epoch that began with an unclean election. Undefined: none. */
   readonly uncleanEpoch?: number
   /**
-   * Where the winner's log ended at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
+   * The new leader's log end at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
    * an election that does not record the end, as by an older controller, leaves the previous value in place.
    */
   readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
@@ -47,6 +49,33 @@ export interface PartitionImage {
   readonly directories?: readonly string[]
 }
 
+/** Whether a broker may lead partitions and count among their replicas. */
+export interface BrokerState {
+  /** The broker's session has timed out, or its process is known to have exited. */
+  readonly isFenced: boolean
+  /** The broker is in controlled shutdown, so its leaderships move to other brokers. */
+  readonly isStopping: boolean
+  /** One of the broker's disks is full, so elections prefer other ISR members. Undefined: false. */
+  readonly isFull?: boolean
+}
+
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** `host` and `port` are those of the first listener. */
+export interface BrokerInfo extends Endpoint {
+  readonly nodeId: number
+  /** The endpoints by listener name. Undefined in registrations of earlier releases. */
+  readonly endpoints?: Readonly<Record<string, Endpoint>>
+  readonly rack: string | null
+  /** The highest inter-broker protocol version of the broker's release. Undefined: 0. */
+  readonly maxVersion?: number
+  /** The broker's release stores the broker epoch in the clean shutdown marker. Undefined: false. */
+  readonly hasEpochMarker?: boolean
+}
+
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
   /** `deletedTopicIds`: in snapshots only, oldest first. */
@@ -54,28 +83,9 @@ export type MetadataRecord =
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number }
   /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */
-  | {
-      readonly type: 'broker'
-      readonly nodeId: number
-      readonly host: string
-      readonly port: number
-      readonly rack: string | null
-      /** See BrokerInfo. */
-      readonly endpoints?: Readonly<Record<string, { readonly host: string; readonly port: number }>>
-      readonly isClean: boolean
-      /** See RegisteredBroker. */
-      readonly epoch?: number
-      readonly maxVersion?: number
-      readonly hasEpochMarker?: boolean
-    }
-  /** See BrokerState. A registration resets all these flags. */
-  | {
-      readonly type: 'broker-state'
-      readonly nodeId: number
-      readonly isFenced: boolean
-      readonly isStopping: boolean
-      readonly isFull?: boolean
-    }
+  | ({ readonly type: 'broker'; readonly isClean: boolean; readonly epoch?: number } & BrokerInfo)
+  /** A registration resets all these flags. */
+  | ({ readonly type: 'broker-state'; readonly nodeId: number } & BrokerState)
   /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
   | { readonly type: 'topic'; readonly name: string; readonly id: string }
@@ -91,7 +101,7 @@ export type MetadataRecord =
       readonly name: string
       readonly key: string
       readonly value: string | null
-      /** See TopicImage. Undefined: a user has set it, or it was written before this field existed. */
+      /** See `TopicImage.automatic`. Undefined if a user set the value, or if the record predates this field. */
       readonly isAutomatic?: boolean
     }
   /** Adds or removes an ACL. */
@@ -112,42 +122,42 @@ export type MetadataRecord =
 
 export type ConfigResource = 'topic' | 'broker' | 'group'
 
-const VERSION = 0
+const RECORD_VERSION = 0
 const MSGPACK_ARRAY_32 = 0xdd
-const OPTIONS = { useRecords: false, moreTypes: false }
+const MSGPACK_OPTIONS = { useRecords: false, moreTypes: false }
 
-/** A record from a newer release, or invalid bytes. The broker does not guess, so the metadata log is unreadable. */
+/** Thrown for invalid bytes or a record from a newer release. Either makes the metadata log unreadable. */
 export class UnknownMetadataRecord extends Error {
   override readonly name = 'UnknownMetadataRecord'
 }
 
 /** The metadata is valid, but a newer release wrote it. */
 export class NewerMetadata extends UnknownMetadataRecord {
-  constructor(what: string) {
-    const supported = `this release supports metadata.version up to ${metadataLevelOf(LATEST_VERSION)}`
-    super(`${what}; ${supported}. Start this broker with the newer release; nothing was changed`)
+  constructor(reason: string) {
+    const supportText = `this release supports metadata.version up to ${metadataLevelOf(LATEST_VERSION)}`
+    super(`${reason}; ${supportText}. Start this broker with the newer release; nothing was changed`)
   }
 }
 
 /** Encodes and decodes records as msgpack maps `{v: version, ...record}`, alone or in an array. */
 export class RecordCodec {
-  readonly #packr = new Packr(OPTIONS)
-  readonly #unpackr = new Unpackr(OPTIONS)
+  readonly #packr = new Packr(MSGPACK_OPTIONS)
+  readonly #unpackr = new Unpackr(MSGPACK_OPTIONS)
 
   /** Encodes one batch, or one chunk of a snapshot. */
   encodeAll(records: readonly MetadataRecord[]): Buffer {
     return Buffer.from(
-      this.#packr.pack(records.map(record => ({ v: VERSION, ...metadataRecord.convert(record, 'encode') })))
+      this.#packr.pack(records.map(record => ({ v: RECORD_VERSION, ...metadataRecord.convert(record, 'encode') })))
     )
   }
 
-  /** What `decodeAll` reads, for many records. Yields after each. */
+  /** Encodes many records in the format of `encodeAll`, and yields after each record. */
   *encodeInSteps(records: readonly MetadataRecord[]): Generator<void, Buffer> {
     const header = Buffer.of(MSGPACK_ARRAY_32, 0, 0, 0, 0)
     header.writeUInt32BE(records.length, 1)
     const parts: Buffer[] = [header]
     for (const record of records) {
-      // Without the header of an array of one.
+      // Drop the one-byte array header.
       parts.push(this.encodeAll([record]).subarray(1))
       yield
     }
@@ -169,13 +179,13 @@ export class RecordCodec {
     if (typeof value !== 'object' || value === null || !('v' in value) || !('type' in value)) {
       throw new UnknownMetadataRecord('a metadata record is not a map with a version and a type')
     }
-    if (value.v !== VERSION || !isRecordType(value.type)) {
+    if (value.v !== RECORD_VERSION || !isRecordType(value.type)) {
       throw new NewerMetadata(
-        `metadata record ${String(value.type)} v${String(value.v)}: this program knows v${VERSION}`
+        `metadata record ${String(value.type)} v${String(value.v)}: this program knows v${RECORD_VERSION}`
       )
     }
-    const { v: _, ...stored } = value
-    const record = metadataRecord.convert(stored, 'decode') as MetadataRecord
+    const { v: _, ...storedFields } = value
+    const record = metadataRecord.convert(storedFields, 'decode') as MetadataRecord
     if (record.type === 'protocol-version' && record.version > LATEST_VERSION) {
       throw new NewerMetadata(`the cluster is at metadata.version ${metadataLevelOf(record.version)}`)
     }
@@ -183,20 +193,20 @@ export class RecordCodec {
   }
 }
 
-type Declared = typeof RECORDS
-type Undeclared = {
+type RecordDeclarations = typeof RECORDS
+type UndeclaredField = {
   [Type in MetadataRecord['type']]: Exclude<
     keyof (MetadataRecord & { type: Type }),
-    keyof Declared[Type]['shape']['fields'] | 'type'
+    keyof RecordDeclarations[Type]['shape']['fields'] | 'type'
   >
 }[MetadataRecord['type']]
 
-/** Does not compile while a record has a field that the table lacks. */
-const DECLARED: Declared & Record<Undeclared, never> = RECORDS
+/** This assignment fails to compile if a record type has a field that RECORDS does not declare. */
+const RECORD_DECLARATIONS: RecordDeclarations & Record<UndeclaredField, never> = RECORDS
 
 /** The protocol version that the cluster must have reached before `record` is written. */
 export function versionNeededBy(record: MetadataRecord): number {
-  const { since, shape } = DECLARED[record.type]
+  const { since, shape } = RECORD_DECLARATIONS[record.type]
   const fields: Readonly<Record<string, Shape<unknown>>> = shape.fields
   const isSubjectAcl = record.type === 'acl' && record.rule.resourceType === 'SUBJECT'
   let version: number = isSubjectAcl ? SUBJECT_ACL_VERSION : since
@@ -204,4 +214,20 @@ export function versionNeededBy(record: MetadataRecord): number {
     if (value !== undefined) version = Math.max(version, fields[key]?.since ?? 0)
   }
   return version
+}
+
+/** A remote segment counts as a record, since it is about as large. */
+const RECORDS_PER_CHUNK = 1_000
+
+/** Splits the records of a whole image into Raft entries or snapshot chunks of bounded size. */
+export function* chunksOf(records: readonly MetadataRecord[]): Generator<readonly MetadataRecord[]> {
+  let start = 0
+  let count = 0
+  for (const [index, record] of records.entries()) {
+    count += record.type === 'remote-log' ? 1 + record.added.length : 1
+    if (count < RECORDS_PER_CHUNK && index < records.length - 1) continue
+    yield records.slice(start, index + 1)
+    start = index + 1
+    count = 0
+  }
 }

@@ -1,17 +1,17 @@
 // The part of the metadata that describes the object store: its id, the last backup, and each partition's segments.
 
-/** A range of a partition's batches, as one object. */
+/** Consecutive batches of a partition, stored as one object in the object store. */
 export interface RemoteSegment {
   readonly baseOffset: number
-  /** Exclusive. */
+  /** The offset after the segment's last record. */
   readonly endOffset: number
-  /** With `baseOffset` and `nonce`, gives the object's key. */
+  /** The object's key is built from `baseOffset`, `sequence` and `nonce`. */
   readonly sequence: number
   readonly nonce: number
-  /** The size of the batches, which the index follows. */
+  /** The size of the batches. The index follows them in the object. */
   readonly sizeBytes: number
   readonly indexBytes: number
-  /** If no record has a timestamp, the time of the last append. */
+  /** The largest record timestamp or, if no record has one, the time of the last append. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
   /** Where the object is until a restored cluster has copied it to its own prefix; see `urlsOf`. */
@@ -21,7 +21,7 @@ export interface RemoteSegment {
 export interface RemoteBounds {
   /** The first offset that clients may read. It can lie inside the first segment. */
   readonly startOffset: number
-  /** Equals `startOffset` if there are no segments. */
+  /** The offset after the last segment. Equals `startOffset` if there are no segments. */
   readonly endOffset: number
   /** Increases whenever `endOffset` changes, which invalidates every upload that began earlier. */
   readonly sequence: number
@@ -29,7 +29,7 @@ export interface RemoteBounds {
   readonly leaderEpoch: number
 }
 
-/** Immutable. The segments are ascending and contiguous. */
+/** A partition's remote segments, which are ascending and contiguous. Immutable. */
 export interface RemoteLog extends RemoteBounds {
   readonly segments: readonly RemoteSegment[]
   readonly sizeBytes: number
@@ -47,31 +47,25 @@ export interface RemoteLogRecord extends RemoteBounds {
 
 export interface RemoteStoreRecord {
   readonly type: 'remote-store'
-  /** Random, and also in the store's owner file. Each broker compares the two before it uses its store. */
+  /** A random id that is also in the store's owner file. Each broker compares the two before it uses its store. */
   readonly storeId: string
-  /** The time of the latest complete cut in this store. */
+  /** The time of the latest complete backup (cut) in this store. */
   readonly lastCutMs?: number
-  /** That cut has expired while the backup was off. Its time stays, for `remote/stale-copy.ts`. */
+  /** The latest backup has expired while backups were disabled. Its time stays, for `tiered/stale-copy.ts`. */
   readonly isCutExpired?: boolean
 }
 
 /** Keeps a snapshot's records small. */
 const SEGMENTS_PER_RECORD = 200
-const NO_LOGS: ReadonlyMap<number, RemoteLog> = new Map()
 
 export class RemoteTable {
-  /** Null: no store was ever claimed. */
+  /** The cluster's object store, or null if it never had one. */
   store: Omit<RemoteStoreRecord, 'type'> | null = null
   readonly #logs = new Map<string, Map<number, RemoteLog>>()
 
-  /** Undefined: the partition was never tiered. */
+  /** A partition's remote log; undefined if the partition was never tiered. */
   logOf(topicId: string, index: number): RemoteLog | undefined {
     return this.#logs.get(topicId)?.get(index)
-  }
-
-  /** By partition index. */
-  logsOf(topicId: string): ReadonlyMap<number, RemoteLog> {
-    return this.#logs.get(topicId) ?? NO_LOGS
   }
 
   *all(): Generator<{ readonly topicId: string; readonly index: number; readonly log: RemoteLog }> {
@@ -81,7 +75,7 @@ export class RemoteTable {
   apply(record: RemoteLogRecord): void {
     const { topicId, index, startOffset, endOffset, sequence, leaderEpoch } = record
     const logs = this.#logs.get(topicId) ?? new Map<number, RemoteLog>()
-    const segments = keptSegments(logs.get(index)?.segments ?? [], record).concat(record.added)
+    const segments = retainedSegments(logs.get(index)?.segments ?? [], record).concat(record.added)
     let sizeBytes = 0
     for (const segment of segments) sizeBytes += segment.sizeBytes
     this.#logs.set(topicId, logs.set(index, { startOffset, endOffset, sequence, leaderEpoch, segments, sizeBytes }))
@@ -100,16 +94,10 @@ export class RemoteTable {
     if (this.store !== null) yield { type: 'remote-store', ...this.store }
     for (const { topicId, index, log } of this.all()) {
       const { segments, sizeBytes: _, ...bounds } = log
-      for (let at = 0; at === 0 || at < segments.length; at += SEGMENTS_PER_RECORD) {
-        const added = segments.slice(at, at + SEGMENTS_PER_RECORD)
-        yield {
-          type: 'remote-log',
-          topicId,
-          index,
-          ...bounds,
-          endOffset: added.at(-1)?.endOffset ?? log.endOffset,
-          added
-        }
+      for (let start = 0; start === 0 || start < segments.length; start += SEGMENTS_PER_RECORD) {
+        const added = segments.slice(start, start + SEGMENTS_PER_RECORD)
+        const endOffset = added.at(-1)?.endOffset ?? log.endOffset
+        yield { type: 'remote-log', topicId, index, ...bounds, endOffset, added }
       }
     }
   }
@@ -122,7 +110,7 @@ export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
 
 /**
  * The prefixes that may hold a segment, in the order to try them. There are several after the restore of a restored
- * cluster, which may have copied the segment since its cut. A canonical URL has no spaces.
+ * cluster, which may have copied the segment since its backup. Spaces separate the URLs, which contain none.
  */
 export function urlsOf(origin: string): string[] {
   return origin.split(' ')
@@ -140,15 +128,18 @@ export function segmentIndexAt(segments: readonly RemoteSegment[], offset: numbe
   return low
 }
 
-function keptSegments(segments: readonly RemoteSegment[], record: RemoteLogRecord): RemoteSegment[] {
+function retainedSegments(segments: readonly RemoteSegment[], record: RemoteLogRecord): RemoteSegment[] {
   const { startOffset, added, copiedOffset = 0 } = record
   const untilOffset = added[0]?.baseOffset ?? record.endOffset
   if (untilOffset <= startOffset) return []
-  const kept = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
-  for (const [at, segment] of kept.entries()) {
+  const remainingSegments = segments.slice(
+    segmentIndexAt(segments, startOffset),
+    segmentIndexAt(segments, untilOffset - 1) + 1
+  )
+  for (const [index, segment] of remainingSegments.entries()) {
     if (segment.baseOffset >= copiedOffset) break
-    const { origin, ...copied } = segment
-    if (origin !== undefined) kept[at] = copied
+    const { origin, ...copiedSegment } = segment
+    if (origin !== undefined) remainingSegments[index] = copiedSegment
   }
-  return kept
+  return remainingSegments
 }

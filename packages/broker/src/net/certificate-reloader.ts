@@ -1,18 +1,18 @@
 // Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
 import type { Clock, Disk, Timer } from '@streambus/base'
-import { type DynamicLayers, dynamicLayers } from '../config/dynamic.ts'
-import { type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
+import { dynamicLayers } from '../config/dynamic.ts'
+import { type DynamicLayers, type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { TlsProblem } from '../security/tls/material.ts'
+import type { TlsProbe } from './connection-probe.ts'
 import type { ListenerTls, TlsState } from './listener-tls.ts'
 import type { TlsAcceptor } from './tls-acceptor.ts'
-import type { TlsProbe } from './tls-probe.ts'
 
 /** How often the files are read again. */
 const RELOAD_INTERVAL_MS = 10_000
 const TLS_SETTING = /(^|\.)ssl\./
-/** The settings of the broker's own key. The others decide who gets access. */
+/** Matches the keystore settings. The other TLS settings determine which clients may connect. */
 const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
 
 export interface CertificateReloaderOptions {
@@ -25,7 +25,7 @@ export interface CertificateReloaderOptions {
 }
 
 export class CertificateReloader {
-  readonly door: TlsAcceptor
+  readonly acceptor: TlsAcceptor
   readonly #listener: string
   readonly #options: CertificateReloaderOptions
   readonly #tls: ListenerTls
@@ -44,12 +44,12 @@ export class CertificateReloader {
     this.#probe = options.probe
     this.#state = this.#initialState()
     this.#isProvisional = options.image() === null
-    this.door = tls.createDoor(this.#state, this.#probe)
+    this.acceptor = tls.createAcceptor(this.#state, this.#probe)
     this.#probe.certificates(this.#state.expiries)
     this.#scheduleReload()
   }
 
-  /** Rejects with a message for the operator. */
+  /** Loads the listener's TLS configuration. Rejects with a message for the operator. */
   static async open(listener: string, options: CertificateReloaderOptions): Promise<CertificateReloader> {
     return new CertificateReloader(listener, options, await listenerTls(listener, options))
   }
@@ -67,10 +67,10 @@ export class CertificateReloader {
     this.#hasSeenMetadata ||= image() !== null
     try {
       const layers = dynamicLayers(config, image())
-      const isFirst = this.#isProvisional && hasTlsSettings(layers)
-      const state = isFirst ? this.#initialState() : this.#tls.read(this.#settings(layers))
+      const isFirstDynamicLoad = this.#isProvisional && hasTlsSettings(layers)
+      const state = isFirstDynamicLoad ? this.#initialState() : this.#tls.read(this.#settings(layers))
       const isChanged = state.fingerprint !== this.#state.fingerprint
-      if (isChanged) this.#tls.update(this.door, state)
+      if (isChanged) this.#tls.update(this.acceptor, state)
       if (image() !== null) this.#isProvisional = false
       if (!isChanged) return
       this.#state = state
@@ -92,16 +92,16 @@ export class CertificateReloader {
    */
   #initialState(): TlsState {
     const { broker, clusterDefault } = dynamicLayers(this.#options.config, this.#options.image())
-    const usable = (layers: DynamicLayers): TlsState => {
+    const loadState = (layers: DynamicLayers): TlsState => {
       const state = this.#tls.read(this.#settings(layers))
-      this.#tls.createDoor(state)
+      this.#tls.createAcceptor(state)
       return state
     }
     try {
-      return usable({ broker, clusterDefault })
+      return loadState({ broker, clusterDefault })
     } catch (error) {
       if (![...broker.keys(), ...clusterDefault.keys()].some(name => KEYSTORE_SETTING.test(name))) throw error
-      const state = usable({ broker: withoutKeystore(broker), clusterDefault: withoutKeystore(clusterDefault) })
+      const state = loadState({ broker: withoutKeystore(broker), clusterDefault: withoutKeystore(clusterDefault) })
       this.#report(error)
       return state
     }
@@ -126,7 +126,7 @@ export class CertificateReloader {
   }
 }
 
-/** Loads the TLS code, which other brokers do not need. */
+/** Loads the TLS code lazily, because a broker without TLS does not need it. */
 export async function listenerTls(
   listener: string,
   { config, disk, clock }: Pick<CertificateReloaderOptions, 'config' | 'disk' | 'clock'>

@@ -8,11 +8,10 @@ import { ANONYMOUS } from '../security/session.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/material.ts'
 import { principalMapper } from '../security/tls/principal-mapping.ts'
-import type { HandshakeProbe } from './door.ts'
+import type { CertificateExpiries, HandshakeProbe } from './connection-probe.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
-import type { Expiries } from './tls-probe.ts'
 
-/** A keystore and a truststore, before and after a change. */
+/** Enough for a keystore and a truststore, before and after a change. */
 const CACHED_STORES_MAX = 4
 const NO_PROBE: HandshakeProbe = { ended() {}, connections() {} }
 
@@ -20,7 +19,7 @@ export interface TlsState {
   readonly options: TlsAcceptorOptions
   /** Changes whenever the configuration does. */
   readonly fingerprint: string
-  readonly expiries: Expiries
+  readonly expiries: CertificateExpiries
 }
 
 /** All methods throw TlsProblem. */
@@ -28,7 +27,7 @@ export class ListenerTls {
   readonly #listener: string
   readonly #host: { readonly disk: Disk; readonly clock: Clock }
   readonly #requiresMapping: boolean
-  /** Key derivation takes tens of milliseconds, and the files are read again every ten seconds. */
+  /** Caches parsed keystores: key derivation takes tens of milliseconds, and the files are reread every ten seconds. */
   readonly #stores = new Map<string, Keystore>()
 
   /** `requiresMapping`: the certificate is the client's only identity, so it has to match a mapping rule. */
@@ -39,15 +38,15 @@ export class ListenerTls {
   }
 
   read(settings: ListenerValues): TlsState {
-    return this.#explained(() => this.#read(settings))
+    return this.#withErrorContext(() => this.#read(settings))
   }
 
-  createDoor({ options }: TlsState, probe: HandshakeProbe = NO_PROBE): TlsAcceptor {
-    return this.#explained(() => new TlsAcceptor(options, probe, this.#host.clock))
+  createAcceptor({ options }: TlsState, probe: HandshakeProbe = NO_PROBE): TlsAcceptor {
+    return this.#withErrorContext(() => new TlsAcceptor(options, probe, this.#host.clock))
   }
 
-  update(door: TlsAcceptor, { options }: TlsState): void {
-    this.#explained(() => door.replace(options))
+  update(acceptor: TlsAcceptor, { options }: TlsState): void {
+    this.#withErrorContext(() => acceptor.replace(options))
   }
 
   #read(settings: ListenerValues): TlsState {
@@ -68,10 +67,10 @@ export class ListenerTls {
       cipherSuites: settings['ssl.cipher.suites']
     }
     const rules = settings['ssl.principal.mapping.rules']
-    const mapped = principalMapper(rules)
-    const unmapped = this.#requiresMapping ? null : ANONYMOUS
+    const mapPrincipal = principalMapper(rules)
+    const fallbackPrincipal = this.#requiresMapping ? null : ANONYMOUS
     return {
-      options: { ...options, principalOf: ({ raw }) => mapped(subjectOf(raw)) ?? unmapped },
+      options: { ...options, principalOf: ({ raw }) => mapPrincipal(subjectOf(raw)) ?? fallbackPrincipal },
       fingerprint: JSON.stringify({ ...options, rules }),
       expiries: { server: firstExpiry(certificatesIn(material.cert, 'the keystore')), truststore: firstExpiry(anchors) }
     }
@@ -79,8 +78,8 @@ export class ListenerTls {
 
   #open(bytes: Buffer, password: string): Keystore {
     const key = `${createHash('sha256').update(bytes).digest('hex')} ${password}`
-    const cached = this.#stores.get(key)
-    if (cached !== undefined) return cached
+    const cachedStore = this.#stores.get(key)
+    if (cachedStore !== undefined) return cachedStore
     if (this.#stores.size >= CACHED_STORES_MAX) this.#stores.clear()
     const store = readKeystore(bytes, password)
     this.#stores.set(key, store)
@@ -88,7 +87,7 @@ export class ListenerTls {
   }
 
   /** OpenSSL's errors name neither the listener nor a remedy. */
-  #explained<T>(run: () => T): T {
+  #withErrorContext<T>(run: () => T): T {
     try {
       return run()
     } catch (error) {

@@ -1,28 +1,22 @@
 // Accepts client connections within limits and closes those that stall.
 import net from 'node:net'
 import { hostname } from 'node:os'
-import type { BufferPool, Clock, Timer } from '@streambus/base'
-import type { Execute } from '../pipeline/exchange.ts'
-import type { RequestClock } from '../pipeline/request-clock.ts'
+import type { Clock, Timer } from '@streambus/base'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
-import { Connection, type ConnectionEnd } from './connection.ts'
-import type { ConnectionLog } from './connection-log.ts'
-import type { ConnectionProbe, RejectReason } from './connection-probe.ts'
-import type { Door } from './door.ts'
-import type { MemoryBudget } from './memory-budget.ts'
-import type { ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { Turns } from './turns.ts'
+import { Connection, type ConnectionEnd, type SharedConnectionOptions } from './connection.ts'
+import type { RejectReason } from './connection-probe.ts'
+import type { RequestClock } from './pipeline/request-clock.ts'
 
 const SWEEP_MS = 1_000
 /**
- * Shared by all connections. Several frames of a busy producer fit: with 64 KiB, which most frames just miss, each
- * frame cost two reads and a copy (0.42× the bare ceiling instead of 0.55×).
+ * The size of the shared read buffer, which holds several frames of a busy producer. With 64 KiB, most frames need two
+ * reads and a copy, and throughput falls from 0.55 to 0.42 times that of a bare socket.
  */
 const SCRATCH_BYTES = 256 * 1024
 const BACKLOG = 1_024
-/** So long a slow reader may keep the space of a file that retention, compaction or a deletion has taken. */
-const DELETED_KEPT_MS = 60_000
+/** How long a slow consumer may keep a deleted segment file open, and thereby its disk space in use. */
+const DELETED_FILE_PIN_MS_MAX = 60_000
 
 export interface ListenerLimits {
   readonly connectionsMax: number
@@ -32,67 +26,61 @@ export interface ListenerLimits {
   readonly idleMs: number
   /** How long a frame may make no progress. */
   readonly frameStallMs: number
-  /** For the TLS handshake and the authentication together. */
-  readonly entryMs: number
+  /** The timeout for the TLS handshake and authentication together. */
+  readonly authenticationTimeoutMs: number
 }
 
-export interface ListenerOptions {
+/** Logs the connections of a listener. Its methods must not throw. */
+export interface ConnectionLog {
+  opened(session: Session): void
+  closed(session: Session, end: ConnectionEnd): void
+  /** The connection was closed on accept, before any read. */
+  rejected(host: string, reason: RejectReason): void
+}
+
+export interface ListenerOptions extends SharedConnectionOptions {
   readonly name: string
   readonly host: string
-  /** 0 takes a free port; null: it has none, and is given connections that another port has accepted. */
+  /** 0 picks a free port. With null, the listener binds nothing and gets connections that another port accepted. */
   readonly port: number | null
-  /**
-   * What clients of this listener are told to connect to; null: the bound address. Without a host each is told the
-   * address at which it has reached this one.
-   */
+  /** The advertised address, or null for the bound one. An empty host means the address that the client used. */
   readonly advertised: { readonly host: string; readonly port: number } | null
-  /** Another number for every connection of the broker. */
+  /** Returns an id that is unique among the broker's connections. */
   readonly nextConnectionId: () => number
   readonly limits: ListenerLimits
-  readonly execute: Execute
-  readonly probe: ConnectionProbe
   readonly clock: Clock
   readonly requestClock: RequestClock
-  readonly pool: BufferPool
-  /** The memory budget for requests. */
-  readonly budget: MemoryBudget
-  readonly answerBudget: ResponseMemoryLimit
-  /** One for all listeners of the process. */
-  readonly turns: Turns
   readonly log: ConnectionLog
-  /** Null: it speaks without TLS. */
-  readonly door: Door | null
-  /** Null: clients need not say who they are. */
+  /** Creates the SASL state of a connection. Null if the listener does not use SASL. */
   readonly authenticate: ((session: Session) => Authentication) | null
 }
 
 /** The connections of a listener at one moment. */
 export interface SocketTotals {
   connections: number
-  /** Not read, because their peers do not take their answers. */
+  /** Connections that are paused because their clients do not read the responses. */
   backpressured: number
-  /** Not read, because their peers have used more than their quotas. */
+  /** Connections that are muted because their clients exceeded a quota. */
   throttled: number
-  /** Bytes of answers that sockets have not taken yet. */
+  /** The response bytes in the sockets' write buffers. */
   outputBytes: number
-  /** Answers that wait for an earlier one of their connection. */
-  queuedAnswers: number
-  /** What their clients say they are, one entry for each connection that does. */
+  /** Responses that wait for an earlier response on their connection. */
+  queuedResponses: number
+  /** The client software of each connection that has reported it. */
   readonly software: ClientSoftware[]
 }
 
-/** Accepts client connections within limits and closes those that stall. */
 export class Listener {
   readonly #options: ListenerOptions
   readonly #server: net.Server
   readonly #connections = new Set<Connection>()
   readonly #countByIp = new Map<string, number>()
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
-  #advertised: { readonly host: string; readonly port: number } = { host: '', port: 0 }
-  #isReachedAddressTold = false
-  #sweep: Timer | null = null
+  #advertisedAddress: { readonly host: string; readonly port: number } = { host: '', port: 0 }
+  #advertisesLocalAddress = false
+  #sweepTimer: Timer | null = null
   #onEmpty: (() => void) | null = null
-  #isGiven = false
+  #acceptsHandoffs = false
   #onlyBrokerIds: ReadonlySet<number> | null = null
 
   constructor(options: ListenerOptions) {
@@ -106,35 +94,35 @@ export class Listener {
   }
 
   get isListening(): boolean {
-    return this.#server.listening || this.#isGiven
+    return this.#server.listening || this.#acceptsHandoffs
   }
 
   get advertised(): { readonly host: string; readonly port: number } {
-    return this.#advertised
+    return this.#advertisedAddress
   }
 
-  /** Requests that were decoded and whose answer has not been handed to the socket. */
+  /** The number of requests whose responses have not been written to the socket. */
   get pendingCount(): number {
     let count = 0
     for (const connection of this.#connections) count += connection.pendingCount
     return count
   }
 
-  /** Looks at every connection. */
+  /** Computes the totals by visiting every connection. */
   sockets(): SocketTotals {
     const totals: SocketTotals = {
       connections: this.#connections.size,
       backpressured: 0,
       throttled: 0,
       outputBytes: 0,
-      queuedAnswers: 0,
+      queuedResponses: 0,
       software: []
     }
     for (const connection of this.#connections) {
       if (connection.isBackpressured) totals.backpressured++
       if (connection.isThrottled) totals.throttled++
       totals.outputBytes += connection.outputBytes
-      totals.queuedAnswers += connection.queuedCount
+      totals.queuedResponses += connection.queuedCount
       const { software } = connection.session
       if (software !== null) totals.software.push(software)
     }
@@ -145,40 +133,41 @@ export class Listener {
   start(): Promise<{ host: string; port: number }> {
     const { host, port, advertised } = this.#options
     if (port === null) {
-      this.#isGiven = true
-      this.#advertised = advertised ?? { host, port: 0 }
-      this.#planSweep()
-      return Promise.resolve(this.#advertised)
+      this.#acceptsHandoffs = true
+      this.#advertisedAddress = advertised ?? { host, port: 0 }
+      this.#scheduleSweep()
+      return Promise.resolve(this.#advertisedAddress)
     }
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
       this.#server.listen({ host, port, backlog: BACKLOG }, () => {
         this.#server.off('error', reject)
-        // Accept errors (EMFILE and kin) are libuv's to retry; without a listener they would end the process.
+        // libuv retries accept errors such as EMFILE. Without an 'error' listener, they would crash the process.
         this.#server.on('error', () => this.#options.probe.rejected('descriptors'))
-        const bound = this.#server.address() as net.AddressInfo
-        const told = this.#options.advertised ?? { host, port: 0 }
-        this.#advertised = { host: told.host || hostname(), port: told.port || bound.port }
-        this.#isReachedAddressTold = told.host === ''
-        this.#planSweep()
-        resolve({ host: bound.address, port: bound.port })
+        const boundAddress = this.#server.address() as net.AddressInfo
+        const configuredAddress = this.#options.advertised ?? { host, port: 0 }
+        this.#advertisedAddress = {
+          host: configuredAddress.host || hostname(),
+          port: configuredAddress.port || boundAddress.port
+        }
+        this.#advertisesLocalAddress = configuredAddress.host === ''
+        this.#scheduleSweep()
+        resolve({ host: boundAddress.address, port: boundAddress.port })
       })
     })
   }
 
-  /** A connection of another broker. */
+  /** Adopts a connection from another broker, which the inter-broker port has accepted. */
   take(socket: net.Socket, brokerId: number): void {
-    if (this.#isGiven) this.#onConnection(socket, brokerId)
+    if (this.#acceptsHandoffs) this.#onConnection(socket, brokerId)
     else socket.destroy()
   }
 
-  /**
-   * No new connections or requests; pending answers leave. Resolves when all connections are gone or after `graceMs`.
-   */
+  /** Stops gracefully, sending pending responses. Resolves when all connections have closed, or after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#sweep?.cancel()
-    this.#isGiven = false
-    const closed = new Promise<void>(resolve => this.#server.close(() => resolve()))
+    this.#sweepTimer?.cancel()
+    this.#acceptsHandoffs = false
+    const serverClosed = new Promise<void>(resolve => this.#server.close(() => resolve()))
     for (const connection of this.#connections) connection.finish()
     if (this.#connections.size > 0) {
       await new Promise<void>(resolve => {
@@ -190,11 +179,11 @@ export class Listener {
       })
     }
     for (const connection of this.#connections) connection.close('shutdown', 'broker is stopping')
-    await closed
+    await serverClosed
   }
 
-  /** Ends all connections, also those that wait for an answer. Clients may come again. */
-  dismiss(): void {
+  /** Closes all connections, even those with pending requests. Clients may reconnect. */
+  closeConnections(): void {
     for (const connection of this.#connections)
       connection.close('policy', 'this broker lost contact with the active controller')
   }
@@ -211,7 +200,7 @@ export class Listener {
     return this.#onlyBrokerIds?.has(brokerId ?? -1) === false
   }
 
-  /** Closes port and connections before it returns; answers under way are lost. */
+  /** Closes the port and all connections synchronously. Pending responses are lost. */
   disconnect(): void {
     this.#server.close()
     for (const connection of this.#connections) connection.close('shutdown', 'broker is exiting')
@@ -221,14 +210,14 @@ export class Listener {
     if (this.#isExcluded(brokerId)) return void socket.destroy()
     const host = socket.remoteAddress
     const { limits, probe, log } = this.#options
-    const fromHere = this.#countByIp.get(host ?? '') ?? 0
-    const isOverAll = this.#connections.size >= limits.connectionsMax
-    if (host === undefined || isOverAll || fromHere >= limits.connectionsPerIpMax) {
-      if (host !== undefined) this.#reject(host, isOverAll ? 'connections-max' : 'connections-per-ip')
+    const countFromHost = this.#countByIp.get(host ?? '') ?? 0
+    const isAtLimit = this.#connections.size >= limits.connectionsMax
+    if (host === undefined || isAtLimit || countFromHost >= limits.connectionsPerIpMax) {
+      if (host !== undefined) this.#reject(host, isAtLimit ? 'connections-max' : 'connections-per-ip')
       socket.destroy()
       return
     }
-    this.#countByIp.set(host, fromHere + 1)
+    this.#countByIp.set(host, countFromHost + 1)
     probe.opened()
     const session: Session = {
       connectionId: this.#options.nextConnectionId(),
@@ -240,7 +229,9 @@ export class Listener {
       authentication: null,
       software: null,
       onEnded: null,
-      advertised: this.#isReachedAddressTold ? reached(socket, this.#advertised) : this.#advertised
+      advertised: this.#advertisesLocalAddress
+        ? localAddressOf(socket, this.#advertisedAddress)
+        : this.#advertisedAddress
     }
     const { authenticate } = this.#options
     if (authenticate !== null) session.authentication = authenticate(session)
@@ -249,12 +240,12 @@ export class Listener {
       new Connection(socket, {
         execute: this.#options.execute,
         session,
-        door: this.#options.door,
+        acceptor: this.#options.acceptor,
         probe,
         scratch: this.#scratch,
         pool: this.#options.pool,
         budget: this.#options.budget,
-        answerBudget: this.#options.answerBudget,
+        responseMemory: this.#options.responseMemory,
         turns: this.#options.turns,
         frameBytesMax: limits.frameBytesMax,
         inFlightMax: limits.inFlightMax,
@@ -273,46 +264,52 @@ export class Listener {
   #onClosed(connection: Connection, end: ConnectionEnd): void {
     if (!this.#connections.delete(connection)) return
     const { host } = connection.session
-    const left = (this.#countByIp.get(host) ?? 1) - 1
-    if (left === 0) this.#countByIp.delete(host)
-    else this.#countByIp.set(host, left)
+    const remainingCount = (this.#countByIp.get(host) ?? 1) - 1
+    if (remainingCount === 0) this.#countByIp.delete(host)
+    else this.#countByIp.set(host, remainingCount)
     this.#options.probe.closed(end.reason)
     this.#options.log.closed(connection.session, end)
     if (this.#connections.size === 0) this.#onEmpty?.()
   }
 
-  #planSweep(): void {
-    this.#sweep = this.#options.clock.after(SWEEP_MS, () => {
+  #scheduleSweep(): void {
+    this.#sweepTimer = this.#options.clock.after(SWEEP_MS, () => {
       this.#closeStalled()
-      this.#planSweep()
+      this.#scheduleSweep()
     })
   }
 
   #closeStalled(): void {
     const { limits, budget, clock } = this.#options
     const nowMs = clock.monotonicMs()
-    // When others wait for memory, a frame that does not grow has to make room sooner.
+    // While other connections wait for memory, a stalled frame times out sooner.
     const stallMs = budget.isContended ? limits.frameStallMs / 3 : limits.frameStallMs
     for (const connection of this.#connections) {
       if (connection.isThrottled) continue
-      const quietMs = nowMs - connection.lastActivityMs
-      const entryMs = nowMs - (connection.enteringSinceMs ?? nowMs)
+      const inactiveMs = nowMs - connection.lastActivityMs
+      const unauthenticatedMs = nowMs - (connection.unauthenticatedSinceMs ?? nowMs)
       const isReading = connection.pendingCount === 0 && !connection.isBackpressured
-      if (entryMs > limits.entryMs) {
-        connection.close('timeout', `the client did not authenticate within ${limits.entryMs} ms`)
-      } else if (connection.isMidFrame && isReading && quietMs > stallMs) {
-        connection.close('timeout', `a request stayed incomplete for ${Math.round(quietMs)} ms`)
-      } else if (connection.keepsDeletedMs(nowMs) > DELETED_KEPT_MS) {
-        connection.close('timeout', `a response from a deleted segment was not read within ${DELETED_KEPT_MS} ms`)
-      } else if (!connection.owesAnswer && quietMs > limits.idleMs) {
-        connection.close('idle', `idle for ${Math.round(quietMs)} ms`)
+      if (unauthenticatedMs > limits.authenticationTimeoutMs) {
+        connection.close('timeout', `the client did not authenticate within ${limits.authenticationTimeoutMs} ms`)
+      } else if (connection.isMidFrame && isReading && inactiveMs > stallMs) {
+        connection.close('timeout', `a request stayed incomplete for ${Math.round(inactiveMs)} ms`)
+      } else if (connection.deletedFilesPinnedMs(nowMs) > DELETED_FILE_PIN_MS_MAX) {
+        connection.close(
+          'timeout',
+          `a response from a deleted segment was not read within ${DELETED_FILE_PIN_MS_MAX} ms`
+        )
+      } else if (!connection.isHandlingRequest && inactiveMs > limits.idleMs) {
+        connection.close('idle', `idle for ${Math.round(inactiveMs)} ms`)
       }
     }
   }
 }
 
-/** The address that the client has used, unless it means nothing without the name of an interface. */
-function reached({ localAddress = '' }: net.Socket, advertised: { host: string; port: number }): typeof advertised {
+/** The address that the client connected to, unless it is link-local and so useless without an interface name. */
+function localAddressOf(
+  { localAddress = '' }: net.Socket,
+  advertised: { host: string; port: number }
+): typeof advertised {
   const host = localAddress.replace(/^::ffff:(?=[\d.]+$)/i, '')
   return host === '' || /^fe80:/i.test(host) ? advertised : { host, port: advertised.port }
 }

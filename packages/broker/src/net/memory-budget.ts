@@ -2,16 +2,16 @@
 import { assert } from '@streambus/base'
 
 /**
- * Bytes that requests under way may hold, over all connections. Nothing is taken for what a length field announces,
- * only for what has to be stored next; who gets nothing waits in line and stops reading its socket.
+ * The memory for incoming requests, across all connections. It is charged as data arrives, not by a frame's length
+ * field. A connection that is denied memory stops reading its socket and waits.
  */
 export class MemoryBudget {
   readonly #bytesMax: number
-  readonly #waiting: (() => void)[] = []
+  readonly #waiters: (() => void)[] = []
   #usedBytes = 0
 
   constructor(bytesMax: number) {
-    assert(bytesMax > 0, 'a budget allows something')
+    assert(bytesMax > 0, 'a memory budget is positive')
     this.#bytesMax = bytesMax
   }
 
@@ -20,12 +20,12 @@ export class MemoryBudget {
   }
 
   get isContended(): boolean {
-    return this.#waiting.length > 0
+    return this.#waiters.length > 0
   }
 
   /**
-   * False when it does not fit now. `heldBytes` is what the caller holds already: whoever holds everything may grow
-   * past the budget, or a single request above it could never end.
+   * Returns false if `bytes` do not fit. `heldBytes` is what the caller already holds. The only holder may exceed the
+   * budget, or a request larger than the budget could never complete.
    */
   tryTake(bytes: number, heldBytes = 0): boolean {
     if (this.#usedBytes > heldBytes && this.#usedBytes + bytes > this.#bytesMax) return false
@@ -33,22 +33,22 @@ export class MemoryBudget {
     return true
   }
 
-  /** For bytes that are here already and cannot be refused; whoever asks next finds the budget spent. */
+  /** Charges bytes that are already in memory, even if they exceed the budget. */
   take(bytes: number): void {
     this.#usedBytes += bytes
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#usedBytes -= bytes
     assert(this.#usedBytes >= 0, 'no more is given back than was taken')
     if (bytes === 0) return
-    // Everyone in line tries again once; whoever is refused again gets in line again, behind.
-    const waiting = this.#waiting.splice(0)
-    for (const retry of waiting) retry()
+    // Every waiter retries once, and queues again if it is denied.
+    const waiters = this.#waiters.splice(0)
+    for (const retry of waiters) retry()
   }
 
-  /** `retry` runs once, after something was given back. */
+  /** Calls `retry` once, after the next release of memory. */
   wait(retry: () => void): void {
-    this.#waiting.push(retry)
+    this.#waiters.push(retry)
   }
 }

@@ -1,7 +1,7 @@
 // Checks a member's acknowledgements for one partition, and applies all of them or none.
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
-import type { Job } from './job.ts'
-import type { JobQueue } from './job-queue.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import type { InFlightRecord } from './in-flight-record.ts'
 
 const TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
 
@@ -21,8 +21,11 @@ export function invalidRequest(message: string): ShareError {
   return { errorName: 'INVALID_REQUEST', message }
 }
 
-/** What is wrong with the batches, whatever the state of the queue. */
-export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: boolean): ShareError | null {
+/** Validates the batches without regard to the share partition's state. Returns null if they are valid. */
+export function validateAcknowledgements(
+  batches: readonly AcknowledgementBatch[],
+  mayRenew: boolean
+): ShareError | null {
   let previousOffset = Number.NEGATIVE_INFINITY
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     const range = `offsets ${firstOffset} to ${lastOffset}`
@@ -32,8 +35,8 @@ export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: bo
     if (types.length !== 1 && types.length !== lastOffset - firstOffset + 1) {
       return invalidRequest(`${range} have ${types.length} acknowledge types: send one for all, or one for each`)
     }
-    const unknown = types.find(type => !TYPES.has(type))
-    if (unknown !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknown}`)
+    const unknownType = types.find(type => !TYPES.has(type))
+    if (unknownType !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknownType}`)
     if (!mayRenew && types.includes(AcknowledgeType.renew)) {
       return invalidRequest(`${range} are renewed in a request without IsRenewAck`)
     }
@@ -42,35 +45,35 @@ export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: bo
   return null
 }
 
-/** The batches must not be `malformed`. */
+/** The batches must have passed `validateAcknowledgements`. */
 export function acknowledge(
-  queue: JobQueue,
-  holder: number,
+  delivery: DeliveryState,
+  memberHash: number,
   batches: readonly AcknowledgementBatch[]
 ): ShareError | null {
-  const { startOffset, nextOffset } = queue
-  const acknowledged: (readonly [Job, number])[] = []
+  const { startOffset, nextOffset } = delivery
+  const acknowledgements: (readonly [InFlightRecord, number])[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
-    // As in Kafka, finished offsets below the start are ignored; but a worker that renews must learn of its lost lock.
+    // As in Kafka, offsets below the start offset are ignored, except in a renewal, which must report the lost lock.
     const fromOffset = types.includes(AcknowledgeType.renew) ? firstOffset : Math.max(firstOffset, startOffset)
     for (let offset = fromOffset; offset <= lastOffset; offset++) {
       const type = types[types.length === 1 ? 0 : offset - firstOffset] as number
-      const job = queue.table.get(offset)
-      if (job?.holder !== holder) {
+      const record = delivery.table.get(offset)
+      if (record?.memberHash !== memberHash) {
         const message = `offset ${offset} is not locked by this member, or its lock has expired`
         return { errorName: 'INVALID_RECORD_STATE', message }
       }
       if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
-      acknowledged.push([job, type])
+      acknowledgements.push([record, type])
     }
   }
-  for (const [job, type] of acknowledged) {
-    if (type === AcknowledgeType.accept) queue.finish(job, 'completed')
-    else if (type === AcknowledgeType.release) queue.release(job, 'released')
-    else if (type === AcknowledgeType.reject) queue.kill(job, 'rejected')
-    else if (type === AcknowledgeType.unstarted) queue.undoDelivery(job)
-    else queue.renew(job)
+  for (const [record, type] of acknowledgements) {
+    if (type === AcknowledgeType.accept) delivery.finish(record, 'completed')
+    else if (type === AcknowledgeType.release) delivery.release(record, 'released')
+    else if (type === AcknowledgeType.reject) delivery.archive(record, 'rejected')
+    else if (type === AcknowledgeType.unstarted) delivery.undoDelivery(record)
+    else delivery.renew(record)
   }
   return null
 }

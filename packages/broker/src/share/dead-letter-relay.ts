@@ -1,78 +1,75 @@
-// Writes the dead letters of one share partition, and finishes each job once its letter is durable.
+// Writes a share partition's archiving records to the dead-letter topic, and removes each once its write is durable.
 
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import { isLoading, whenLoaded } from '../partition/across-tiers.ts'
-import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
-import type { Job } from './job.ts'
-import type { JobLog } from './job-log.ts'
-import type { JobQueue } from './job-queue.ts'
-import type { QueueName, QueueProbe } from './share-probe.ts'
+import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
+import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
+import type { DispatcherOptions } from './dispatcher.ts'
+import type { InFlightRecord } from './in-flight-record.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
-const LETTERS_MAX = 500
-const LETTER_BYTES_MAX = 1024 * 1024
+const DEAD_LETTERS_MAX = 500
+const DEAD_LETTER_BYTES_MAX = 1024 * 1024
 const RETRY_MS = 1_000
 const REMOTE_WAIT_MS = 10_000
 
-interface Letters {
+interface DeadLetterRead {
   readonly letters: DeadLetter[]
   readonly unreadable: Error | null
 }
 
-export interface DeadLetterRelayOptions {
-  readonly name: QueueName
-  readonly queue: JobQueue
-  readonly log: JobLog
+export interface DeadLetterRelayOptions extends DispatcherOptions {
+  readonly name: SharePartitionName
   readonly sink: DeadLetterSink
   readonly clock: Clock
-  readonly probe: QueueProbe
-  /** False: the state could not be written. */
+  /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
-  /** Called after each round, which may have finished jobs. */
+  /** Called after each round of dead-letter writes, which may have removed in-flight records. */
   readonly onRelayed: () => void
 }
 
 export class DeadLetterRelay {
   readonly #options: DeadLetterRelayOptions
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
-  #retry: Timer | null = null
+  #retryTimer: Timer | null = null
 
   constructor(options: DeadLetterRelayOptions) {
     this.#options = options
   }
 
-  /** Starts a round, unless one is running or waiting to be retried. */
+  /** Starts a round of dead-letter writes, unless a round is running or waiting to be retried. */
   start(): void {
-    if (this.#state !== 'idle' || this.#options.queue.dead.size === 0) return
+    if (this.#state !== 'idle' || this.#options.delivery.archiving.size === 0) return
     this.#state = 'busy'
     void this.#run()
   }
 
   stop(): void {
     this.#state = 'stopped'
-    this.#retry?.cancel()
+    this.#retryTimer?.cancel()
   }
 
   async #run(): Promise<void> {
-    const { name, queue, sink, clock, probe, commit, onRelayed } = this.#options
+    const { name, delivery, sink, clock, probe, commit, onRelayed } = this.#options
     const offsets: number[] = []
-    for (const offset of queue.dead) if (offsets.push(offset) === LETTERS_MAX) break
-    // A deposed leader must not bury a job that its successor has completed.
+    for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
+    // Commit first: a former leader must not dead-letter a record that a member has accepted on the new leader.
     if (!(await commit()) || this.#state === 'stopped') return
     const { letters, unreadable } = await this.#readLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
     if (this.#state !== 'busy') return
     for (const [at, { record }] of letters.entries()) {
       if (errors[at] instanceof DeadLetterTopicError) continue
-      if (errors[at] !== null) queue.postponeDead(record.offset)
-      else if (queue.dead.has(record.offset)) queue.finish(queue.table.get(record.offset) as Job, 'dead_lettered')
+      if (errors[at] !== null) delivery.postponeArchiving(record.offset)
+      else if (delivery.archiving.has(record.offset))
+        delivery.finish(delivery.table.get(record.offset) as InFlightRecord, 'dead_lettered')
     }
     const error = errors.find(each => each !== null) ?? unreadable
     if (error !== null) probe.deadLetterFailed(error)
     if (error === null || errors.includes(null)) this.#state = 'idle'
     else {
-      this.#retry = clock.after(RETRY_MS, () => {
+      this.#retryTimer = clock.after(RETRY_MS, () => {
         this.#state = 'idle'
         onRelayed()
       })
@@ -80,36 +77,37 @@ export class DeadLetterRelay {
     onRelayed()
   }
 
-  /** Waits for the record of the first job if that is remote. */
-  #readLoaded(offsets: readonly number[]): Promise<Letters> {
-    const read = (): Letters => (this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets))
+  /** Reads the records, and waits if the first one is in remote storage. */
+  #readLoaded(offsets: readonly number[]): Promise<DeadLetterRead> {
+    const read = (): DeadLetterRead =>
+      this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets)
     return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
       return { letters: [], unreadable: error }
     })
   }
 
-  #read(offsets: readonly number[]): Letters {
-    const { queue, log } = this.#options
+  #read(offsets: readonly number[]): DeadLetterRead {
+    const { delivery, log } = this.#options
     const letters: DeadLetter[] = []
     let unreadable: Error | null = null
     let bytes = 0
     for (const offset of offsets) {
-      if (!queue.dead.has(offset) || bytes >= LETTER_BYTES_MAX) continue
-      const job = queue.table.get(offset) as Job
+      if (!delivery.archiving.has(offset) || bytes >= DEAD_LETTER_BYTES_MAX) continue
+      const inFlight = delivery.table.get(offset) as InFlightRecord
       try {
-        const place = log.find(offset)
-        if (place === null) queue.finish(job, 'deleted')
+        const location = log.find(offset)
+        if (location === null) delivery.finish(inFlight, 'deleted')
         else {
-          const [record] = readRecords(place.batch.select([place.position])) as [BatchRecord]
-          letters.push({ record, deliveryCount: job.deliveryCount, cause: job.death as DeathCause })
-          bytes += place.batch.sizeOf(place.position)
+          const [record] = readRecords(location.batch.select([location.position])) as [BatchRecord]
+          letters.push({ record, deliveryCount: inFlight.deliveryCount, cause: inFlight.archiveCause as ArchiveCause })
+          bytes += location.batch.sizeOf(location.position)
         }
       } catch (error) {
         if (isLoading(error) && letters.length > 0) break
         if (!isUnreadable(error) || isLoading(error)) throw error
         unreadable = error
-        queue.postponeDead(offset)
+        delivery.postponeArchiving(offset)
       }
     }
     return { letters, unreadable }

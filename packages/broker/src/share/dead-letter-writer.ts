@@ -10,26 +10,25 @@ import {
 } from '@streambus/protocol/records'
 import { shareGroupSettings } from '../config/share-group.ts'
 import { topicSettings } from '../config/topic.ts'
-import { asOutcome, DataAccessError } from '../data-access/access-error.ts'
-import type { PartitionName } from '../data-access/partition-reader.ts'
-import type { PartitionWriter } from '../data-access/partition-writer.ts'
-import { PEER_BATCH_BYTES_MAX } from '../data-access/peer-access.ts'
-import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
+import type { PartitionName, PartitionWriter } from '../partition-access/partition-access.ts'
+import { asOutcome, DataAccessError } from '../partition-access/partition-access.ts'
+import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
+import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
-import type { QueueName } from './share-probe.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
-/** The size of a batch of several letters, if max.message.bytes is no lower. */
+/** The maximum size of a batch of several dead letters, unless max.message.bytes is lower. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** Ends a cycle of groups that consume each other's dead-letter topics. */
+/** Limits how often a record is dead-lettered again, in case groups consume each other's dead-letter topics. */
 const HOPS_MAX = 8
 
-const MESSAGES: Readonly<Record<DeathCause, string>> = {
+const MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   rejected: 'A worker rejected the record.',
   exhausted: 'The record reached share.delivery.count.limit.',
   invalid_delay: 'The streambus.delay.ms header is invalid.'
 }
 
-/** The errors that a single letter can cause, with their remedies. */
+/** The produce errors that a single dead letter can cause, with their remedies. */
 const LETTER_ERRORS: Partial<Record<ErrorName, string>> = {
   MESSAGE_TOO_LARGE: "raise its max.message.bytes, or turn off the group's errors.deadletterqueue.copy.record.enable",
   RECORD_LIST_TOO_LARGE: 'raise its segment.bytes',
@@ -51,7 +50,7 @@ interface Entry {
   readonly hops: number
 }
 
-/** The outcome of each letter so far. Null: it is durable. A string says why it is not. */
+/** Maps each dead letter to null once it is durable, or to the reason why it failed. */
 type Outcomes = Map<DeadLetter, string | null>
 
 export class DeadLetterWriter implements DeadLetterSink {
@@ -61,54 +60,59 @@ export class DeadLetterWriter implements DeadLetterSink {
     this.#options = options
   }
 
-  async write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
+  async write(sharePartition: SharePartitionName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
     const { controller, settings } = this.#options
-    const group = shareGroupSettings(controller.image.configsOf('group', queue.groupId), settings())
+    const group = shareGroupSettings(controller.image.configsOf('group', sharePartition.groupId), settings())
     const name = group.deadLetterTopic
-    if (name === null) return letters.map(() => new Error(`group ${queue.groupId} no longer has a dead-letter topic`))
+    if (name === null)
+      return letters.map(() => new Error(`group ${sharePartition.groupId} no longer has a dead-letter topic`))
     // These records are in the dead-letter topic already. A copy would be delivered to the group again, endlessly.
-    if (name === queue.topic) return letters.map(() => null)
+    if (name === sharePartition.topic) return letters.map(() => null)
     const outcomes: Outcomes = new Map()
     const message = (problem: string): string => `dead-letter topic ${name} cannot be written: ${problem}`
-    let remaining: Error | null = null
+    let topicError: Error | null = null
     try {
-      const target = await this.#targetOf(name, queue)
-      const entries = letters.map(letter => this.#entryOf(letter, queue, group.copiesDeadLetters))
+      const target = await this.#targetOf(name, sharePartition)
+      const entries = letters.map(letter => this.#entryOf(letter, sharePartition, group.copiesDeadLetters))
       for (const { letter } of entries.filter(({ hops }) => hops > HOPS_MAX)) outcomes.set(letter, cycleProblem(letter))
-      const writable = entries.filter(({ letter }) => !outcomes.has(letter))
-      for (const batch of batchesOf(writable, target)) await this.#append(target, batch, outcomes)
+      const writableEntries = entries.filter(({ letter }) => !outcomes.has(letter))
+      for (const batch of batchesOf(writableEntries, target)) await this.#append(target, batch, outcomes)
     } catch (error) {
-      remaining = new DeadLetterTopicError(message((error as Error).message))
+      topicError = new DeadLetterTopicError(message((error as Error).message))
     }
     return letters.map(letter => {
       const outcome = outcomes.get(letter)
-      if (outcome === undefined) return remaining
+      if (outcome === undefined) return topicError
       return outcome === null ? null : new Error(message(outcome))
     })
   }
 
-  /** One target partition for each source partition keeps its letters in order, so there is no fallback to another. */
-  async #targetOf(name: string, queue: QueueName): Promise<Target> {
-    const { partitions, configs } = await deadLetterTopic(this.#options, name, queue.topic)
+  /** Maps each source partition to one dead-letter partition, without a fallback, to keep dead letters in order. */
+  async #targetOf(name: string, sharePartition: SharePartitionName): Promise<Target> {
+    const { partitions, configs } = await deadLetterTopic(this.#options, name, sharePartition.topic)
     const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
-    return { topic: name, partition: queue.partition % partitions.length, maxMessageBytes }
+    return { topic: name, partition: sharePartition.partition % partitions.length, maxMessageBytes }
   }
 
-  #entryOf(letter: DeadLetter, { groupId, topic, partition }: QueueName, isCopied: boolean): Entry {
-    const { record: job, deliveryCount, cause } = letter
+  #entryOf(letter: DeadLetter, { groupId, topic, partition }: SharePartitionName, isCopied: boolean): Entry {
+    const { record: original, deliveryCount, cause } = letter
     const source = this.#options.controller.image.topicByName(topic)
-    const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(job.headers) : null
-    const hops = earlier === null ? 0 : earlier.hops + 1
-    const place = { topic, topicId: source?.id ?? null, partition, offset: job.offset }
-    const headers = deadLetterHeaders({ ...place, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
-    // With the job's timestamp, retention could delete the letter at once, or the topic could reject it.
+    const previousOrigin = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null
+    const hops = previousOrigin === null ? 0 : previousOrigin.hops + 1
+    const origin = { topic, topicId: source?.id ?? null, partition, offset: original.offset }
+    const headers = deadLetterHeaders({ ...origin, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
+    // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
     if (!isCopied) return { letter, hops, record: { headers, timestamp } }
-    const copy = { key: job.key, value: job.value, headers: [...withoutDeadLetterHeaders(job.headers), ...headers] }
+    const copy = {
+      key: original.key,
+      value: original.value,
+      headers: [...withoutDeadLetterHeaders(original.headers), ...headers]
+    }
     return { letter, hops, record: { ...copy, timestamp } }
   }
 
-  /** Bisects a batch that the topic rejects. Other errors are thrown, so that no later letter overtakes it. */
+  /** Appends a batch, and bisects it if the topic rejects it. Other errors are thrown, to preserve the order. */
   async #append(target: Target, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()
@@ -142,7 +146,7 @@ function cycleProblem({ record }: DeadLetter): string {
   return `${problem}: remove errors.deadletterqueue.topic.name from a group that consumes one`
 }
 
-/** A letter that exceeds the limit gets a batch of its own. */
+/** Splits the entries into batches. A dead letter that exceeds the size limit gets its own batch. */
 function batchesOf(entries: readonly Entry[], { maxMessageBytes }: Target): Entry[][] {
   const bytesMax = Math.min(maxMessageBytes, BATCH_BYTES_MAX)
   const batches: Entry[][] = []

@@ -1,22 +1,22 @@
-// The interface through which a share partition hands over its dead letters.
+// The interface through which a share partition writes dead letters.
 import type { BatchRecord } from '@streambus/protocol/records'
-import type { QueueName } from './share-probe.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
-export type DeathCause = 'rejected' | 'exhausted' | 'invalid_delay'
+export type ArchiveCause = 'rejected' | 'exhausted' | 'invalid_delay'
 
 export interface DeadLetter {
   readonly record: BatchRecord
   readonly deliveryCount: number
-  readonly cause: DeathCause
+  readonly cause: ArchiveCause
 }
 
-/** The dead-letter topic accepts no letter now. The letters keep their order, unlike one that fails by itself. */
+/** The whole dead-letter topic is unwritable, so the dead letters are retried in their original order. */
 export class DeadLetterTopicError extends Error {}
 
 export interface DeadLetterSink {
   /**
-   * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is
-   * durable, else why it is not. Never rejects.
+   * Writes to the group's dead-letter topic. Resolves with one result for each dead letter, in order: null if it is
+   * durable, or the error. Never rejects.
    */
-  write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
+  write(sharePartition: SharePartitionName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
 }

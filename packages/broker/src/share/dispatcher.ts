@@ -1,51 +1,52 @@
-// Turns the records of the log into jobs, and decides which of them a worker gets.
-import { skippedMs } from '@streambus/base'
-import { DELAY_MS_MAX } from '@streambus/protocol'
-import { forEachRecord, type RecordView } from '@streambus/protocol/records'
-import { isUnreadable } from '@streambus/storage-log'
-import type { ShareGroupSettings } from '../config/share-group.ts'
-import type { Replica } from '../partition/replica.ts'
-import { delayOf } from './delay-header.ts'
-import { fingerprint, type Job } from './job.ts'
-import type { JobLog, RecordPlace } from './job-log.ts'
-import type { JobQueue } from './job-queue.ts'
-import { type AcquiredRecords, PickedRecords } from './picked-records.ts'
-import type { QueueProbe } from './share-probe.ts'
+// Reads records from the log into the delivery state, and chooses those that a member acquires.
 
-/** The work of one scan or grant, in bytes read. In a scan, each batch and record also costs STEP_BYTES. */
+import { skippedMs } from '@streambus/base'
+import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
+import {
+  forEachRecord,
+  HEADER_BYTES,
+  type IndexedBatch,
+  type RecordHeader,
+  type RecordView
+} from '@streambus/protocol/records'
+import { isUnreadable } from '@streambus/storage-log'
+import type { Replica } from '../replica/replica.ts'
+import type { DeliveryState, DeliveryStateOptions } from './delivery-state.ts'
+import { fingerprint, type InFlightRecord } from './in-flight-record.ts'
+import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
+
+/** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
 const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
-/** Where few records are ready jobs, a scan continues in steps of at least this many. */
+/** The minimum number of records per scan step, which matters when most records are delayed or blocked. */
 const SCAN_RECORDS_MIN = 64
-/** A scan pauses at about one write's worth of changed pages, or commits would wait for its end. */
+/** A scan pauses when its changed pages fill about one state write, so commits need not wait for the whole scan. */
 const CHANGED_PAGES_MAX = 128
 
-/** The jobs without a record that one grant removes. */
+/** One acquisition drops at most this many in-flight records that are no longer in the log. */
 const DROPS_MAX = 1_000
 
-/** What a response still has room for. */
-export interface Demand {
-  readonly holder: number
+/** The acquiring member, and the remaining capacity of its ShareFetch response. */
+export interface AcquireRequest {
+  readonly memberHash: number
   readonly recordsMax: number
   readonly bytesMax: number
   /** The response has no records yet, so one record may exceed `bytesMax` (KIP-74). */
   readonly isFirst: boolean
 }
 
-export interface Grant extends AcquiredRecords {
-  /** It is a job's last attempt, so the response must have no other records. */
-  readonly isAlone: boolean
+export interface Acquisition extends AcquiredRecords {
+  /** This is the record's last delivery attempt, so the response must have no other records. */
+  readonly isLastAttempt: boolean
 }
 
-export interface DispatcherOptions {
-  readonly queue: JobQueue
-  readonly log: JobLog
+export interface DispatcherOptions extends DeliveryStateOptions {
+  readonly delivery: DeliveryState
+  readonly log: ShareLogReader
   readonly replica: Replica
-  readonly settings: () => ShareGroupSettings
-  readonly probe: QueueProbe
 }
 
-/** Methods throw what `isUnreadable` recognizes, and have then locked nothing. */
+/** Methods throw log read errors (see `isUnreadable`), in which case no record was acquired. */
 export class Dispatcher {
   readonly #options: DispatcherOptions
 
@@ -53,71 +54,76 @@ export class Dispatcher {
     this.#options = options
   }
 
-  /** The end of the records that the group may read. */
+  /** The offset up to which the group may read: the high watermark, or the LSO with read_committed. */
   get endOffset(): number {
     const { replica, settings } = this.#options
-    return replica.endFor(settings().isReadCommitted ? 'committed' : 'uncommitted')
+    return replica.readableEndOffset(settings().isReadCommitted ? 'committed' : 'uncommitted')
   }
 
   get canScan(): boolean {
-    const { queue } = this.#options
-    return queue.nextOffset < this.endOffset && !queue.isFull && queue.table.changedPages < CHANGED_PAGES_MAX
+    const { delivery } = this.#options
+    return delivery.nextOffset < this.endOffset && !delivery.isFull && delivery.table.changedPages < CHANGED_PAGES_MAX
   }
 
-  /** False: `grant` would return null. */
-  get mayGrant(): boolean {
-    const { queue, settings } = this.#options
-    return queue.lockCount < settings().locksMax && (queue.readyCount > 0 || this.canScan)
+  /** False if `acquire` would certainly return null. */
+  get mayAcquire(): boolean {
+    const { delivery, settings } = this.#options
+    return delivery.lockCount < settings().locksMax && (delivery.availableCount > 0 || this.canScan)
   }
 
-  /** Locks at most this worker's share of the backlog and of the lock limit. */
-  grant(demand: Demand, workers: number): Grant | null {
-    const { queue, settings } = this.#options
+  /** Acquires at most this member's fair share of the backlog and of the record lock limit. */
+  acquire(request: AcquireRequest, memberCount: number): Acquisition | null {
+    const { delivery, settings } = this.#options
     const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
-    const most = Math.min(demand.recordsMax, locksMax - queue.lockCount, Math.ceil(locksMax / workers))
+    const countMax = Math.min(request.recordsMax, locksMax - delivery.lockCount, Math.ceil(locksMax / memberCount))
     // Only a scan shows how many records are neither delayed nor blocked.
-    const isEveryRecordReady = !isKeyOrdered && !isDelayEnabled
+    const isEveryRecordAvailable = !isKeyOrdered && !isDelayEnabled
     try {
-      this.scan(isEveryRecordReady ? most : most * workers)
+      this.scan(isEveryRecordAvailable ? countMax : countMax * memberCount)
     } catch (error) {
-      // The jobs before a corrupt batch are still delivered.
-      if (!isUnreadable(error) || queue.readyCount === 0) throw error
+      // The records before a corrupt batch are still delivered.
+      if (!isUnreadable(error) || delivery.availableCount === 0) throw error
     }
-    const unread = isEveryRecordReady ? Math.max(0, this.endOffset - queue.nextOffset) : 0
-    return this.#lock(demand, Math.min(most, Math.ceil((queue.readyCount + unread) / workers)))
+    const unreadCount = isEveryRecordAvailable ? Math.max(0, this.endOffset - delivery.nextOffset) : 0
+    return this.#acquireAvailable(
+      request,
+      Math.min(countMax, Math.ceil((delivery.availableCount + unreadCount) / memberCount))
+    )
   }
 
-  /** Reads on until `readyCount` jobs are ready, or a limit is reached. */
-  scan(readyCount: number): void {
-    const { queue, log, settings } = this.#options
+  /** Reads the log until `availableCount` records are available, or a limit is reached. */
+  scan(availableCount: number): void {
+    const { delivery, log, settings } = this.#options
     let bytesLimit = log.bytesRead + WORK_BYTES_MAX
-    while (log.bytesRead < bytesLimit && queue.readyCount < readyCount && this.canScan) {
+    while (log.bytesRead < bytesLimit && delivery.availableCount < availableCount && this.canScan) {
       bytesLimit -= STEP_BYTES
-      const { first, nextOffset } = log.from(queue.nextOffset, settings().isReadCommitted)
-      if (first === null) queue.nextOffset = Math.min(nextOffset, this.endOffset)
-      else bytesLimit -= STEP_BYTES * this.#addJobs(first, Math.max(readyCount - queue.readyCount, SCAN_RECORDS_MIN))
+      const { first, nextOffset } = log.from(delivery.nextOffset, settings().isReadCommitted)
+      if (first === null) delivery.nextOffset = Math.min(nextOffset, this.endOffset)
+      else
+        bytesLimit -=
+          STEP_BYTES * this.#addRecords(first, Math.max(availableCount - delivery.availableCount, SCAN_RECORDS_MIN))
     }
   }
 
-  /** Returns the number of records that it has looked at. */
-  #addJobs({ batch, position }: RecordPlace, countMax: number): number {
-    const { queue } = this.#options
+  /** Returns the number of records scanned. */
+  #addRecords({ batch, position }: RecordLocation, countMax: number): number {
+    const { delivery } = this.#options
     const count = Math.min(countMax, batch.offsets.length - position)
     const records = batch.select(Array.from({ length: count }, (_, at) => position + at))
     forEachRecord(records, {}, record => {
-      queue.add(this.#jobOf(record))
-      return !queue.isFull
+      delivery.add(this.#toInFlight(record))
+      return !delivery.isFull
     })
     return count
   }
 
-  #jobOf(record: RecordView): Job {
-    const { queue, replica, settings, probe } = this.#options
+  #toInFlight(record: RecordView): InFlightRecord {
+    const { delivery, replica, settings, probe } = this.#options
     const { offset, key, timestamp } = record
     const { isDelayEnabled, deadLetterTopic } = settings()
-    const nowMs = queue.now.wallMs
+    const nowMs = delivery.now.wallMs
     const { skips } = replica.clock
-    // The queue's time includes every skip; the record's includes those before it was written.
+    // When a test skips time, `nowMs` includes every skip, and the record's time only those before it was written.
     const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
     const delay = isDelayEnabled ? delayOf(record.headers) : 0
     const isInvalid = typeof delay !== 'number'
@@ -129,52 +135,115 @@ export class Dispatcher {
       sinceMs: dueMs === 0 ? Math.min(writtenMs, nowMs) : dueMs,
       dueMs,
       deliveryCount: 0,
-      holder: 0,
-      death: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
+      memberHash: 0,
+      archiveCause: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
     }
   }
 
-  #lock({ holder, bytesMax, isFirst }: Demand, share: number): Grant | null {
-    const { queue, log, settings } = this.#options
+  #acquireAvailable({ memberHash, bytesMax, isFirst }: AcquireRequest, fairShare: number): Acquisition | null {
+    const { delivery, log, settings } = this.#options
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
-    const available = Math.min(share, queue.readyCount)
-    const picked = new PickedRecords()
-    let countMax = available
-    let isAlone = false
-    for (let job = queue.peek(), drops = 0; job !== undefined && drops < DROPS_MAX; job = queue.peek()) {
-      const isLastAttempt = job.deliveryCount > 0 && job.deliveryCount + 1 >= deliveryCountLimit
-      const allowed = Math.min(countMax, isLastAttempt ? 1 : groupSizeFor(job, available, deliveryCountLimit))
-      if (picked.count >= allowed || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
-      const place = this.#find(job, picked)
-      if (place === 'later') break
-      if (place === null) {
-        queue.dropNext()
+    const acquirableCount = Math.min(fairShare, delivery.availableCount)
+    const acquired = new AcquiredRecordsBuilder()
+    let countMax = acquirableCount
+    let hasLastAttempt = false
+    for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
+      const isLastAttempt = record.deliveryCount > 0 && record.deliveryCount + 1 >= deliveryCountLimit
+      const countLimit = Math.min(
+        countMax,
+        isLastAttempt ? 1 : batchSizeFor(record, acquirableCount, deliveryCountLimit)
+      )
+      if (acquired.count >= countLimit || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
+      const location = this.#find(record, acquired)
+      if (location === 'later') break
+      if (location === null) {
+        delivery.dropNext()
         drops++
         continue
       }
-      if (picked.bytesWith(place) > bytesMax && (picked.count > 0 || !isFirst)) break
-      queue.lockNext(holder)
-      picked.add(job, place)
-      countMax = allowed
-      isAlone = isLastAttempt
+      if (acquired.bytesWith(location) > bytesMax && (acquired.count > 0 || !isFirst)) break
+      delivery.acquireNext(memberHash)
+      acquired.add(record, location)
+      countMax = countLimit
+      hasLastAttempt = isLastAttempt
     }
-    return picked.count === 0 ? null : { ...picked.finish(), isAlone }
+    return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: hasLastAttempt }
   }
 
-  /** A read error waits for the next request if records are locked already. */
-  #find({ offset }: Job, picked: PickedRecords): RecordPlace | null | 'later' {
+  /** If records are already acquired, a read error is deferred to the next request. */
+  #find({ offset }: InFlightRecord, acquired: AcquiredRecordsBuilder): RecordLocation | null | 'later' {
     try {
       return this.#options.log.find(offset)
     } catch (error) {
-      if (!isUnreadable(error) || picked.count === 0) throw error
+      if (!isUnreadable(error) || acquired.count === 0) throw error
       return 'later'
     }
   }
 }
 
-/** Late attempts come in ever smaller groups, so that a job that crashes its worker does not exhaust its neighbors. */
-function groupSizeFor({ deliveryCount }: Job, available: number, deliveryCountLimit: number): number {
+/** Halves the batch on late delivery attempts, so that a poison record does not use up its neighbors' attempts. */
+function batchSizeFor({ deliveryCount }: InFlightRecord, acquirableCount: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
-  return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))
+  return halvings <= 0 ? acquirableCount : Math.max(1, Math.floor(acquirableCount / 2 ** halvings))
+}
+
+interface AcquiredRange {
+  readonly firstOffset: number
+  lastOffset: number
+  readonly deliveryCount: number
+}
+
+export interface AcquiredRecords {
+  /** Batches with only the acquired records. */
+  readonly records: Buffer
+  readonly ranges: readonly AcquiredRange[]
+  readonly count: number
+}
+
+/** Collects acquired records, in ascending offset order, into batches and offset ranges. */
+class AcquiredRecordsBuilder {
+  count = 0
+  #bytes = 0
+  readonly #ranges: AcquiredRange[] = []
+  readonly #parts: Buffer[] = []
+  #batch: IndexedBatch | null = null
+  #positions: number[] = []
+
+  bytesWith({ batch, position }: RecordLocation): number {
+    return this.#bytes + batch.sizeOf(position) + (batch === this.#batch ? 0 : HEADER_BYTES)
+  }
+
+  add({ offset, deliveryCount }: InFlightRecord, location: RecordLocation): void {
+    this.#bytes = this.bytesWith(location)
+    this.count++
+    if (location.batch !== this.#batch) this.#closeBatch()
+    this.#batch = location.batch
+    this.#positions.push(location.position)
+    const lastRange = this.#ranges.at(-1)
+    if (lastRange?.lastOffset === offset - 1 && lastRange.deliveryCount === deliveryCount) lastRange.lastOffset = offset
+    else this.#ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
+  }
+
+  finish(): AcquiredRecords {
+    this.#closeBatch()
+    return { records: Buffer.concat(this.#parts), ranges: this.#ranges, count: this.count }
+  }
+
+  #closeBatch(): void {
+    if (this.#batch !== null) this.#parts.push(this.#batch.select(this.#positions))
+    this.#positions = []
+  }
+}
+
+const SHOWN_BYTES_MAX = 40
+
+/** The delay in milliseconds, or what is wrong with the header. The last of several headers counts, as in Kafka. */
+function delayOf(headers: readonly RecordHeader[]): number | { readonly problem: string } {
+  const value = headers.findLast(({ key }) => key === DELAY_HEADER)?.value
+  if (value === undefined || value === null) return 0
+  const text = value.toString('utf8', 0, SHOWN_BYTES_MAX)
+  const delayMs = value.length <= SHOWN_BYTES_MAX && /^\s*\d+(\.\d+)?\s*$/.test(text) ? Math.ceil(Number(text)) : null
+  if (delayMs !== null && delayMs <= DELAY_MS_MAX) return delayMs
+  return { problem: `${DELAY_HEADER} is ${JSON.stringify(text)}: must be decimal text from 0 to ${DELAY_MS_MAX}` }
 }

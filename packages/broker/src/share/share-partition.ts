@@ -1,41 +1,38 @@
-// One share group's queue on a partition that this broker leads: connects its state machine to time, log and storage.
-
+// A share partition on its leader: connects the delivery state machine to the clock, the log and the coordinator.
 import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
+import { afterTurn, runSliced } from '@streambus/base/scheduling'
 import { AcknowledgeType } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import type { ShareGroupSettings } from '../config/share-group.ts'
-import { DataAccessError } from '../data-access/access-error.ts'
-import type { SharePartitionId } from '../inter-broker/share-state.ts'
 import { randomUuid } from '../metadata/uuid.ts'
-import { isLoading, whenLoaded } from '../partition/across-tiers.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import { RemoteMiss } from '../partition/remote-tier.ts'
-import { afterTurn } from '../scheduling/after-turn.ts'
-import { runSliced } from '../scheduling/time-slices.ts'
+import { DataAccessError } from '../partition-access/partition-access.ts'
+import { epochEnd, isLoading, offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import { RemoteMiss } from '../replica/remote-tier.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { SharePartitionId, ShareProgress } from '../rpc/share-state.ts'
 import { type AcknowledgementBatch, acknowledge, type ShareError } from './acknowledge.ts'
 import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
-import { type Demand, Dispatcher, type Grant } from './dispatcher.ts'
-import { JobLog } from './job-log.ts'
-import { JobQueue, type QueueTime } from './job-queue.ts'
-import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
-import { resumeOffset } from './start-offset.ts'
+import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
+import { type AcquireRequest, type Acquisition, Dispatcher } from './dispatcher.ts'
+import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
+import type { SharePartitionProbe, SharePartitionStats, ShareProbe } from './share-probe.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
-import type { WindowCache } from './window-cache.ts'
 
-/** The longest time between two looks at the wall clock and the settings. */
+/** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
-/** While workers wait, a write this often shows whether the group's offsets were reset. */
+/** While members wait, the state is written at this interval to detect a reset of the group's offsets. */
 const CONFIRM_MS = 5_000
-/** A larger step back of the wall clock reloads the queue, which shortens backoffs that would now be too long. */
+/** A larger backward step of the wall clock reloads the state, which shortens backoffs that would be too long. */
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
 /** How long loading waits for the remote data that decides its start offset. */
 const REMOTE_WAIT_MS = 10_000
-/** For an observer, the log is read ahead until this many jobs are ready. The unread records then count as ready. */
-const SURVEY_READY_MAX = 1_000
+/** For statistics, the log is read ahead until this many records are available. Unread records count as available. */
+const READ_AHEAD_RECORDS_MAX = 1_000
 
 export interface SharePartitionOptions {
   readonly id: SharePartitionId
@@ -51,9 +48,9 @@ export interface SharePartitionOptions {
   readonly onClosed: () => void
 }
 
-/** A parked ShareFetch request. */
-export interface JobWaiter {
-  /** The partition may have jobs, or has closed. */
+/** A delayed ShareFetch request that is waiting for records. */
+export interface ShareFetchWaiter {
+  /** Called when the share partition may have records, or has closed. */
   wake(partition: SharePartition): void
 }
 
@@ -62,30 +59,30 @@ export interface JobWaiter {
  * partition closes, and the next request loads a new one.
  */
 export class SharePartition {
-  /** Resolves when it is loaded or closed. */
+  /** Resolves when the share partition is loaded or closed. */
   readonly settled: Promise<void>
-  /** The sessions that fetch it, among which the jobs are shared. */
-  readonly workers = new Set<object>()
+  /** The share sessions that fetch this partition, one per member. */
+  readonly sessions = new Set<object>()
   readonly #options: SharePartitionOptions
   readonly #ownerId: string
-  readonly #probe: QueueProbe
-  readonly #queue: JobQueue
-  readonly #log: JobLog
+  readonly #probe: SharePartitionProbe
+  readonly #delivery: DeliveryState
+  readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
   readonly #relay: DeadLetterRelay
-  /** The longest waiting first. */
-  readonly #waiters = new Set<JobWaiter>()
+  /** The delayed ShareFetch requests, oldest first. */
+  readonly #waiters = new Set<ShareFetchWaiter>()
   #settings: ShareGroupSettings
-  /** Null until it is loaded. */
+  /** Null until the state is loaded. */
   #writer: StateWriter | null = null
   #closedBy: ShareError | null = null
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
-  #isServeDue = false
-  /** An observer needs to know how many of the next records are delayed or blocked. */
-  #isSurveying = false
-  #committedMs = 0
-  #usedMs: number
+  #isWakeScheduled = false
+  /** True while reading ahead to count the delayed and blocked records for statistics. */
+  #isReadingAhead = false
+  #lastCommitMs = 0
+  #lastUsedMs: number
 
   constructor(options: SharePartitionOptions) {
     const { id, leadership, clock, prng } = options
@@ -93,22 +90,19 @@ export class SharePartition {
     const name = { groupId: id.groupId, topic: replica.topic, partition: id.partition }
     const probe = options.probe.opened(name)
     const settings = (): ShareGroupSettings => this.#settings
-    const queue = new JobQueue({ settings, prng, probe })
-    const log = new JobLog(replica, options.cache)
+    const delivery = new DeliveryState({ settings, prng, probe })
+    const log = new ShareLogReader(replica, options.cache)
     this.#options = options
     this.#ownerId = randomUuid(prng)
     this.#probe = probe
-    this.#queue = queue
+    this.#delivery = delivery
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
-    this.#usedMs = clock.monotonicMs()
-    this.#dispatcher = new Dispatcher({ queue, log, replica, settings, probe })
+    this.#lastUsedMs = clock.monotonicMs()
+    const context = { name, delivery, log, replica, clock, prng, settings, probe }
+    this.#dispatcher = new Dispatcher(context)
     this.#relay = new DeadLetterRelay({
-      name,
-      queue,
-      log,
-      clock,
-      probe,
+      ...context,
       sink: options.deadLetters,
       commit: async () => (await this.commit()) === null,
       onRelayed: () => this.catchUp()
@@ -125,100 +119,100 @@ export class SharePartition {
     return this.#writer === null && this.#closedBy === null
   }
 
-  /** The error for the requests that still use it; null while it is open. */
+  /** The error for requests that still use this share partition; null while it is open. */
   get closedBy(): ShareError | null {
     return this.#closedBy
   }
 
-  /** A new member may follow an offset reset, which only a write reveals. */
-  addWorker(session: object): void {
-    this.workers.add(session)
+  /** Also writes the state, to detect whether the group's offsets were reset before the member joined. */
+  addSession(session: object): void {
+    this.sessions.add(session)
     if (this.#writer !== null) void this.commit()
   }
 
-  /** The bytes that a fetch could get, roughly. Infinity: retried jobs are ready, or the log cannot tell. */
+  /** Estimates the bytes that a fetch could get. Infinity if records are already available, or the size is unknown. */
   bytesAvailable(): number {
     if (!this.#advance()) return 0
-    const { nextOffset, readyCount } = this.#queue
+    const { nextOffset, availableCount } = this.#delivery
     const { endOffset } = this.#dispatcher
     const { log } = this.leadership.replica
-    if (readyCount > 0 || nextOffset < Math.max(log.activeSegment.baseOffset, log.logStartOffset))
+    if (availableCount > 0 || nextOffset < Math.max(log.activeSegment.baseOffset, log.logStartOffset))
       return Number.POSITIVE_INFINITY
-    const bytes = nextOffset < endOffset ? this.#reading(() => log.bytesBetween(nextOffset, endOffset)) : 0
+    const bytes = nextOffset < endOffset ? this.#tryRead(() => log.bytesBetween(nextOffset, endOffset)) : 0
     return typeof bytes === 'number' ? bytes : Number.POSITIVE_INFINITY
   }
 
-  /** The grant must not be sent before `commit` has succeeded. */
-  acquire(demand: Demand): Grant | ShareError | null {
+  /** The acquired records must not be sent before `commit` has succeeded. */
+  acquire(request: AcquireRequest): Acquisition | ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const dispatcher = this.#dispatcher
-    const workers = Math.max(1, this.workers.size)
-    const grant = dispatcher.mayGrant ? this.#reading(() => dispatcher.grant(demand, workers)) : null
-    if (grant !== null && 'count' in grant) {
-      this.#probe.delivered(grant.count)
-      this.leadership.replica.probe.consumed(grant.count, grant.records.length, -1)
-    } else if (this.#queue.now.monotonicMs - this.#committedMs >= CONFIRM_MS) void this.commit()
-    this.#changed()
-    return grant
+    const memberCount = Math.max(1, this.sessions.size)
+    const acquisition = dispatcher.mayAcquire ? this.#tryRead(() => dispatcher.acquire(request, memberCount)) : null
+    if (acquisition !== null && 'count' in acquisition) {
+      this.#probe.delivered(acquisition.count)
+      this.leadership.replica.probe.consumed(acquisition.count, acquisition.records.length, -1)
+    } else if (this.#delivery.now.monotonicMs - this.#lastCommitMs >= CONFIRM_MS) void this.commit()
+    this.#onStateChanged()
+    return acquisition
   }
 
-  /** It must not be loading. Success must not be reported before `commit` has succeeded. */
-  acknowledge(holder: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
+  /** Call only after loading. Success must not be reported before `commit` has succeeded. */
+  acknowledge(memberHash: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
     if (!this.#advance()) return this.#closedBy
-    const renews = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
-    if (renews && !this.#settings.isRenewEnabled) {
+    const hasRenewal = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
+    if (hasRenewal && !this.#settings.isRenewEnabled) {
       return { errorName: 'INVALID_RECORD_STATE', message: 'share.renew.acknowledge.enable is false for this group' }
     }
-    const error = acknowledge(this.#queue, holder, batches)
-    this.#changed()
+    const error = acknowledge(this.#delivery, memberHash, batches)
+    this.#onStateChanged()
     return error
   }
 
-  /** With key ordering a disconnect releases nothing, because the worker may still be running its jobs. */
-  releaseAll(holder: number, isDisconnect: boolean): void {
+  /** With key ordering a disconnect releases nothing, because the member may still be processing its records. */
+  releaseAll(memberHash: number, isDisconnect: boolean): void {
     if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
-    this.#queue.releaseAll(holder)
-    this.#changed()
+    this.#delivery.releaseAll(memberHash)
+    this.#onStateChanged()
   }
 
   /** Resolves with null when all changes so far are committed, and no other leader has loaded the state. */
   async commit(): Promise<ShareError | null> {
     if (this.#writer === null) return this.#closedBy
-    this.#committedMs = this.#queue.now.monotonicMs
+    this.#lastCommitMs = this.#delivery.now.monotonicMs
     const error = await this.#writer.commit()
     return error === null ? null : shareErrorOf(error)
   }
 
-  /** It must not be loading. Null: it has closed. `ownerId` is the owner that the coordinator has stored. */
-  async stats(ownerId: string | null): Promise<QueueStats | null> {
+  /** Call only after loading. Resolves with null if closed. `ownerId` is the owner that the coordinator has stored. */
+  async stats(ownerId: string | null): Promise<SharePartitionStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
-    this.#usedMs = this.#queue.now.monotonicMs
-    this.#isSurveying = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
-    this.#survey()
-    this.#changed()
-    return this.#queue.stats()
+    this.#lastUsedMs = this.#delivery.now.monotonicMs
+    this.#isReadingAhead = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
+    this.#readAhead()
+    this.#onStateChanged()
+    return this.#delivery.stats()
   }
 
-  wait(waiter: JobWaiter): void {
+  wait(waiter: ShareFetchWaiter): void {
     this.#waiters.add(waiter)
-    this.#planServing()
+    this.#scheduleWaiters()
   }
 
-  stopWaiting(waiter: JobWaiter): void {
+  stopWaiting(waiter: ShareFetchWaiter): void {
     this.#waiters.delete(waiter)
   }
 
   /** FetchWatcher: an offset has moved, remote data has arrived, or the leadership has ended. */
   wake(): void {
     const { endedBy } = this.leadership
-    if (endedBy === null) this.#planServing()
+    if (endedBy === null) this.#scheduleWaiters()
     else this.close({ errorName: endedBy, message: null })
   }
 
-  /** Does what has become due. */
+  /** Processes expired locks and delays, and starts the resulting writes. */
   catchUp(): void {
-    if (this.#advance()) this.#changed()
+    if (this.#advance()) this.#onStateChanged()
   }
 
   close(error: ShareError): void {
@@ -230,25 +224,25 @@ export class SharePartition {
     this.#log.clear()
     this.#probe.closed()
     this.#options.onClosed()
-    this.#planServing()
+    this.#scheduleWaiters()
   }
 
   async #load(): Promise<void> {
     const { id, leadership, store, clock, writeBytesMax } = this.#options
     const owner = { ownerId: this.#ownerId, leaderEpoch: leadership.epoch }
-    const queue = this.#queue
+    const delivery = this.#delivery
     try {
       const { progress: stored, pages } = await store.load({ ...id, ...owner })
       const resume = (): number | null =>
         this.#closedBy === null ? resumeOffset(leadership.replica, stored, this.#settings) : null
       const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, resume)
       if (nextOffset === null) return
-      queue.advance(this.#now())
-      await runSliced(clock, queue.restore(pages, nextOffset))
+      delivery.advance(this.#now())
+      await runSliced(clock, delivery.restore(pages, nextOffset))
       if (this.#closedBy !== null) return
-      const onWritten = (error: Error | null): void => (error === null ? this.#planServing() : this.#fail(error))
-      this.#writer = new StateWriter({ id, ...owner, queue, store, stored, writeBytesMax, onWritten })
-      this.#committedMs = clock.monotonicMs()
+      const onWritten = (error: Error | null): void => (error === null ? this.#scheduleWaiters() : this.#fail(error))
+      this.#writer = new StateWriter({ id, ...owner, delivery, store, stored, writeBytesMax, onWritten })
+      this.#lastCommitMs = clock.monotonicMs()
       this.catchUp()
     } catch (error) {
       this.#fail(error as Error)
@@ -256,13 +250,13 @@ export class SharePartition {
   }
 
   #fail(error: Error): void {
-    const isExpected = error instanceof DataAccessError && EXPECTED.has(error.errorName)
+    const isExpected = error instanceof DataAccessError && EXPECTED_ERRORS.has(error.errorName)
     if (this.#closedBy === null && !isExpected) this.#probe.failed(error)
     this.close(shareErrorOf(error))
   }
 
-  /** Null: remote data is on its way, and wakes the waiters when it arrives. */
-  #reading<T>(read: () => T): T | ShareError | null {
+  /** Runs a log read. Returns null while remote data is loading; its arrival wakes the waiters. */
+  #tryRead<T>(read: () => T): T | ShareError | null {
     try {
       return read()
     } catch (error) {
@@ -274,36 +268,36 @@ export class SharePartition {
     }
   }
 
-  #now(): QueueTime {
+  #now(): DeliveryTime {
     const { clock } = this.#options
     return { wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() }
   }
 
-  /** Brings the queue up to date with the settings, the time and the log start. False: it is loading or closed. */
+  /** Applies the current settings, time and log start offset. Returns false while loading or closed. */
   #advance(): boolean {
     if (this.#writer === null || this.#closedBy !== null) return false
     const settings = this.#options.settingsOf(this.#options.id.groupId)
     const now = this.#now()
     if (
       settings.isKeyOrdered !== this.#settings.isKeyOrdered ||
-      now.wallMs < this.#queue.now.wallMs - CLOCK_STEP_MS_MAX
+      now.wallMs < this.#delivery.now.wallMs - CLOCK_STEP_MS_MAX
     ) {
-      this.close(UNLOADED)
+      this.close(UNLOADED_ERROR)
       return false
     }
     this.#settings = settings
-    this.#queue.advance(now)
-    this.#queue.deleteBelow(this.leadership.replica.clientLogStart)
-    if (settings.deadLetterTopic === null) this.#queue.abandonDead()
+    this.#delivery.advance(now)
+    this.#delivery.deleteBelow(this.leadership.replica.clientLogStart)
+    if (settings.deadLetterTopic === null) this.#delivery.cancelDeadLetters()
     return true
   }
 
-  /** Starts the work that a change of the queue may have caused. */
-  #changed(): void {
+  /** Starts the writes, deliveries and timers that a state change requires. */
+  #onStateChanged(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
     this.#relay.start()
-    this.#planServing()
-    const { now, idleMs } = this.#queue
+    this.#scheduleWaiters()
+    const { now, idleMs } = this.#delivery
     const delayMs = Math.max(0, Math.min(idleMs, TICK_MS))
     if (now.monotonicMs + delayMs >= this.#timerMs) return
     this.#timer?.cancel()
@@ -314,48 +308,51 @@ export class SharePartition {
   #tick(): void {
     this.#timerMs = Number.POSITIVE_INFINITY
     if (!this.#advance()) return
-    const { now, lockCount, dead } = this.#queue
-    if (this.workers.size + lockCount + dead.size > 0) this.#usedMs = now.monotonicMs
-    if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
-    else this.close(UNLOADED)
+    const { now, lockCount, archiving } = this.#delivery
+    if (this.sessions.size + lockCount + archiving.size > 0) this.#lastUsedMs = now.monotonicMs
+    if (now.monotonicMs - this.#lastUsedMs < IDLE_MS_MAX) this.#onStateChanged()
+    else this.close(UNLOADED_ERROR)
   }
 
-  /** Waiters run at the end of the turn, never inside a change of the queue or of the high watermark. */
-  #planServing(): void {
-    if (this.#isServeDue || (this.#waiters.size === 0 && !this.#isSurveying)) return
-    if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayGrant)) return
-    this.#isServeDue = true
-    afterTurn(this.#options.clock, () => this.#serve())
+  /** Waiters run at the end of the event loop turn, never during a change of the state or of the high watermark. */
+  #scheduleWaiters(): void {
+    if (this.#isWakeScheduled || (this.#waiters.size === 0 && !this.#isReadingAhead)) return
+    if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayAcquire)) return
+    this.#isWakeScheduled = true
+    afterTurn(this.#options.clock, () => this.#wakeWaiters())
   }
 
-  #serve(): void {
-    const { nextOffset, readyCount } = this.#queue
+  #wakeWaiters(): void {
+    const { nextOffset, availableCount } = this.#delivery
     for (const waiter of Array.from(this.#waiters)) {
-      if (this.#closedBy !== null || this.#dispatcher.mayGrant) waiter.wake(this)
+      if (this.#closedBy !== null || this.#dispatcher.mayAcquire) waiter.wake(this)
     }
-    if (this.#isSurveying && this.#advance()) {
-      this.#survey()
-      this.#changed()
+    if (this.#isReadingAhead && this.#advance()) {
+      this.#readAhead()
+      this.#onStateChanged()
     }
-    this.#isServeDue = false
-    // One round reads a bounded part of the log. Without progress, another one would only spin.
-    if (this.#queue.nextOffset !== nextOffset || this.#queue.readyCount !== readyCount) this.#planServing()
+    this.#isWakeScheduled = false
+    // Each round reads a bounded part of the log. Schedule another round only after progress, to avoid a busy loop.
+    if (this.#delivery.nextOffset !== nextOffset || this.#delivery.availableCount !== availableCount)
+      this.#scheduleWaiters()
   }
 
-  #survey(): void {
-    if (!this.#isSurveying) return
-    const queue = this.#queue
-    const error = this.#reading(() => this.#dispatcher.scan(SURVEY_READY_MAX))
+  #readAhead(): void {
+    if (!this.#isReadingAhead) return
+    const delivery = this.#delivery
+    const error = this.#tryRead(() => this.#dispatcher.scan(READ_AHEAD_RECORDS_MAX))
     const isDone =
-      queue.readyCount >= SURVEY_READY_MAX || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
-    if (isDone || error != null) this.#isSurveying = false
+      delivery.availableCount >= READ_AHEAD_RECORDS_MAX ||
+      delivery.isFull ||
+      delivery.nextOffset >= this.#dispatcher.endOffset
+    if (isDone || error != null) this.#isReadingAhead = false
   }
 }
 
-const UNLOADED: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
+const UNLOADED_ERROR: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
 
-/** These follow an offset reset, a deletion, a failover or a shutdown. */
-const EXPECTED: ReadonlySet<string> = new Set([
+/** The errors that normally follow an offset reset, a deletion, a failover or a shutdown. */
+const EXPECTED_ERRORS: ReadonlySet<string> = new Set([
   'FENCED_STATE_EPOCH',
   'FENCED_LEADER_EPOCH',
   'GROUP_ID_NOT_FOUND',
@@ -363,8 +360,24 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'BROKER_NOT_AVAILABLE'
 ])
 
-/** Clients retry these errors; they know none for a coordinator's failure in a partition's response. */
+/** Maps a failure to an error that clients retry. They do not handle coordinator errors at partition level. */
 function shareErrorOf(error: Error): ShareError {
   if (isUnreadable(error)) return { errorName: 'KAFKA_STORAGE_ERROR', message: 'the log cannot be read' }
   return { errorName: 'NOT_LEADER_OR_FOLLOWER', message: `the state of the queue is unavailable: ${error.message}` }
+}
+
+/** The offset at which reading resumes after the state is loaded. Throws log read errors (see `isUnreadable`). */
+function resumeOffset(replica: Replica, progress: ShareProgress, settings: ShareGroupSettings): number {
+  if (progress.startOffset < 0) return initialOffset(replica, settings)
+  // After an unclean leader election, new records can reuse offsets that were already acknowledged.
+  const endOffset = progress.leaderEpoch < 0 ? -1 : epochEnd(replica, progress.leaderEpoch).endOffset
+  return Math.min(progress.nextOffset, endOffset < 0 ? replica.log.logEndOffset : endOffset)
+}
+
+function initialOffset(replica: Replica, { offsetReset, isReadCommitted }: ShareGroupSettings): number {
+  if (offsetReset === 'earliest') return replica.clientLogStart
+  const endOffset = replica.readableEndOffset(isReadCommitted ? 'committed' : 'uncommitted')
+  if (offsetReset === 'latest') return endOffset
+  const timestampMatch = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
+  return Math.min(timestampMatch?.offset ?? endOffset, endOffset)
 }

@@ -1,24 +1,25 @@
 // The share partitions that are loaded on this broker.
-import { DataAccessError } from '../data-access/access-error.ts'
-import { leaderError } from '../data-access/leader-checks.ts'
-import type { SharePartitionId } from '../inter-broker/share-state.ts'
-import type { NotLed } from '../partition/commit-queue.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
+
+import { leaderError } from '../partition-access/local-access.ts'
+import { DataAccessError } from '../partition-access/partition-access.ts'
+import type { NotLeaderError } from '../replica/commit-queue.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { SharePartitionId } from '../rpc/share-state.ts'
+import { WindowCache } from './share-log-reader.ts'
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
-import type { QueueStats } from './share-probe.ts'
-import { WindowCache } from './window-cache.ts'
+import type { SharePartitionStats } from './share-probe.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {
-  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly partitions: Pick<ReplicaManager, 'leaderById'>
 }
 
 export class SharePartitions {
   readonly settingsOf: SharePartitionOptions['settingsOf']
   readonly #options: SharePartitionsOptions
   readonly #cache = new WindowCache()
-  readonly #loaded = new Map<Leadership, Map<string, SharePartition>>()
+  readonly #byLeadership = new Map<Leadership, Map<string, SharePartition>>()
   #isClosed = false
 
   constructor(options: SharePartitionsOptions) {
@@ -26,26 +27,28 @@ export class SharePartitions {
     this.settingsOf = options.settingsOf
   }
 
-  /** Starts to load it if necessary. */
-  open(id: SharePartitionId): SharePartition | NotLed {
+  /** Returns the share partition, and starts loading it if necessary. */
+  open(id: SharePartitionId): SharePartition | NotLeaderError {
     const { groupId, topicId, partition } = id
-    const leadership = this.#isClosed ? STOPPING.errorName : this.#options.partitions.leaderById(topicId, partition)
+    const leadership = this.#isClosed
+      ? SHUTDOWN_ERROR.errorName
+      : this.#options.partitions.leaderById(topicId, partition)
     if (typeof leadership === 'string') return leadership
-    const groups = this.#loaded.get(leadership) ?? new Map<string, SharePartition>()
-    const present = groups.get(groupId)
-    if (present !== undefined) return present
+    const groups = this.#byLeadership.get(leadership) ?? new Map<string, SharePartition>()
+    const existingPartition = groups.get(groupId)
+    if (existingPartition !== undefined) return existingPartition
     const onClosed = (): void => {
       groups.delete(groupId)
-      if (groups.size === 0) this.#loaded.delete(leadership)
+      if (groups.size === 0) this.#byLeadership.delete(leadership)
     }
-    const own = { id: { groupId, topicId, partition }, leadership, cache: this.#cache, onClosed }
-    const created = new SharePartition({ ...this.#options, ...own })
-    this.#loaded.set(leadership, groups.set(groupId, created))
-    return created
+    const partitionOptions = { id: { groupId, topicId, partition }, leadership, cache: this.#cache, onClosed }
+    const sharePartition = new SharePartition({ ...this.#options, ...partitionOptions })
+    this.#byLeadership.set(leadership, groups.set(groupId, sharePartition))
+    return sharePartition
   }
 
   /** `ownerId` is the owner that the coordinator has stored. Rejects with DataAccessError. */
-  async stats(id: SharePartitionId, ownerId: string | null): Promise<QueueStats> {
+  async stats(id: SharePartitionId, ownerId: string | null): Promise<SharePartitionStats> {
     // After an offset reset, the first attempt only finds that the loaded state is stale.
     for (let attempt = 1; ; attempt++) {
       const partition = this.open(id)
@@ -53,24 +56,24 @@ export class SharePartitions {
       await partition.settled
       const stats = await partition.stats(ownerId)
       if (stats !== null) return stats
-      const { errorName, message } = partition.closedBy ?? STOPPING
+      const { errorName, message } = partition.closedBy ?? SHUTDOWN_ERROR
       if (attempt === 2) throw new DataAccessError(errorName, message ?? 'the partition has another leader')
     }
   }
 
-  /** Called after a time skip. */
+  /** Processes expired locks and delays after a test has advanced broker time. */
   catchUp(): void {
-    for (const partition of this.#all()) partition.catchUp()
+    for (const partition of this.#allPartitions()) partition.catchUp()
   }
 
   close(): void {
     this.#isClosed = true
-    for (const partition of this.#all()) partition.close(STOPPING)
+    for (const partition of this.#allPartitions()) partition.close(SHUTDOWN_ERROR)
   }
 
-  #all(): SharePartition[] {
-    return [...this.#loaded.values()].flatMap(groups => [...groups.values()])
+  #allPartitions(): SharePartition[] {
+    return [...this.#byLeadership.values()].flatMap(groups => [...groups.values()])
   }
 }
 
-const STOPPING = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the broker is stopping' } as const
+const SHUTDOWN_ERROR = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the broker is stopping' } as const

@@ -1,18 +1,18 @@
 // Writes the changes of one share partition to its coordinator, with one write in flight.
-import type { DataAccessError } from '../data-access/access-error.ts'
-import type { SharePartitionId, ShareProgress, ShareWrite } from '../inter-broker/share-state.ts'
-import type { JobQueue } from './job-queue.ts'
+import type { DataAccessError } from '../partition-access/partition-access.ts'
+import type { SharePartitionId, ShareProgress, ShareWrite } from '../rpc/share-state.ts'
+import type { DeliveryState } from './delivery-state.ts'
 import type { StateStore } from './state-client.ts'
 
 export interface StateWriterOptions {
   readonly id: SharePartitionId
   readonly ownerId: string
   readonly leaderEpoch: number
-  readonly queue: JobQueue
+  readonly delivery: DeliveryState
   readonly store: StateStore
   readonly stored: ShareProgress
   readonly writeBytesMax: () => number
-  /** Called after each write. An error is final: the queue in memory may be ahead of the stored one. */
+  /** Called after each write. An error is final, because the state in memory may be ahead of the stored state. */
   readonly onWritten: (error: DataAccessError | null) => void
 }
 
@@ -22,8 +22,8 @@ export class StateWriter {
   readonly #options: StateWriterOptions
   #progress: ShareProgress
   #sequence = 0
-  /** Shared by the changes that no write has taken yet. */
-  #next: Commit | null = null
+  /** The commit that will cover all changes made since the last write. */
+  #nextCommit: Commit | null = null
   #isWriting = false
   #failure: DataAccessError | null = null
 
@@ -33,8 +33,8 @@ export class StateWriter {
   }
 
   get hasChanges(): boolean {
-    const { queue } = this.#options
-    return queue.table.changedPages > 0 || queue.nextOffset !== this.#progress.nextOffset
+    const { delivery } = this.#options
+    return delivery.table.changedPages > 0 || delivery.nextOffset !== this.#progress.nextOffset
   }
 
   /**
@@ -43,7 +43,7 @@ export class StateWriter {
    */
   commit(): Promise<DataAccessError | null> {
     if (this.#failure !== null) return Promise.resolve(this.#failure)
-    const { promise } = (this.#next ??= Promise.withResolvers())
+    const { promise } = (this.#nextCommit ??= Promise.withResolvers())
     if (!this.#isWriting) void this.#run()
     return promise
   }
@@ -51,27 +51,27 @@ export class StateWriter {
   async #run(): Promise<void> {
     const { store, onWritten } = this.#options
     this.#isWriting = true
-    while (this.#next !== null && this.#failure === null) {
-      const taken: { commit: Commit | null } = { commit: null }
+    while (this.#nextCommit !== null && this.#failure === null) {
+      const inFlightWrite: { commit: Commit | null } = { commit: null }
       this.#failure = await store.write(() => {
-        const write = this.#take()
-        if (!this.hasChanges) [taken.commit, this.#next] = [this.#next, null]
+        const write = this.#buildWrite()
+        if (!this.hasChanges) [inFlightWrite.commit, this.#nextCommit] = [this.#nextCommit, null]
         return write
       })
-      taken.commit?.resolve(this.#failure)
+      inFlightWrite.commit?.resolve(this.#failure)
       onWritten(this.#failure)
     }
-    this.#next?.resolve(this.#failure)
+    this.#nextCommit?.resolve(this.#failure)
     this.#isWriting = false
   }
 
-  /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a job below it. */
-  #take(): ShareWrite {
-    const { id, ownerId, leaderEpoch, queue, writeBytesMax } = this.#options
-    const { table } = queue
+  /** The stored `nextOffset` advances only with the last dirty page, so no stored state omits a record below it. */
+  #buildWrite(): ShareWrite {
+    const { id, ownerId, leaderEpoch, delivery, writeBytesMax } = this.#options
+    const { table } = delivery
     const pages = table.takeChanges(writeBytesMax(), Buffer.byteLength(id.groupId))
     if (table.changedPages === 0) {
-      const { startOffset, nextOffset } = queue
+      const { startOffset, nextOffset } = delivery
       this.#progress = { startOffset, nextOffset, unfinishedCount: table.size, leaderEpoch }
     }
     return { ...id, ownerId, sequence: ++this.#sequence, progress: this.#progress, pages }

@@ -4,8 +4,8 @@ import { ClusterClock } from '../../src/cluster/cluster-clock.ts'
 
 const HOUR_MS = 3_600_000
 
-/** A broker among others whose clocks are ahead of the right time by so much; null: it does not answer. */
-async function among(others: readonly (number | null)[], ownMs = 0) {
+/** A broker whose peers' clocks are ahead of the true time by the given amounts; null: the peer does not respond. */
+async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
   const machine = new ManualClock()
   const rightMs = (): number => machine.wallMs()
   const apart: number[] = []
@@ -18,7 +18,7 @@ async function among(others: readonly (number | null)[], ownMs = 0) {
       wallMs: () => rightMs() + own.ahead
     },
     others: () => [...aheads.keys()],
-    async ask(id) {
+    async fetchWallClock(id) {
       const aheadMs = aheads.get(id) ?? null
       return aheadMs === null ? null : rightMs() + aheadMs
     },
@@ -31,12 +31,12 @@ async function among(others: readonly (number | null)[], ownMs = 0) {
       for (let i = 0; i < 10; i++) await Promise.resolve()
     }
   }
-  /** By how much it is ahead of the right time: for all, and for what is deleted. */
-  const aheadMs = (): number[] => [clock.wallMs() - rightMs(), clock.agedMs(rightMs() + own.ahead) - rightMs()]
+  /** How far the cluster clock is ahead of the true time: for timestamps, and for retention. */
+  const aheadMs = (): number[] => [clock.wallMs() - rightMs(), clock.retentionTimeMs(rightMs() + own.ahead) - rightMs()]
   return { clock, rightMs, aheads, own, apart, pass, aheadMs }
 }
 
-describe('the time of records', () => {
+describe('the cluster time', () => {
   test.each([
     ['alone: its own', [], HOUR_MS, [HOUR_MS, HOUR_MS]],
     ['of two the earlier one, for what is deleted', [0], HOUR_MS, [HOUR_MS, 0]],
@@ -49,7 +49,7 @@ describe('the time of records', () => {
     ['of five: two that are ahead do not count', [HOUR_MS, 0, 0, 0], HOUR_MS, [0, 0]],
     ['a difference of seconds is none', [0, 0], 5_000, [5_000, 5_000]]
   ])('%s', async (_name, others, ownMs, expected) => {
-    const { aheadMs } = await among(others, ownMs)
+    const { aheadMs } = await withPeerClocks(others, ownMs)
     expect(aheadMs()).toEqual(expected)
   })
 
@@ -58,12 +58,12 @@ describe('the time of records', () => {
     ['is ahead with its own clock', 0, HOUR_MS, HOUR_MS],
     ['is not behind the others', 0, -HOUR_MS, 0]
   ])('in logs %s', async (_name, othersMs, ownMs, expected) => {
-    const { clock, rightMs } = await among([othersMs, othersMs], ownMs)
-    expect(clock.ofLogs.wallMs() - rightMs()).toBe(expected)
+    const { clock, rightMs } = await withPeerClocks([othersMs, othersMs], ownMs)
+    expect(clock.logClock.wallMs() - rightMs()).toBe(expected)
   })
 
-  test('goes on while the others are away, and follows them when they are back', async () => {
-    const { aheads, own, pass, aheadMs, apart } = await among([0, 0], HOUR_MS)
+  test('keeps running while the peers are down, and follows them when they return', async () => {
+    const { aheads, own, pass, aheadMs, apart } = await withPeerClocks([0, 0], HOUR_MS)
     for (const id of aheads.keys()) aheads.set(id, null)
     await pass(2 * HOUR_MS)
     expect(aheadMs()).toEqual([0, 0])
@@ -74,8 +74,8 @@ describe('the time of records', () => {
     expect(apart).toEqual([HOUR_MS, 0])
   })
 
-  test('forgets who has left, and hears at once of a new one', async () => {
-    const { aheads, pass, aheadMs } = await among([0], HOUR_MS)
+  test('forgets a removed broker, and polls a new one at once', async () => {
+    const { aheads, pass, aheadMs } = await withPeerClocks([0], HOUR_MS)
     aheads.clear()
     await pass(10_000)
     expect(aheadMs()).toEqual([HOUR_MS, HOUR_MS])
@@ -90,7 +90,7 @@ test('a start does not wait for a broker that hangs', async () => {
   const clock = new ClusterClock({
     clock: machine,
     others: () => [2],
-    ask: () => new Promise(() => {}),
+    fetchWallClock: () => new Promise(() => {}),
     onClockSkew() {}
   })
   const started = clock.start()
@@ -103,6 +103,6 @@ test("it defers work to the turn of the broker's clock, which a simulation contr
   const turns: (() => void)[] = []
   const clock = Object.assign(new ManualClock(), { nextTurn: (run: () => void) => void turns.push(run) })
   const run = (): void => {}
-  new ClusterClock({ clock, others: () => [], ask: async () => null, onClockSkew() {} }).nextTurn(run)
+  new ClusterClock({ clock, others: () => [], fetchWallClock: async () => null, onClockSkew() {} }).nextTurn(run)
   expect(turns).toEqual([run])
 })

@@ -3,8 +3,8 @@ import {
   describeBroker,
   describeTopic,
   describeTopicDefaults,
-  isShownSetting,
-  ownSettingsProblem
+  isLoggableSetting,
+  overridesProblem
 } from '../../src/config/describe.ts'
 import { ConfigSource } from '../../src/config/dynamic.ts'
 import { isSecret } from '../../src/config/kafka-settings.ts'
@@ -32,7 +32,7 @@ test.each([
     }
   ]
 ] as const)('a %s accepts %j', (resource, settings) => {
-  expect(ownSettingsProblem(resource, mapOf(settings))).toBeNull()
+  expect(overridesProblem(resource, mapOf(settings))).toBeNull()
 })
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
   ['topic', 'message.timestamp.difference.max.ms', '5', 'is not enforced'],
   ['topic', 'confluent.placement.constraints', '{}', 'is not a topic setting']
 ] as const)('a %s rejects %s=%s', (resource, name, text, problem) => {
-  expect(ownSettingsProblem(resource, mapOf({ [name]: text }))).toContain(problem)
+  expect(overridesProblem(resource, mapOf({ [name]: text }))).toContain(problem)
 })
 
 test('a broker describes them with their layers, as having no effect, and hides secrets', async () => {
@@ -76,7 +76,7 @@ test('a broker describes them with their layers, as having no effect, and hides 
     value: null,
     synonyms: [{ value: null }]
   })
-  expect(['num.io.threads', 'confluent.license.secret'].map(isShownSetting)).toEqual([true, false])
+  expect(['num.io.threads', 'confluent.license.secret'].map(isLoggableSetting)).toEqual([true, false])
 })
 
 test.each([
@@ -89,7 +89,7 @@ test.each([
 ])('%s is not a secret', async (name, value, type) => {
   const rows = describeBroker(await load(''), { broker: mapOf({ [name]: value }), clusterDefault: new Map() })
   expect(rows.find(row => row.name === name)).toMatchObject({ value, type, isSensitive: false })
-  expect([isSecret(name), isShownSetting(name)]).toEqual([false, true])
+  expect([isSecret(name), isLoggableSetting(name)]).toEqual([false, true])
 })
 
 test.each([
@@ -102,7 +102,7 @@ test.each([
   'sasl.oauthbearer.client.credentials.client.secret',
   'admin.tokens'
 ])('%s is a secret', name => {
-  expect([isSecret(name), isShownSetting(name)]).toEqual([true, false])
+  expect([isSecret(name), isLoggableSetting(name)]).toEqual([true, false])
 })
 
 test('a topic describes only those that it sets', async () => {

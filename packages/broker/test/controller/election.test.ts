@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { alterInSync } from '../../src/controller/alter-partition.ts'
+import { alterPartition } from '../../src/controller/alter-partition.ts'
 import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
-import { cancelReassignment, isMoving, reassign } from '../../src/controller/reassignment.ts'
+import { cancelReassignment, isReassigning, reassign } from '../../src/controller/reassignment.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../../src/metadata/min-in-sync.ts'
 
@@ -34,22 +34,22 @@ class World {
   readonly has = new Map(BROKERS.map(nodeId => [nodeId, 0]))
   committed = 0
   partition: PartitionImage
-  readonly electorate
+  readonly context
 
   constructor(replicas: readonly number[], minInSync: MinInSyncSetting) {
-    this.electorate = { minInSync, isAvailable: (nodeId: number) => this.available.has(nodeId) }
+    this.context = { minInSync, isAvailable: (nodeId: number) => this.available.has(nodeId) }
     const [leader = -1] = replicas
     this.partition = { index: 0, leader, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
   }
 
   take(action: Step): void {
-    const { electorate, available } = this
+    const { context, available } = this
     switch (action.do) {
       case 'leave':
       case 'return':
         if (action.do === 'leave') available.delete(action.who)
         else available.add(action.who)
-        return this.#become(elect(this.partition, electorate))
+        return this.#become(elect(this.partition, context))
       case 'catch-up':
         return this.#alter([...this.partition.isr, action.who])
       case 'lag':
@@ -57,14 +57,14 @@ class World {
       case 'commit':
         return this.#commit()
       case 'move':
-        return this.#become(reassign(this.partition, action.to, electorate))
+        return this.#become(reassign(this.partition, action.to, context))
       case 'cancel':
-        return this.#become(cancelReassignment(this.partition, electorate))
+        return this.#become(cancelReassignment(this.partition, context))
       case 'require':
-        electorate.minInSync = action.min
+        context.minInSync = action.min
         return this.#become(withMinInSync(this.partition, action.min))
       case 'prefer':
-        return this.#become(preferLeader(this.partition, electorate))
+        return this.#become(preferLeader(this.partition, context))
     }
   }
 
@@ -72,14 +72,14 @@ class World {
     const { leader: nodeId, leaderEpoch, partitionEpoch } = this.partition
     if (nodeId === -1) return
     const proposal = { nodeId, leaderEpoch, partitionEpoch, isr: [...new Set(isr)] }
-    const answer = alterInSync(this.partition, proposal, this.electorate)
-    if (typeof answer !== 'string') for (const id of isr) this.has.set(id, this.committed)
-    this.#become(answer, 'alter_in_sync')
+    const response = alterPartition(this.partition, proposal, this.context)
+    if (typeof response !== 'string') for (const id of isr) this.has.set(id, this.committed)
+    this.#become(response, 'alter_in_sync')
   }
 
   #commit(): void {
     const { leader, isr } = this.partition
-    if (leader === -1 || isr.length < effectiveMinInSync(this.electorate.minInSync, this.partition)) return
+    if (leader === -1 || isr.length < effectiveMinInSync(this.context.minInSync, this.partition)) return
     this.committed++
     for (const nodeId of isr) this.has.set(nodeId, this.committed)
   }
@@ -89,7 +89,7 @@ class World {
     const before = this.partition
     this.partition = next
     const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligible = [] } = next
-    expect(changeViolation(before, next, { event, minInSync: this.electorate.minInSync })).toBeNull()
+    expect(changeViolation(before, next, { event, minInSync: this.context.minInSync })).toBeNull()
     expect([...isr, ...eligible].filter(nodeId => this.has.get(nodeId) === this.committed)).not.toEqual([])
     // A removed replica deletes its log.
     for (const nodeId of before.replicas) if (!replicas.includes(nodeId)) this.has.set(nodeId, 0)
@@ -105,16 +105,16 @@ class World {
   }
 }
 
-test('whoever comes and goes, a leader is in sync, available and has all that was committed', () => {
+test('whichever brokers fail and return, the leader is in the ISR, available and has all committed records', () => {
   fc.assert(
     fc.property(nodes(1), minimum, fc.array(step, { maxLength: 60, size: 'max' }), (replicas, min, steps) => {
       const world = new World(replicas, min)
       for (const action of steps) world.take(action)
-      // When all are back, somebody leads again and a move comes to its end.
+      // When all brokers are back, the partition has a leader and a reassignment completes.
       for (const who of BROKERS) world.take({ do: 'return', who })
       expect(world.partition.leader).not.toBe(-1)
       for (const who of world.partition.replicas) world.take({ do: 'catch-up', who })
-      expect(isMoving(world.partition)).toBe(false)
+      expect(isReassigning(world.partition)).toBe(false)
       expect(new Set(world.partition.isr)).toEqual(new Set(world.partition.replicas))
     }),
     { numRuns: 500 }

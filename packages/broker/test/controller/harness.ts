@@ -7,26 +7,26 @@ import { CommandQueue } from '../../src/controller/command-queue.ts'
 import { type ConfigAlteration, Controller, type ControllerOptions } from '../../src/controller/controller.ts'
 import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
 import type { ElectionWatch } from '../../src/controller/election-watch.ts'
-import type { MetadataHome } from '../../src/controller/metadata-home.ts'
-import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/metadata-quorum.ts'
-import { MetadataStore } from '../../src/controller/metadata-store.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
+import type { MetadataLocation } from '../../src/controller/quorum/metadata-location.ts'
+import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/quorum/metadata-quorum.ts'
+import { MetadataStore } from '../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 
-/** Each start draws other ids, as a real one does. */
+/** Each start generates different ids, as a real broker does. */
 let starts = 0
 
-const HOME: MetadataHome = {
+const HOME: MetadataLocation = {
   directory: '/data/__cluster_metadata',
   logDirectory: '/data',
   former: null,
-  removeFormer() {},
-  refuseIfUsed() {},
-  refuseIfJoining() {}
+  removeLegacy() {},
+  throwIfHasPartitions() {},
+  throwIfJoining() {}
 }
 
-/** The only member, on a disk that may have a past. */
+/** Opens a quorum of one member, on a disk that may already have data. */
 export function openQuorum(
   disk: MemoryDisk,
   clock: ManualClock,
@@ -64,16 +64,16 @@ export interface HarnessOptions {
   readonly replicationFactor?: number
   /** Default: only the setting `bad` is wrong. */
   readonly configProblem?: ControllerOptions['configProblem']
-  /** Default: what is asked for, whatever it is. */
+  /** Default: every alteration is accepted. */
   readonly configChanges?: ControllerOptions['configChanges']
 }
 
-/** Without any judgement. */
+/** Applies the operations without validation. */
 export function plainChanges({ operations }: ConfigAlteration): ReadonlyMap<string, string | null> {
   return new Map(operations.map(each => [each.name, each.do === 'delete' ? null : each.value]))
 }
 
-/** Of an alteration that sets one value, or takes it back. */
+/** The fields of an alteration that sets or deletes one value. */
 export function change(name: string, value: string | null): Pick<ConfigAlteration, 'operations' | 'isReplacement'> {
   return { isReplacement: false, operations: [value === null ? { name, do: 'delete' } : { name, do: 'set', value }] }
 }
@@ -81,7 +81,7 @@ export function change(name: string, value: string | null): Pick<ConfigAlteratio
 /** A controller over a real log on a disk in memory. Opening it again on the same disk is a restart. */
 export async function openController(options: HarnessOptions = {}) {
   const { disk = new MemoryDisk(), clock = new ManualClock(), brokerIds = [1], isClean = true } = options
-  // The data directory is old; the log makes its own directory in it.
+  // The data directory already exists; the log creates its own directory in it.
   disk.makeDirectory('/data')
   disk.syncDirectory('/')
   const log = openQuorum(disk, clock)
@@ -110,7 +110,7 @@ export async function openController(options: HarnessOptions = {}) {
     configProblem: options.configProblem ?? (configs => (configs.has('bad') ? 'bad is not a setting' : null))
   })
   await log.start({ follower: store, decider: queue })
-  const rules = (topic: TopicImage) => ({ minInSync: minInSync.forController(topic), mayForget: false })
+  const rules = (topic: TopicImage) => ({ minInSync: minInSync.forController(topic), mayLoseUnflushed: false })
   const cluster = new ClusterCommands({
     queue,
     image: store.image,
@@ -119,13 +119,13 @@ export async function openController(options: HarnessOptions = {}) {
   })
   for (const nodeId of brokerIds) {
     await cluster.register({ nodeId, host: `h${nodeId}`, port: 9092, rack: null, isClean, clusterId: 'cluster' })
-    await cluster.changeBroker({ nodeId, isFenced: false, isStopping: false })
+    await cluster.changeBrokerState({ nodeId, isFenced: false, isStopping: false })
   }
   return { disk, clock, log, store, queue, controller, cluster, minInSync, violations }
 }
 
 /** A topic to create, with all defaults. */
-export function wish(name: string, more: Partial<Parameters<Controller['createTopics']>[0][number]> = {}) {
+export function newTopic(name: string, more: Partial<Parameters<Controller['createTopics']>[0][number]> = {}) {
   return {
     name,
     partitionCount: -1,
@@ -136,7 +136,7 @@ export function wish(name: string, more: Partial<Parameters<Controller['createTo
   }
 }
 
-/** Everything that an image says, as plain data to compare. */
+/** The content of an image, as plain data to compare. */
 export function dump(image: MetadataImage) {
   const plain = ({ name, id, partitions, configs }: TopicImage) => ({
     name,

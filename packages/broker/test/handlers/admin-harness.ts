@@ -1,24 +1,23 @@
 // Calls handlers that need only a controller and no partitions, for tests.
 import { assert } from '@streambus/base'
 import { type ApiSchema, type Input, WireReader, WireWriter } from '@streambus/protocol'
-import { ownSettingsProblem } from '../../src/config/describe.ts'
+import { overridesProblem } from '../../src/config/describe.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
-import type { ConfigCatalogue } from '../../src/handlers/config-catalogue.ts'
+import { type ConfigCatalogue, currentConfigs } from '../../src/handlers/config-catalogue.ts'
 import { configChanges } from '../../src/handlers/config-changes.ts'
-import { currentConfigs } from '../../src/handlers/current-configs.ts'
-import { Encoded, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
+import { EncodedResponse, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
 import { type Access, OPEN_ACCESS } from '../../src/security/access.ts'
-import { openController, wish } from '../controller/harness.ts'
+import { newTopic, openController } from '../controller/harness.ts'
 
 /** A controller with real settings and the topic `t` of two partitions, for handlers that need no data. */
 export async function openAdmin(flags: Record<string, string> = {}) {
   const config: Config = await loadConfig({ flags: { 'node.id': '1', ...flags } })
   const { controller, cluster, log, clock } = await openController({
-    configProblem: own => ownSettingsProblem('topic', own),
+    configProblem: own => overridesProblem('topic', own),
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
-  await controller.createTopics([wish('t', { configs: new Map([['retention.ms', '5']]) })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { configs: new Map([['retention.ms', '5']]) })], { validateOnly: false })
   return {
     controller,
     cluster,
@@ -27,7 +26,7 @@ export async function openAdmin(flags: Record<string, string> = {}) {
     config,
     image: controller.image,
     configs,
-    partitionCountDefault: () => 1
+    settings: () => config.values
   }
 }
 
@@ -42,9 +41,9 @@ export async function call<Req, Res>(
   assert(version >= api.versions.min && version <= api.versions.max, 'only advertised versions are asked for')
   const request = recode(api, 'request', version, body) as Req
   const given = await handler.handle(request, contextOf(version, access))
-  const answer = given instanceof Encoded ? given.body : given
-  assert(typeof answer !== 'symbol', 'admin requests are answered')
-  return recode(api, 'response', version, answer) as Res
+  const response = given instanceof EncodedResponse ? given.body : given
+  assert(typeof response !== 'symbol', 'admin requests are answered')
+  return recode(api, 'response', version, response) as Res
 }
 
 function recode<Req, Res>(

@@ -2,18 +2,17 @@
 import { once } from 'node:events'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
-import { adopt } from '../../src/net/adopt.ts'
+import { type Acceptor, adopt } from '../../src/net/acceptor.ts'
 import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
-import type { Door } from '../../src/net/door.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
+import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { Turns } from '../../src/net/turns.ts'
-import type { Exchange, Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
+import { ConnectionScheduler } from '../../src/net/turns.ts'
 import { Authentication } from '../../src/security/sasl/authentication.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
-const echo: Execute = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
+const echo: ExecuteRequest = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
 
 test('connections from one address', async () => {
   const { port, counts, listener } = await listen(echo, { connectionsPerIpMax: 2 })
@@ -79,18 +78,20 @@ async function listenWithSasl() {
   const clock = new ManualClock()
   const authentications: Authentication[] = []
   const authenticate = (): Authentication => {
-    const begin = () => ({ next: () => ({ reply: Buffer.alloc(0), proved: { user: 'ann', untilMs: null } }) })
+    const begin = () => ({
+      next: () => ({ reply: Buffer.alloc(0), authenticated: { user: 'ann', expiresAtMs: null } })
+    })
     const authentication = new Authentication({
       rules: { mechanisms: ['PLAIN'], frameBytesMax: 524_288, reauthMs: () => 0, failureDelayMs: 0, begin },
       clock,
       probe: { succeeded() {}, failed() {}, expired() {} },
-      onProved() {}
+      onAuthenticated() {}
     })
     authentications.push(authentication)
     return authentication
   }
   const overrides = { clock, authenticate }
-  const listening = await listen(echo, { entryMs: 10_000 }, new RequestClock(clock, true), overrides)
+  const listening = await listen(echo, { authenticationTimeoutMs: 10_000 }, new RequestClock(clock, true), overrides)
   const open = async () => {
     const index = authentications.length
     const client = await connect(listening.port)
@@ -133,14 +134,17 @@ test('the authentication timeout, which requests do not extend', async () => {
 test('the authentication timeout applies to a TLS handshake without SASL', async () => {
   const clock = new ManualClock()
   const handshakes: (() => void)[] = []
-  const door: Door = {
+  const acceptor: Acceptor = {
     open(accepted, read, visitor) {
-      handshakes.push(() => visitor.entered(null))
+      handshakes.push(() => visitor.accepted(null))
       return adopt(accepted, read)
     }
   }
   const requestClock = new RequestClock(clock, true)
-  const { port, listener, reasons } = await listen(echo, { entryMs: 10_000 }, requestClock, { clock, door })
+  const { port, listener, reasons } = await listen(echo, { authenticationTimeoutMs: 10_000 }, requestClock, {
+    clock,
+    acceptor
+  })
   await Promise.all([connect(port), connect(port)])
   await until(() => handshakes.length === 2)
   clock.advance(10_000)
@@ -153,7 +157,7 @@ test('the authentication timeout applies to a TLS handshake without SASL', async
 /** Sends `count` requests in one write. The clock stands still, so only a limit can stop their execution. */
 async function pipelined(count: number, onRequest: (exchange: Exchange, index: number) => void = () => {}) {
   const exchanges: Exchange[] = []
-  const execute: Execute = (_bytes, _peer, exchange) => onRequest(exchange, exchanges.push(exchange) - 1)
+  const execute: ExecuteRequest = (_bytes, _peer, exchange) => onRequest(exchange, exchanges.push(exchange) - 1)
   const { port, counts } = await listen(execute, { inFlightMax: 500 }, new RequestClock(new ManualClock(), true))
   const { socket } = await connect(port)
   const bytes = Buffer.concat(Array.from({ length: count }, () => frame('x')))
@@ -186,10 +190,10 @@ test.for([
 test('a connection yields the event loop after 4 ms', async () => {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
-  const turns = new Turns()
+  const turns = new ConnectionScheduler()
   const next = vi.spyOn(turns, 'next')
   const yieldsBefore: number[] = []
-  const execute: Execute = (bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (bytes, _peer, exchange) => {
     yieldsBefore.push(next.mock.calls.length)
     nowMs += Number(String(bytes))
     clock.read()
@@ -205,7 +209,7 @@ test('the memory for requests, which only a single request may exceed', () => {
   const budget = new MemoryBudget(1_000)
   expect([budget.tryTake(600), budget.tryTake(401), budget.tryTake(400)]).toEqual([true, false, true])
   expect(budget.tryTake(1, 600)).toBe(false)
-  budget.give(400)
+  budget.release(400)
   expect(budget.tryTake(401, 600)).toBe(true)
 })
 
@@ -217,8 +221,8 @@ test.for([
   const budget = new ResponseMemoryLimit(1_000)
   const [slow, other] = [{ evict: vi.fn() }, { evict: vi.fn() }]
   budget.take(each.usedBytes)
-  budget.waits(slow, 0)
-  budget.waits(other, each.waitedMs)
+  budget.markBlocked(slow, 0)
+  budget.markBlocked(other, each.waitedMs)
   expect([slow.evict.mock.calls.length, other.evict.mock.calls.length]).toEqual([each.evictions, 0])
 })
 
@@ -228,7 +232,7 @@ test('the time for which a slow reader keeps a deleted file', async () => {
   // Far more than the kernel buffers for a client that does not read.
   const segment = { length: 2 ** 30, isLastUser: false, next: () => piece, release() {} }
   const released = vi.fn()
-  const execute: Execute = (_bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (_bytes, _peer, exchange) => {
     exchange.afterWrite = released
     exchange.respond([Buffer.of(0x40, 0, 0, 0), segment])
   }

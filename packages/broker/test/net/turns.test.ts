@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
+import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { connect, frame, listen } from './listening.ts'
 
 /** Each request takes a millisecond. */
@@ -8,7 +8,7 @@ function working() {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
   const executed: string[] = []
-  const execute: Execute = (bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (bytes, _peer, exchange) => {
     nowMs += 1
     clock.read()
     executed.push(bytes.toString())
@@ -17,7 +17,7 @@ function working() {
   return { clock, executed, execute }
 }
 
-test('a client with little to ask has its turn while another has much, and both get every answer', async () => {
+test('a busy client does not starve another, and both get all responses', async () => {
   const { clock, executed, execute } = working()
   const { port } = await listen(execute, { inFlightMax: 10_000 }, clock)
   const busy = await connect(port)

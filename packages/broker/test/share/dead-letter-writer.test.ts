@@ -2,13 +2,13 @@ import { randomBytes } from 'node:crypto'
 import { type BatchRecord, readCodec, readDeadLetterOrigin, readRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { DataAccessError } from '../../src/data-access/access-error.ts'
+import { DataAccessError } from '../../src/partition-access/partition-access.ts'
 import type { DeadLetter } from '../../src/share/dead-letter.ts'
 import { DeadLetterWriter } from '../../src/share/dead-letter-writer.ts'
 
 const NOW_MS = 1_800_000_000_000
 const OPT_IN = { 'errors.deadletterqueue.group.enable': 'true' }
-const QUEUE = { groupId: 'mailer', topic: 'jobs', partition: 4 }
+const SHARE_PARTITION = { groupId: 'mailer', topic: 'jobs', partition: 4 }
 const DEFAULTS = (await loadConfig({ flags: {} })).values
 
 type Configs = Record<string, string>
@@ -49,14 +49,14 @@ function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
     batches,
     written,
     offsets: () => written().map(({ headers }) => readDeadLetterOrigin(headers)?.offset),
-    write: async (letters: readonly DeadLetter[], queue = QUEUE) =>
+    write: async (letters: readonly DeadLetter[], queue = SHARE_PARTITION) =>
       (await writer.write(queue, letters)).map(error => error?.message ?? null)
   }
 }
 
 function letter(offset: number, record: Partial<BatchRecord> = {}): DeadLetter {
-  const job = { offset, timestamp: 5, key: Buffer.from('k'), value: Buffer.from('v'), headers: [], ...record }
-  return { record: job, deliveryCount: 3, cause: 'rejected' }
+  const original = { offset, timestamp: 5, key: Buffer.from('k'), value: Buffer.from('v'), headers: [], ...record }
+  return { record: original, deliveryCount: 3, cause: 'rejected' }
 }
 
 const texts = ({ headers }: BatchRecord): string[] => headers.map(({ key, value }) => `${key}=${String(value)}`)
@@ -67,10 +67,10 @@ test('a copy keeps key, value and headers, and gets the current time', async () 
     { key: 'a', value: Buffer.from([0xff, 0]) },
     { key: 'a', value: null }
   ]
-  const job = { key: Buffer.alloc(0), value: Buffer.from([0x80]), headers }
-  expect(await write([letter(7, job)])).toEqual([null])
+  const original = { key: Buffer.alloc(0), value: Buffer.from([0x80]), headers }
+  expect(await write([letter(7, original)])).toEqual([null])
   const [record] = written() as [BatchRecord]
-  expect({ ...record, headers: record.headers.slice(0, 2) }).toEqual({ ...job, offset: 0, timestamp: NOW_MS })
+  expect({ ...record, headers: record.headers.slice(0, 2) }).toEqual({ ...original, offset: 0, timestamp: NOW_MS })
   expect(texts(record).slice(2)).toEqual([
     '__dlq.errors.topic=jobs',
     '__dlq.errors.partition=4',
@@ -83,7 +83,7 @@ test('a copy keeps key, value and headers, and gets the current time', async () 
   expect(batches).toMatchObject([{ topic: 'dlq.jobs', partition: 1 }])
 })
 
-test('without copy.record.enable a letter has nothing of its job', async () => {
+test('without copy.record.enable a dead letter has no content of its source record', async () => {
   const { write, written, state } = fixture()
   state.group['errors.deadletterqueue.copy.record.enable'] = 'false'
   await write([letter(7, { headers: [{ key: 'secret', value: null }] })])
@@ -145,14 +145,14 @@ test('no letter overtakes one whose partition was unavailable', async () => {
 
 test('a group that consumes its own dead-letter topic writes no letter', async () => {
   const { write, batches } = fixture()
-  expect(await write([letter(0)], { ...QUEUE, topic: 'dlq.jobs' })).toEqual([null])
+  expect(await write([letter(0)], { ...SHARE_PARTITION, topic: 'dlq.jobs' })).toEqual([null])
   expect(batches).toEqual([])
 })
 
 test('headers do not pile up in a cycle of dead-letter topics, and the cycle ends', async () => {
   const { write, written } = fixture({ 'dlq.jobs': OPT_IN, 'dlq.other': OPT_IN })
   await write([letter(0)])
-  const again = () => write([letter(0, written().at(-1))], { ...QUEUE, topic: 'dlq.other' })
+  const again = () => write([letter(0, written().at(-1))], { ...SHARE_PARTITION, topic: 'dlq.other' })
   for (let hop = 1; hop <= 8; hop++) expect(await again()).toEqual([null])
   expect(written().at(-1)?.headers).toHaveLength(8)
   expect(await again()).toEqual([expect.stringContaining('more than 8 dead-letter topics')])

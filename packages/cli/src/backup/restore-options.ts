@@ -1,17 +1,13 @@
 // The options of `streambus restore`, and which of them fit each kind of backup.
-import { UsageError } from '../usage-error.ts'
-import type { LogDirsOption } from './log-directories.ts'
 
-export interface RestoreOptions extends LogDirsOption {
+import type { ClusterRestoreOptions } from '@streambus/backup'
+import { UsageError } from '../usage-error.ts'
+
+export interface RestoreOptions extends ClusterRestoreOptions {
   readonly progress?: boolean
-  readonly brokers?: number
-  readonly nodeId?: number
-  readonly restoreId?: string
-  readonly dropUser?: string
   readonly at?: string
   readonly list?: boolean
   readonly verify?: boolean
-  readonly skipDamaged?: boolean
   readonly remoteStorageUrl?: string
 }
 
@@ -27,9 +23,9 @@ const TARGET_OPTIONS = [
 
 /** Throws UsageError for an option that would have no effect. */
 export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
-  const reject = (names: readonly (keyof RestoreOptions)[], why: string): void => {
-    const given = names.find(name => options[name] !== undefined)
-    if (given !== undefined) throw new UsageError(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
+  const reject = (names: readonly (keyof RestoreOptions)[], reason: string): void => {
+    const option = names.find(name => options[name] !== undefined)
+    if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${reason}`)
   }
   if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
   if (source !== 'bucket') reject(['skipDamaged'], 'requires the URL of an object store')

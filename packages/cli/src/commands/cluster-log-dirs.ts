@@ -1,26 +1,24 @@
 // `streambus cluster log-dirs`: prints every broker's log directories with the sizes of their partitions.
-
+import { isInternalTopic } from '@streambus/admin'
+import { formatBytes } from '@streambus/admin/format'
 import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { type InternalOption, isInternalTopic } from '../internal-topics.ts'
-import type { Call } from '../io.ts'
-import { formatBytes } from '../output/format.ts'
+import type { Call, InternalOption } from '../io.ts'
 import { bold, printJson, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 
 type Directory = Awaited<ReturnType<typeof describeBroker>>[number]
 
-/** Every log directory of every broker with the size of its partitions. */
 export async function clusterLogDirs(call: Call<InternalOption>): Promise<number> {
   const { io, options } = call
   const directories = await withCluster(call, async cluster => {
     const { brokers } = await cluster.retry(() => cluster.metadata([]))
-    const found: Directory[] = []
-    for (const { nodeId } of brokers) found.push(...(await describeBroker(cluster, nodeId)))
-    return found
+    const logDirs: Directory[] = []
+    for (const { nodeId } of brokers) logDirs.push(...(await describeBroker(cluster, nodeId)))
+    return logDirs
   })
   if (options.json) printJson(io.stdout, directories)
   else for (const directory of directories) print(io.stdout, directory, options)
@@ -60,17 +58,13 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   sink.line(
     `${formatBytes(bytes)} in ${partitions.length} partitions; ${formatBytes(usableBytes)} of ${formatBytes(diskBytes)} free`
   )
-  const shown = partitions.filter(({ isInternal }) => internal || !isInternal)
-  const left = partitions.length - shown.length
-  if (left > 0) sink.line(`${left} partitions of internal topics are hidden; --internal shows them`)
-  if (shown.length === 0) return
-  printTable(
-    sink,
-    [
-      { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), cuts: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
-    ],
-    shown
-  )
+  const visiblePartitions = partitions.filter(({ isInternal }) => internal || !isInternal)
+  const hiddenCount = partitions.length - visiblePartitions.length
+  if (hiddenCount > 0) sink.line(`${hiddenCount} partitions of internal topics are hidden; --internal shows them`)
+  if (visiblePartitions.length === 0) return
+  printTable(sink, visiblePartitions, [
+    { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
+  ])
 }

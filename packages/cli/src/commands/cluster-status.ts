@@ -1,79 +1,78 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
-
-import type { ClusterClient } from '@streambus/wire-client'
-import type { AdminOption } from '../admin-port.ts'
 import {
   type BrokerState,
+  type ClusterFinding,
   type ClusterState,
-  type MoveState,
-  nameOf,
+  describePendingUpgrade,
+  diagnoseCluster,
+  fractionCopied,
+  type OngoingReassignment,
+  type PendingUpgrade,
+  partitionName,
   type ReplicaSizes,
   readClusterState,
-  readSizes
-} from '../brokers/cluster-state.ts'
-import { counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
-import type { ClusterFinding } from '../brokers/missing-quorum.ts'
-import { shareCopied } from '../brokers/moves.ts'
-import { describePendingUpgrade, type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
+  readPendingUpgrade,
+  readReplicaSizes,
+  topicsOnOneBroker
+} from '@streambus/admin'
+import { counted } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
+import type { AdminOption } from '../admin-port.ts'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import {
   type RemoteStatus,
   type RemoteStatusReader,
   remoteFacts,
   remoteFindings,
   remoteStatusReader
-} from '../brokers/remote-status.ts'
-import { withCluster } from '../cluster.ts'
-import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
-import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
+} from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
+import { clientSoftware } from '../version.ts'
 
 interface Status {
   readonly state: ClusterState
   readonly findings: readonly ClusterFinding[]
   /** Replica sizes of the partitions being reassigned. */
   readonly sizes: ReplicaSizes
-  /** Not a finding: the cluster is healthy, and operators delay finalizing to keep the option of a rollback. */
+  /** Not reported as a problem, because operators delay finalizing an upgrade to keep the option of a rollback. */
   readonly pendingUpgrade: PendingUpgrade | null
-  /** Null: there is no object store. */
+  /** Null if the cluster has no object store. */
   readonly remoteStorage: RemoteStatus | null
 }
 
-const MOVES_MAX = 10
+const REASSIGNMENT_ROWS_MAX = 10
 /** Raft's terms for the values of the JSON field `metadata`. */
 const QUORUM_ROLES: Readonly<Record<string, string>> = { leads: 'leader', votes: 'voter', follows: 'observer' }
 
-/** Once, or with --watch until interrupted. */
 export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Promise<number> {
   const { io, options } = call
   const readRemote = remoteStatusReader(call)
   if (isWatching(call)) {
-    await watchCluster(call, {
-      what: 'the cluster',
-      frame: async cluster => {
-        const status = await look(cluster, readRemote)
-        return printedLines(io.stdout, sink => print(sink, status))
-      }
+    return watchCluster(call, 'the cluster', async cluster => {
+      const status = await readStatus(cluster, readRemote)
+      return printedLines(io.stdout, sink => print(sink, status))
     })
-    return ExitCode.ok
   }
-  const status = await withCluster(call, cluster => look(cluster, readRemote))
+  const status = await withCluster(call, cluster => readStatus(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
   else print(io.stdout, status)
   return ExitCode.ok
 }
 
-async function look(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
+async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
   const state = await readClusterState(cluster)
-  const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readSizes(cluster, state.brokers)
+  const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readReplicaSizes(cluster, state.brokers)
   const [pendingUpgrade, remoteStorage] = await Promise.all([
-    readPendingUpgrade(cluster, state.brokers),
+    readPendingUpgrade(cluster, clientSoftware(), state.brokers),
     readRemote(cluster, state)
   ])
   return {
     state,
-    findings: [...judgeCluster(state), ...remoteFindings(remoteStorage)],
+    findings: [...diagnoseCluster(state), ...remoteFindings(remoteStorage)],
     sizes,
     pendingUpgrade,
     remoteStorage
@@ -81,16 +80,16 @@ async function look(cluster: ClusterClient, readRemote: RemoteStatusReader): Pro
 }
 
 function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerState) {
-  const own = partitions.filter(({ replicas }) => replicas.includes(id))
-  const has = (members: readonly { readonly id: number }[] = []): boolean => members.some(each => each.id === id)
-  const follows = has(quorum?.observers) ? 'follows' : null
+  const hostedPartitions = partitions.filter(({ replicas }) => replicas.includes(id))
+  const isMemberOf = (members: readonly { readonly id: number }[] = []): boolean => members.some(each => each.id === id)
+  const observerRole = isMemberOf(quorum?.observers) ? 'follows' : null
   return {
     id,
     ...broker,
-    leads: own.filter(({ leader }) => leader === id).length,
-    replicas: own.length,
-    notInSync: own.filter(({ inSync }) => !inSync.includes(id)).length,
-    metadata: quorum?.leaderId === id ? 'leads' : has(quorum?.voters) ? 'votes' : follows
+    leads: hostedPartitions.filter(({ leader }) => leader === id).length,
+    replicas: hostedPartitions.length,
+    notInSync: hostedPartitions.filter(({ inSync }) => !inSync.includes(id)).length,
+    metadata: quorum?.leaderId === id ? 'leads' : isMemberOf(quorum?.voters) ? 'votes' : observerRole
   }
 }
 
@@ -101,7 +100,7 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Statu
     findings,
     brokers: state.brokers.map(broker => rowOf(state, broker)),
     metadataLeader: state.quorum?.leaderId ?? null,
-    moves: state.moves.map(move => ({ ...move, copied: shareCopied(state, sizes, move) })),
+    moves: state.moves.map(move => ({ ...move, copied: fractionCopied(state, sizes, move) })),
     topicsOnOneBroker: topicsOnOneBroker(state),
     pendingUpgrade,
     ...(remoteStorage && { remoteStorage })
@@ -112,7 +111,7 @@ function print(sink: Sink, status: Status): void {
   const { state, findings } = status
   const { clusterId, brokers, partitions } = state
   // Without an active controller, broker liveness is stale.
-  const isOld = state.quorum !== null && state.quorum.leaderId < 0
+  const isStale = state.quorum !== null && state.quorum.leaderId < 0
   const topics = new Set(partitions.map(({ topic }) => topic)).size
   printFacts(sink, [
     ['cluster', clusterId],
@@ -122,22 +121,22 @@ function print(sink: Sink, status: Status): void {
   ])
   printTable(
     sink,
+    brokers.map(broker => rowOf(state, broker)),
     [
       { title: 'BROKER', value: row => row.id, align: 'right' },
       {
         title: 'STATE',
-        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isOld ? '?' : 'up')
+        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : 'up')
       },
       { title: 'LEADERS', value: row => row.leads, align: 'right' },
       { title: 'REPLICAS', value: row => row.replicas, align: 'right' },
       { title: 'OUT OF SYNC', value: row => row.notInSync, align: 'right' },
       { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
-      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, cuts: true },
-      { title: 'RACK', value: row => row.rack ?? '-', cuts: true, drops: true }
-    ],
-    brokers.map(broker => rowOf(state, broker))
+      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, canTruncate: true },
+      { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true, canOmit: true }
+    ]
   )
-  printMoves(sink, status)
+  printReassignments(sink, status)
   for (const { problem, wayOut } of findings) {
     sink.line('')
     sink.line(bold(sink, problem))
@@ -158,22 +157,18 @@ function printPendingUpgrade(sink: Sink, { pendingUpgrade, state }: Status): voi
   printIndented(sink, remedy)
 }
 
-function printMoves(sink: Sink, { state, sizes }: Status): void {
+function printReassignments(sink: Sink, { state, sizes }: Status): void {
   const { moves } = state
   if (moves.length === 0) return
-  const shown = moves.slice(0, MOVES_MAX)
+  const rows = moves.slice(0, REASSIGNMENT_ROWS_MAX)
   const ids = (brokers: readonly number[]): string => brokers.join(',') || '-'
   sink.line('')
-  printTable<MoveState>(
-    sink,
-    [
-      { title: 'REASSIGNING', value: nameOf, cuts: true },
-      { title: 'ADDING', value: ({ adding }) => ids(adding) },
-      { title: 'REMOVING', value: ({ removing }) => ids(removing) },
-      { title: 'COPIED', value: move => `${Math.floor(shareCopied(state, sizes, move) * 100)} %`, align: 'right' }
-    ],
-    shown
-  )
-  const copied = moves.reduce((sum, move) => sum + shareCopied(state, sizes, move), 0) / moves.length
-  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copied * 100)} % copied`)
+  printTable<OngoingReassignment>(sink, rows, [
+    { title: 'REASSIGNING', value: partitionName, canTruncate: true },
+    { title: 'ADDING', value: ({ adding }) => ids(adding) },
+    { title: 'REMOVING', value: ({ removing }) => ids(removing) },
+    { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
+  ])
+  const copiedFraction = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
+  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copiedFraction * 100)} % copied`)
 }

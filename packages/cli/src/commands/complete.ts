@@ -1,12 +1,11 @@
 // `streambus complete` (hidden): prints the candidates for the word being typed, for shell completion.
-
+import { listTransactions } from '@streambus/admin'
 import { listGroups } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Command, Option } from 'commander'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { listTransactions } from '../transaction/list-transactions.ts'
 
 interface Candidate {
   readonly value: string
@@ -16,24 +15,21 @@ interface Candidate {
 /** Timeout for fetching topic and group names, so that the prompt stays responsive. */
 const NAMES_TIMEOUT_MS = 500
 
-/**
- * Prints the candidates for the last of the words typed so far, one a line, with their meaning after a tab. Nothing
- * when anything goes wrong.
- */
+/** Prints one completion per line for the last word, with its description after a tab. Prints nothing on an error. */
 export async function complete(call: Call, program: Command): Promise<number> {
   const words = [...call.args]
-  const typed = words.pop() ?? ''
+  const prefix = words.pop() ?? ''
   const { command, position, pendingOption } = locate(program, words)
   const candidates =
     pendingOption !== null
       ? optionValues(pendingOption)
-      : typed.startsWith('-')
+      : prefix.startsWith('-')
         ? [...flags(command), ...flags(program)]
         : command.commands.length > 0
           ? subcommands(command)
           : await argumentValues(call, command, position)
   for (const { value, meaning } of candidates) {
-    if (value.startsWith(typed)) call.io.stdout.line(meaning === '' ? value : `${value}\t${meaning}`)
+    if (value.startsWith(prefix)) call.io.stdout.line(meaning === '' ? value : `${value}\t${meaning}`)
   }
   return ExitCode.ok
 }
@@ -76,8 +72,9 @@ function subcommands(command: Command): Candidate[] {
 }
 
 async function argumentValues(call: Call, command: Command, position: number): Promise<Candidate[]> {
-  const declared = command.registeredArguments
-  const argument = declared[position] ?? (declared.at(-1)?.variadic ? declared.at(-1) : undefined)
+  const declaredArguments = command.registeredArguments
+  const argument =
+    declaredArguments[position] ?? (declaredArguments.at(-1)?.variadic ? declaredArguments.at(-1) : undefined)
   if (argument === undefined) return []
   if (argument.argChoices !== undefined) return argument.argChoices.map(value => ({ value, meaning: '' }))
   if (argument.name() === 'kind') return ['topic', 'group', 'broker'].map(value => ({ value, meaning: '' }))
@@ -87,11 +84,11 @@ async function argumentValues(call: Call, command: Command, position: number): P
   return isTopic ? topicNames(call, call.args.at(-1) ?? '') : []
 }
 
-function topicNames(call: Call, typed: string): Promise<Candidate[]> {
+function topicNames(call: Call, prefix: string): Promise<Candidate[]> {
   return names(call, 'topic', async cluster => {
     const { topics } = await cluster.metadata(null)
     // A leading underscore selects internal topics.
-    return topics.filter(({ isInternal }) => !isInternal || typed.startsWith('_')).map(({ name }) => name ?? '')
+    return topics.filter(({ isInternal }) => !isInternal || prefix.startsWith('_')).map(({ name }) => name ?? '')
   })
 }
 
@@ -108,11 +105,11 @@ function transactionalIds(call: Call): Promise<Candidate[]> {
 async function names(
   call: Call,
   meaning: string,
-  ask: (cluster: ClusterClient) => Promise<readonly string[]>
+  fetchNames: (cluster: ClusterClient) => Promise<readonly string[]>
 ): Promise<Candidate[]> {
   try {
-    const hurried = { ...call, options: { ...call.options, timeout: NAMES_TIMEOUT_MS } }
-    return (await withCluster(hurried, ask)).map(value => ({ value, meaning }))
+    const withShortTimeout = { ...call, options: { ...call.options, timeout: NAMES_TIMEOUT_MS } }
+    return (await withCluster(withShortTimeout, fetchNames)).map(value => ({ value, meaning }))
   } catch {
     return []
   }

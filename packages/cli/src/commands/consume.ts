@@ -1,28 +1,25 @@
 // `streambus consume`: prints the records of a topic.
-
-import type { Fetched } from '@streambus/client'
 import {
   Consumer,
   CorruptPartitionsError,
+  type Fetched,
   GroupConsumer,
   type Range,
   resolveRanges,
+  type Start,
   StartOutOfRangeError,
   walkRecords
 } from '@streambus/client'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { withCluster } from '../cluster.ts'
-import { OutputBuffer } from '../consume/output-buffer.ts'
-import { parseStart } from '../consume/parse-start.ts'
-import { jsonPrinter, type Printer, rawPrinter } from '../consume/printers.ts'
+import { retryReporter, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
-import { troubleTeller } from '../output/trouble.ts'
+import { jsonPrinter, OutputBuffer, type Printer, rawPrinter } from '../output/records.ts'
 import type { ReadSchemas } from '../schema/record-schemas.ts'
-import { unescape } from '../unescape.ts'
-import { parseWhole, UsageError } from '../usage-error.ts'
+import { parseTime } from '../time-text.ts'
+import { parseInteger, UsageError, unescape } from '../usage-error.ts'
 
 export interface ConsumeOptions extends AdminOption {
   readonly offset: string
@@ -43,10 +40,10 @@ export interface ConsumeOptions extends AdminOption {
 }
 
 /** Default retry timeout when reading to the log end. */
-const GIVE_UP_MS = 60_000
-const REFUSAL = 'the broker rejects fetches'
+const RETRY_TIMEOUT_MS = 60_000
+const REJECTION_TEXT = 'the broker rejects fetches'
 
-interface State {
+interface ConsumeState {
   records: number
   bytes: number
   isInterrupted: boolean
@@ -60,7 +57,7 @@ export async function consume(call: Call<ConsumeOptions>): Promise<number> {
     throw new UsageError('--group and --partition are mutually exclusive: the group assigns the partitions')
   }
   if (options.group === '') throw new UsageError('--group must not be empty')
-  const state: State = { records: 0, bytes: 0, isInterrupted: false }
+  const state: ConsumeState = { records: 0, bytes: 0, isInterrupted: false }
   const progress = new Progress({
     clock: io.clock,
     sink: io.stderr,
@@ -80,36 +77,36 @@ export async function consume(call: Call<ConsumeOptions>): Promise<number> {
   return state.isInterrupted && !options.follow ? ExitCode.interrupted : ExitCode.ok
 }
 
-async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, state: State): Promise<void> {
+async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, state: ConsumeState): Promise<void> {
   const { io, options } = call
   const isDone = (): boolean => state.isInterrupted || state.records >= countMaxOf(options) || io.stdout.isBroken
-  const interrupted = Promise.withResolvers<void>()
-  const undo = io.onInterrupt(() => {
+  const interrupt = Promise.withResolvers<void>()
+  const removeInterruptHandler = io.onInterrupt(() => {
     state.isInterrupted = true
-    interrupted.resolve()
+    interrupt.resolve()
     // A group member must still commit and leave.
     if (options.group === undefined) void cluster.destroy()
   })
   try {
-    await read(call, cluster, { state, isDone, interrupted: interrupted.promise })
+    await read(call, cluster, { state, isDone, interrupted: interrupt.promise })
   } catch (error) {
-    if (!isDone()) throw explained(error, call)
+    if (!isDone()) throw toCliError(error, call)
   } finally {
-    undo()
+    removeInterruptHandler()
     // Abort a fetch that is still waiting for records.
     await cluster.destroy()
   }
 }
 
-interface Reading {
-  readonly state: State
+interface ReadControl {
+  readonly state: ConsumeState
   readonly isDone: () => boolean
   readonly interrupted: Promise<void>
 }
 
-async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading: Reading): Promise<void> {
+async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control: ReadControl): Promise<void> {
   const { io, args, options } = call
-  const { state, isDone, interrupted } = reading
+  const { state, isDone, interrupted } = control
   const topic = args[0] as string
   const start = parseStart(options.offset, options.timestamp, io.clock.wallMs())
   if (start.kind === 'end' && options.follow !== true && options.group === undefined) {
@@ -117,48 +114,48 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
   }
   const partitions = choosePartitions(await cluster.topic(topic), options.partition ?? [])
   const stopsAtEnd = options.follow !== true
-  const patienceMs = stopsAtEnd ? GIVE_UP_MS : Number.POSITIVE_INFINITY
-  const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : patienceMs
-  const common = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: tellTrouble(call) }
+  const defaultTimeoutMs = stopsAtEnd ? RETRY_TIMEOUT_MS : Number.POSITIVE_INFINITY
+  const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : defaultTimeoutMs
+  const consumerOptions = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: outageReporter(call) }
   const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
     const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
     return schemas === null
       ? deliver
-      : (part: Fetched) => schemas.learn(part.batches).then(() => deliver(part) ?? undefined)
+      : (part: Fetched) => schemas.loadSchemas(part.batches).then(() => deliver(part) ?? undefined)
   }
   if (options.group !== undefined) {
     const notice = (text: string): void => io.stderr.line(`streambus: ${text}`)
     const flush = (): Promise<boolean> => io.stdout.flushed().then(() => !io.stdout.isBroken)
-    const own = { groupId: options.group, partitions, start, makeDeliver, flush, interrupted, notice }
-    await new GroupConsumer({ ...common, ...own }).run()
+    const groupOptions = { groupId: options.group, partitions, start, makeDeliver, flush, interrupted, notice }
+    await new GroupConsumer({ ...consumerOptions, ...groupOptions }).run()
     return
   }
   const ranges = await resolveRanges(cluster, topic, { start, partitions })
-  await new Consumer({ ...common, ranges, deliver: makeDeliver(ranges) }).run()
+  await new Consumer({ ...consumerOptions, ranges, deliver: makeDeliver(ranges) }).run()
 }
 
 /** Restates an error of the consumer in terms of this command's options. */
-function explained(error: unknown, { args: [topic], options: { group } }: Call<ConsumeOptions>): unknown {
+function toCliError(error: unknown, { args: [topic], options: { group } }: Call<ConsumeOptions>): unknown {
   if (error instanceof StartOutOfRangeError) return new UsageError(`--${error.message}`)
   if (!(error instanceof CorruptPartitionsError)) return error
   const lines = [...error.batches].map(([partition, { offset, next, message }]) => {
-    const skip =
+    const skipHint =
       group === undefined
         ? `--partition ${partition} --offset ${next}`
         : `streambus group reset-offsets ${group} --topic ${topic}:${partition} --to-offset ${next} --execute`
-    return `partition ${partition} of ${topic} is corrupt at offset ${offset} (${message}), in transit or on the broker's disk; skip the batch with ${skip}`
+    return `partition ${partition} of ${topic} is corrupt at offset ${offset} (${message}), in transit or on the broker's disk; skip the batch with ${skipHint}`
   })
   return new Error(lines.join('\n'))
 }
 
 async function openSchemas(call: Call<ConsumeOptions>): Promise<ReadSchemas> {
-  const [{ ReadSchemas: Schemas, warner }, { SchemaRegistry }] = await Promise.all([
+  const [{ ReadSchemas: Schemas, warningPrinter }, { SchemaRegistry }] = await Promise.all([
     import('../schema/record-schemas.ts'),
     import('../schema/registry.ts')
   ])
   return new Schemas(await SchemaRegistry.of(call), {
-    warn: warner(call.io.stderr),
+    warn: warningPrinter(call.io.stderr),
     hasLogicalTypes: call.options.logicalTypes === true
   })
 }
@@ -167,20 +164,20 @@ function countMaxOf({ count }: ConsumeOptions): number {
   return count ?? Number.POSITIVE_INFINITY
 }
 
-/** Reports once per outage. */
-function tellTrouble(call: Call<ConsumeOptions>): (error: unknown, failures: number) => void {
-  let tell = troubleTeller(call, REFUSAL)
+/** Returns a retry callback that prints one notice per outage. */
+function outageReporter(call: Call<ConsumeOptions>): (error: unknown, failures: number) => void {
+  let report = retryReporter(call, REJECTION_TEXT)
   return (error, failures) => {
-    if (failures === 0) tell = troubleTeller(call, REFUSAL)
-    tell(error, failures)
+    if (failures === 0) report = retryReporter(call, REJECTION_TEXT)
+    report(error, failures)
   }
 }
 
 interface Delivery {
   readonly ranges: ReadonlyMap<number, Range>
   readonly stopsAtEnd: boolean
-  readonly state: State
-  /** Null when records are printed as they are. */
+  readonly state: ConsumeState
+  /** Null if records are printed without schema decoding. */
   readonly schemas: ReadSchemas | null
 }
 
@@ -198,12 +195,12 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
         })
   return ({ partition, batches, next }: Fetched): Promise<void> | null => {
     const range = ranges.get(partition) as Range
-    const until = stopsAtEnd ? range.end : Number.POSITIVE_INFINITY
+    const endOffset = stopsAtEnd ? range.end : Number.POSITIVE_INFINITY
     try {
       walkRecords(batches, record => {
         // A batch may start before the requested offset and extend past the end offset.
         if (record.offset < range.next) return true
-        if (record.offset >= until) return false
+        if (record.offset >= endOffset) return false
         print(schemas?.decoded(record) ?? record, partition)
         range.next = record.offset + 1
         state.records++
@@ -218,14 +215,28 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
   }
 }
 
-function choosePartitions({ name, partitions }: TopicMetadata, wanted: readonly string[]): number[] {
-  const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-  if (wanted.length === 0) return all
-  return wanted
+function choosePartitions({ name, partitions }: TopicMetadata, partitionArgs: readonly string[]): number[] {
+  const allPartitions = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
+  if (partitionArgs.length === 0) return allPartitions
+  return partitionArgs
     .flatMap(text => text.split(','))
     .map(text => {
-      const partition = parseWhole(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
-      if (all.includes(partition)) return partition
-      throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${all.length - 1}`)
+      const partition = parseInteger(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
+      if (allPartitions.includes(partition)) return partition
+      throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${allPartitions.length - 1}`)
     })
+}
+
+/** --timestamp overrides --offset and may be relative to `nowMs`. Throws UsageError. */
+export function parseStart(offset: string, timestamp: string | undefined, nowMs: number): Start {
+  if (timestamp !== undefined) return { kind: 'time', timestampMs: parseTime(timestamp, '--timestamp', nowMs) }
+  if (offset === 'beginning' || offset === 'earliest') return { kind: 'beginning' }
+  if (offset === 'end' || offset === 'latest') return { kind: 'end' }
+  if (!/^-?\d+$/.test(offset)) {
+    throw new UsageError(`--offset is '${offset}'; expected 'beginning', 'end', an offset N or -N (the last N records)`)
+  }
+  if (offset.startsWith('-')) {
+    return { kind: 'last', count: parseInteger(offset.slice(1), '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
+  }
+  return { kind: 'offset', offset: parseInteger(offset, '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
 }

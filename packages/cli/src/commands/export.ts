@@ -1,17 +1,15 @@
 // `streambus export`: writes a cluster's resources as YAML.
 import { writeFileSync } from 'node:fs'
+import { printable } from '@streambus/admin/format'
 import { exportCluster } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { withCluster } from '../cluster.ts'
+import { OutputError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printable } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
-import { OutputError } from '../output-error.ts'
 
-export async function exportResources(
-  call: Call<TargetOptions & { readonly allowPartial?: boolean }>
-): Promise<number> {
+export async function exportCommand(call: Call<TargetOptions & { readonly allowPartial?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const [file = '-'] = args
   const { yaml, gaps, notes } = await withCluster(call, async cluster => exportCluster(await targetOf(call, cluster)))

@@ -1,5 +1,6 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
-
+import { type GroupLag, lagOfGroups, lagText, rejectShareGroup } from '@streambus/admin'
+import { partialNotice, UNKNOWN } from '@streambus/admin/format'
 import {
   describeGroups,
   type GroupDescription,
@@ -7,18 +8,15 @@ import {
   type MemberDescription,
   MissingBrokers
 } from '@streambus/client'
+import type { TopicPartitions } from '@streambus/protocol/consumer-protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { assignmentText, partitionCount } from '../group/assignment.ts'
-import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
 import type { Call } from '../io.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
-import { bold, printFacts, printJson, printTable } from '../output/table.ts'
-import { rejectShareGroup } from '../queue/share-groups.ts'
+import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 export interface GroupDescribeOptions extends WatchOptions {
   readonly members?: boolean
@@ -30,39 +28,37 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   const { io, args, options } = call
   if (options.members && options.state) throw new UsageError('--members and --state are mutually exclusive')
   const isBrief = options.members === true || options.state === true
-  const wanted = [...new Set(args)]
-  let missing = new MissingBrokers()
-  const look = async (cluster: ClusterClient): Promise<GroupLag[]> => {
-    missing = new MissingBrokers()
-    const described = new Map((await describeGroups(cluster, wanted)).map(each => [each.groupId, each]))
+  const groupIds = [...new Set(args)]
+  let missingBrokers = new MissingBrokers()
+  const readGroups = async (cluster: ClusterClient): Promise<GroupLag[]> => {
+    missingBrokers = new MissingBrokers()
+    const descriptions = new Map((await describeGroups(cluster, groupIds)).map(each => [each.groupId, each]))
     const groups: GroupDescription[] = []
-    for (const groupId of wanted) {
-      const each = described.get(groupId)
-      if (each !== undefined && isUnknownGroup(each)) await rejectShareGroup(cluster, groupId, 'describe')
-      if (each?.error) throw each.error
-      if (each?.group) groups.push(each.group)
+    for (const groupId of groupIds) {
+      const description = descriptions.get(groupId)
+      if (description !== undefined && isUnknownGroup(description)) await rejectShareGroup(cluster, groupId, 'describe')
+      if (description?.error) throw description.error
+      if (description?.group) groups.push(description.group)
     }
     if (isBrief) return groups.map(group => ({ group, partitions: [], totalLag: 0, knownLag: 0, deletedLag: 0 }))
-    return lagOfGroups(cluster, groups, missing)
+    return lagOfGroups(cluster, groups, missingBrokers)
   }
-  const printAll = (sink: Sink, found: readonly GroupLag[]): void => {
-    for (const each of found) print(sink, each, options)
+  const printAll = (sink: Sink, lags: readonly GroupLag[]): void => {
+    for (const each of lags) print(sink, each, options)
   }
   if (isWatching(call)) {
-    const frame = async (cluster: ClusterClient): Promise<string[]> => {
-      const found = await look(cluster)
-      return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
-    }
-    await watchCluster(call, { what: wanted.join(', '), frame })
-    return ExitCode.ok
+    return watchCluster(call, groupIds.join(', '), async cluster => {
+      const currentLags = await readGroups(cluster)
+      return [...partialNotice(missingBrokers.ids), ...printedLines(io.stdout, sink => printAll(sink, currentLags))]
+    })
   }
-  const found = await withCluster(call, look)
-  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
-  if (!options.json) printAll(io.stdout, found)
+  const groupLags = await withCluster(call, readGroups)
+  for (const notice of partialNotice(missingBrokers.ids)) io.stderr.line(`streambus: ${notice}`)
+  if (!options.json) printAll(io.stdout, groupLags)
   else
     printJson(
       io.stdout,
-      found.map(each => toJson(each, isBrief))
+      groupLags.map(each => toJson(each, isBrief))
     )
   return ExitCode.ok
 }
@@ -83,12 +79,12 @@ function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
   }
 }
 
-function print(sink: Sink, found: GroupLag, { members, state }: GroupDescribeOptions): void {
-  const { group } = found
+function print(sink: Sink, groupLag: GroupLag, { members, state }: GroupDescribeOptions): void {
+  const { group } = groupLag
   sink.line(bold(sink, `Group ${group.groupId}`))
-  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', found.totalLag ?? 'unknown'] as const])])
+  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', groupLag.totalLag ?? 'unknown'] as const])])
   if (members) printMembers(sink, group)
-  else if (!state) printPartitions(sink, found)
+  else if (!state) printPartitions(sink, groupLag)
 }
 
 function facts(group: GroupDescription): (readonly [string, string | number])[] {
@@ -106,58 +102,50 @@ function facts(group: GroupDescription): (readonly [string, string | number])[] 
 
 function printPartitions(sink: Sink, { partitions }: GroupLag): void {
   if (partitions.length === 0) return
-  printTable(
-    sink,
-    [
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
-      { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
-      { title: 'LAG', value: lagText, align: 'right' },
-      { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', cuts: true, drops: true },
-      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
-      { title: 'HOST', value: row => row.owner?.host ?? '-', drops: true },
-      { title: '', value: row => row.note, wraps: true }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
+    { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
+    { title: 'LAG', value: lagText, align: 'right' },
+    { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', canTruncate: true, canOmit: true },
+    { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
+    { title: 'HOST', value: row => row.owner?.host ?? '-', canOmit: true },
+    { title: '', value: row => row.note, wraps: true }
+  ])
 }
 
 function printMembers(sink: Sink, { members, type }: GroupDescription): void {
   if (members.length === 0) return
-  const epochs = [
-    {
-      title: 'EPOCH',
-      value: (row: MemberDescription) => row.epoch ?? '-',
-      align: 'right' as const,
-      drops: true as const
-    },
-    {
-      title: 'TARGET',
-      value: (row: MemberDescription) => assignmentText(row.target ?? []) || '-',
-      drops: true as const
-    }
+  const epochs: Column<MemberDescription>[] = [
+    { title: 'EPOCH', value: row => row.epoch ?? '-', align: 'right', canOmit: true },
+    { title: 'TARGET', value: row => assignmentText(row.target ?? []) || '-', canOmit: true }
   ]
-  printTable(
-    sink,
-    [
-      { title: 'MEMBER', value: row => row.memberId, cuts: true },
-      { title: 'INSTANCE', value: row => row.instanceId ?? '-', cuts: true, drops: true },
-      { title: 'CLIENT', value: row => row.clientId, cuts: true, drops: true },
-      { title: 'HOST', value: row => row.host, drops: true },
-      {
-        title: 'PARTITIONS',
-        value: row => (row.assignment === null ? '?' : partitionCount(row.assignment)),
-        align: 'right'
-      },
-      { title: 'ASSIGNMENT', value: memberAssignment, cuts: true },
-      ...(type === 'consumer' ? epochs : [])
-    ],
-    members
-  )
+  printTable(sink, members, [
+    { title: 'MEMBER', value: row => row.memberId, canTruncate: true },
+    { title: 'INSTANCE', value: row => row.instanceId ?? '-', canTruncate: true, canOmit: true },
+    { title: 'CLIENT', value: row => row.clientId, canTruncate: true, canOmit: true },
+    { title: 'HOST', value: row => row.host, canOmit: true },
+    {
+      title: 'PARTITIONS',
+      value: row => (row.assignment === null ? '?' : partitionCount(row.assignment)),
+      align: 'right'
+    },
+    { title: 'ASSIGNMENT', value: memberAssignment, canTruncate: true },
+    ...(type === 'consumer' ? epochs : [])
+  ])
 }
 
 function memberAssignment({ assignment, assignmentBytes }: MemberDescription): string {
   if (assignment === null) return `(${assignmentBytes} bytes)`
   return assignmentText(assignment) || '-'
+}
+
+/** Formats an assignment as Kafka's tools do: `orders:0,1,2 clicks:0`. */
+export function assignmentText(assignment: readonly TopicPartitions[]): string {
+  return assignment.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`).join(' ')
+}
+
+export function partitionCount(assignment: readonly TopicPartitions[]): number {
+  return assignment.reduce((count, { partitions }) => count + partitions.length, 0)
 }

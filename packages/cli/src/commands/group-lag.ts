@@ -1,5 +1,15 @@
 // `streambus group lag`: prints the lag of consumer groups, the largest first.
-
+import {
+  type GroupLag,
+  lagOfGroups,
+  lagText,
+  rejectShareGroup,
+  SHARE_GROUPS_HINT,
+  unreadSeconds
+} from '@streambus/admin'
+import { formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
+import { type LagEvaluation, type LagSummary, statusOf, statusText } from '@streambus/admin/lag'
+import { findAdminGroups } from '@streambus/admin/monitoring'
 import {
   describeGroups,
   type GroupDescription,
@@ -12,28 +22,16 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, type AdminPort, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { findAdminGroups } from '../group/admin-groups.ts'
-import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
-import { type Seen, type Standing, statusOf, statusText } from '../group/standing.ts'
-import { unreadSeconds } from '../group/unread-age.ts'
 import type { Call } from '../io.ts'
-import { formatDuration } from '../output/format.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
-import { rejectShareGroup, SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
-import { isWatching, type WatchOptions, watchCluster } from '../watch-cluster.ts'
+import { isWatching, type WatchOptions, watchCluster } from '../output/watch.ts'
 
-/** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */
 export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const { io, options } = call
   const measure = measurer(call)
   if (isWatching(call)) {
-    const what = call.args.length === 0 ? 'all groups' : call.args.join(', ')
-    await watchCluster(call, {
-      what,
-      frame: async cluster => frameLines(await measure(cluster), io.stdout.size.columns)
-    })
-    return ExitCode.ok
+    const title = call.args.length === 0 ? 'all groups' : call.args.join(', ')
+    return watchCluster(call, title, async cluster => frameLines(await measure(cluster), io.stdout.size.columns))
   }
   const { groups, missingBrokers } = await withCluster(call, measure)
   for (const notice of partialNotice(missingBrokers)) io.stderr.line(`streambus: ${notice}`)
@@ -54,7 +52,7 @@ export async function groupLag(call: Call<LagOptions>): Promise<number> {
 }
 
 /** Timeout for the admin API. Lag is still reported without it. */
-const ADMIN_MS = 5_000
+const ADMIN_TIMEOUT_MS = 5_000
 
 const NO_GROUPS = 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 
@@ -66,15 +64,15 @@ function frameLines({ groups, missingBrokers }: Measurement, columns: number): r
 
 interface LagOptions extends WatchOptions, AdminOption {}
 
-interface JudgedGroup extends GroupLag {
+interface EvaluatedGroup extends GroupLag {
   /** The records that a consumer would receive, like `lag` in the admin API; null if unknown. */
   readonly unread: number | null
-  readonly standing: Standing
+  readonly summary: LagSummary
 }
 
 interface Measurement {
   /** The largest lag first, after the groups whose lag is unknown. */
-  readonly groups: readonly JudgedGroup[]
+  readonly groups: readonly EvaluatedGroup[]
   readonly missingBrokers: readonly number[]
 }
 
@@ -82,30 +80,33 @@ interface Measurement {
 function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<Measurement> {
   const { io, options } = call
   let port: Promise<AdminPort> | null = null
-  const evaluate = async (cluster: ClusterClient, found: readonly GroupLag[]): Promise<ReadonlyMap<string, Seen>> => {
+  const evaluate = async (
+    cluster: ClusterClient,
+    lags: readonly GroupLag[]
+  ): Promise<ReadonlyMap<string, LagEvaluation>> => {
     port ??= findAdminPort(call)
     const { address } = await port
-    if (address === null || found.length === 0) return new Map()
+    if (address === null || lags.length === 0) return new Map()
     const { clusterId } = await cluster.metadata([])
-    const groupIds = found.map(({ group }) => group.groupId)
-    return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_MS) }, { groupIds, clusterId })
+    const groupIds = lags.map(({ group }) => group.groupId)
+    return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_TIMEOUT_MS) }, { groupIds, clusterId })
   }
   return async cluster => {
     const missing = new MissingBrokers()
-    const found = await readLag(call, cluster, missing)
-    const seen = await evaluate(cluster, found).catch((error: Error): ReadonlyMap<string, Seen> => {
+    const lags = await readLag(call, cluster, missing)
+    const evaluations = await evaluate(cluster, lags).catch((error: Error): ReadonlyMap<string, LagEvaluation> => {
       if (options.verbose) io.stderr.line(`continuing without the admin port: ${error.message}`)
       return new Map()
     })
-    const groups: JudgedGroup[] = []
-    for (const each of found) {
+    const groups: EvaluatedGroup[] = []
+    for (const each of lags) {
       const { group, totalLag, deletedLag } = each
-      const known = seen.get(group.groupId) ?? null
+      const evaluation = evaluations.get(group.groupId) ?? null
       const lagSeconds =
-        totalLag === null ? null : (known?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
-      const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (known?.hiddenOffsets ?? 0))
-      const status = statusOf({ unread, members: group.members.length, state: group.state }, known)
-      groups.push({ ...each, unread, standing: { lagSeconds, status } })
+        totalLag === null ? null : (evaluation?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
+      const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (evaluation?.hiddenOffsets ?? 0))
+      const status = statusOf({ unread, members: group.members.length, state: group.state }, evaluation)
+      groups.push({ ...each, unread, summary: { lagSeconds, status } })
     }
     return { groups, missingBrokers: missing.ids }
   }
@@ -115,27 +116,28 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
 async function readLag(
   { io, args, options }: Call<LagOptions>,
   cluster: ClusterClient,
-  missing: MissingBrokers
+  missingBrokers: MissingBrokers
 ): Promise<GroupLag[]> {
-  const named = [...new Set(args)]
-  const listed = named.length > 0 ? [] : await listGroups(cluster, missing)
-  const ids = [...named, ...listed.filter(hasCommittedOffsets).map(each => each.groupId)]
-  if (ids.length < listed.length && !options.json && !options.watch) io.stderr.line(SHARE_GROUPS_HINT)
+  const requestedIds = [...new Set(args)]
+  const listedGroups = requestedIds.length > 0 ? [] : await listGroups(cluster, missingBrokers)
+  const ids = [...requestedIds, ...listedGroups.filter(hasCommittedOffsets).map(each => each.groupId)]
+  if (ids.length < listedGroups.length && !options.json && !options.watch) io.stderr.line(SHARE_GROUPS_HINT)
   const groups: GroupDescription[] = []
-  for (const described of await describeGroups(cluster, ids)) {
-    if (named.length > 0 && isUnknownGroup(described)) await rejectShareGroup(cluster, described.groupId, 'describe')
-    if (described.group !== null) groups.push(described.group)
-    else if (named.length > 0) throw described.error
+  for (const description of await describeGroups(cluster, ids)) {
+    if (requestedIds.length > 0 && isUnknownGroup(description))
+      await rejectShareGroup(cluster, description.groupId, 'describe')
+    if (description.group !== null) groups.push(description.group)
+    else if (requestedIds.length > 0) throw description.error
     // A group that was deleted since it was listed is not an error.
-    else if (!isUnknownGroup(described)) io.stderr.line(`streambus: ${described.error.message}`)
+    else if (!isUnknownGroup(description)) io.stderr.line(`streambus: ${description.error.message}`)
   }
   const rank = ({ totalLag }: GroupLag): number => totalLag ?? Number.MAX_SAFE_INTEGER
-  const found = await lagOfGroups(cluster, groups, missing)
-  return found.sort((a, b) => rank(b) - rank(a) || (a.group.groupId < b.group.groupId ? -1 : 1))
+  const lags = await lagOfGroups(cluster, groups, missingBrokers)
+  return lags.sort((a, b) => rank(b) - rank(a) || (a.group.groupId < b.group.groupId ? -1 : 1))
 }
 
 function toJson(
-  { group, partitions, totalLag, knownLag, unread, standing }: JudgedGroup,
+  { group, partitions, totalLag, knownLag, unread, summary }: EvaluatedGroup,
   missingBrokers: readonly number[]
 ) {
   return {
@@ -146,7 +148,7 @@ function toJson(
     unread,
     missingBrokers,
     members: group.members.length,
-    ...standing,
+    ...summary,
     partitions: [...partitions].sort(byLag).map(({ owner, ...partition }) => ({
       ...partition,
       member: owner?.memberId ?? null
@@ -158,45 +160,45 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? -1) - (a.lag ?? -1)
 }
 
-/** Shown only if it differs from the total lag. */
-const UNREAD = { title: 'UNREAD', value: (row: JudgedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
+/** The UNREAD column, which is shown only if it differs from the total lag. */
+const UNREAD = { title: 'UNREAD', value: (row: EvaluatedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
 
-/** Totals by group, then partitions. Names are cut so that numbers stay within `columns`. */
-function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
-  const rows = found.flatMap(({ group, partitions }) =>
+/** A table of group totals and a table of partitions. Names are truncated so that the numbers fit `columns`. */
+function tables(groups: readonly EvaluatedGroup[], columns?: number): string[][] {
+  const rows = groups.flatMap(({ group, partitions }) =>
     partitions.map(partition => ({ ...partition, group: group.groupId }))
   )
   const totals = renderTable(
     [
-      { title: 'GROUP', value: row => row.group.groupId, cuts: true },
+      { title: 'GROUP', value: row => row.group.groupId, canTruncate: true },
       { title: 'STATE', value: row => row.group.state },
       { title: 'MEMBERS', value: row => row.group.members.length, align: 'right' },
-      { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', drops: true },
+      { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', canOmit: true },
       { title: 'TOTAL LAG', value: row => row.totalLag ?? UNKNOWN, align: 'right' },
-      ...(found.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
+      ...(groups.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
       {
         title: 'LARGEST',
         value: row =>
           row.totalLag === null ? UNKNOWN : row.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 0),
         align: 'right',
-        drops: true
+        canOmit: true
       },
-      { title: 'BEHIND', value: ({ standing }) => behindText(standing), align: 'right' },
-      { title: 'STATUS', value: row => statusText(row.standing.status) }
+      { title: 'BEHIND', value: ({ summary }) => behindText(summary), align: 'right' },
+      { title: 'STATUS', value: row => statusText(row.summary.status) }
     ],
-    found,
+    groups,
     columns
   )
   if (rows.length === 0) return [totals]
   const partitions = renderTable(
     [
-      { title: 'GROUP', value: row => row.group, cuts: true },
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
+      { title: 'GROUP', value: row => row.group, canTruncate: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
       { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
       { title: 'LAG', value: lagText, align: 'right' },
-      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
+      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
       { title: '', value: row => row.note, wraps: true }
     ],
     rows.sort(byLag),
@@ -205,7 +207,7 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
   return [totals, partitions]
 }
 
-function behindText({ lagSeconds, status }: Standing): string {
+function behindText({ lagSeconds, status }: LagSummary): string {
   if (status === 'up-to-date') return '0s'
   return lagSeconds === null ? UNKNOWN : formatDuration(lagSeconds * 1000)
 }

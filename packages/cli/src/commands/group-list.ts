@@ -1,15 +1,14 @@
 // `streambus group list`: lists consumer groups, optionally by state and type.
-
+import { SHARE_GROUPS_HINT } from '@streambus/admin'
+import { partialNotice } from '@streambus/admin/format'
 import { describeGroups, describeShareGroups, hasCommittedOffsets, listGroups, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { partialNotice } from '../output/partial.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
-import { SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import { UsageError } from '../usage-error.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 export interface GroupListOptions extends WatchOptions {
   readonly state?: readonly string[]
@@ -36,55 +35,52 @@ interface Row {
   readonly members: number | null
 }
 
-/** All groups by name, or those of the wanted states and types; once, or with --watch until interrupted. */
 export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const { io, options } = call
   const isState = filterOf(options.state, '--state', STATES)
   const isType = filterOf(options.type, '--type', TYPES)
-  let missing = new MissingBrokers()
-  const look = async (cluster: ClusterClient): Promise<Row[]> => {
-    missing = new MissingBrokers()
-    const listed = (await listGroups(cluster, missing)).filter(({ type }) => isType(type))
-    const ids = listed.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
-    const shareIds = listed.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
+  let missingBrokers = new MissingBrokers()
+  const readRows = async (cluster: ClusterClient): Promise<Row[]> => {
+    missingBrokers = new MissingBrokers()
+    const listedGroups = (await listGroups(cluster, missingBrokers)).filter(({ type }) => isType(type))
+    const ids = listedGroups.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
+    const shareIds = listedGroups.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
     // The ACLs may deny a description; the number of members is then unknown.
-    const shares = await describeShareGroups(cluster, shareIds).catch(() => [])
-    const workers = new Map(shares.map(({ groupId, members }) => [groupId, members.length]))
+    const shareGroups = await describeShareGroups(cluster, shareIds).catch(() => [])
+    const workerCounts = new Map(shareGroups.map(({ groupId, members }) => [groupId, members.length]))
     const groups = new Map((await describeGroups(cluster, ids)).map(({ groupId, group }) => [groupId, group]))
-    const rows = listed.map(({ groupId, state, type, protocolType }) => {
+    const rows = listedGroups.map(({ groupId, state, type, protocolType }) => {
       const group = groups.get(groupId)
       // Brokers before Kafka 2.6 do not list states.
-      const known = state || (group?.state ?? '')
+      const groupState = state || (group?.state ?? '')
       return {
         group: groupId,
-        state: known,
+        state: groupState,
         type,
         protocolType,
-        members: group?.members.length ?? workers.get(groupId) ?? null
+        members: group?.members.length ?? workerCounts.get(groupId) ?? null
       }
     })
     return rows.filter(({ state }) => isState(state))
   }
   const lines = (rows: readonly Row[]) =>
-    rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))
+    rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, rows, COLUMNS))
   if (isWatching(call)) {
-    await watchCluster(call, {
-      what: 'groups',
-      frame: cluster => look(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
-    })
-    return ExitCode.ok
+    return watchCluster(call, 'groups', cluster =>
+      readRows(cluster).then(rows => [...partialNotice(missingBrokers.ids), ...lines(rows)])
+    )
   }
-  const rows = await withCluster(call, look)
-  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
+  const rows = await withCluster(call, readRows)
+  for (const notice of partialNotice(missingBrokers.ids)) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
-  else printTable(io.stdout, COLUMNS, rows)
+  else printTable(io.stdout, rows, COLUMNS)
   if (!options.json && rows.some(({ type }) => type === 'share')) io.stderr.line(SHARE_GROUPS_HINT)
   return ExitCode.ok
 }
 
 const COLUMNS: readonly Column<Row>[] = [
-  { title: 'GROUP', value: row => row.group, cuts: true },
+  { title: 'GROUP', value: row => row.group, canTruncate: true },
   { title: 'STATE', value: row => row.state || '?' },
   { title: 'TYPE', value: row => row.type },
   { title: 'PROTOCOL', value: row => row.protocolType || '-' },
@@ -96,19 +92,19 @@ function noneText({ state, type }: GroupListOptions): string {
   return 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 }
 
-/** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
+/** Builds a case-insensitive filter from a comma-separated or repeated option. Throws UsageError. */
 function filterOf(
-  wanted: readonly string[] | undefined,
+  optionValues: readonly string[] | undefined,
   option: string,
-  allowed: readonly string[]
+  allowedValues: readonly string[]
 ): (value: string) => boolean {
-  if (wanted === undefined) return () => true
-  const values = wanted.flatMap(text => text.split(',')).map(text => text.trim())
-  const names = new Map(allowed.map(name => [name.toLowerCase(), name]))
+  if (optionValues === undefined) return () => true
+  const values = optionValues.flatMap(text => text.split(',')).map(text => text.trim())
+  const names = new Map(allowedValues.map(name => [name.toLowerCase(), name]))
   for (const value of values) {
     if (names.has(value.toLowerCase())) continue
-    throw new UsageError(`${option} is '${value}'; expected one or more of ${allowed.join(', ')}`)
+    throw new UsageError(`${option} is '${value}'; expected one or more of ${allowedValues.join(', ')}`)
   }
-  const chosen = new Set(values.map(value => value.toLowerCase()))
-  return value => chosen.has(value.toLowerCase())
+  const selectedValues = new Set(values.map(value => value.toLowerCase()))
+  return value => selectedValues.has(value.toLowerCase())
 }

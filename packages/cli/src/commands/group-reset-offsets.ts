@@ -1,18 +1,23 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
-
-import { commitOffsets, describeGroups, fetchCommitted, isUnknownGroup, type PartitionOffset } from '@streambus/client'
-import { Errors } from '@streambus/protocol'
-import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import {
+  CONSUMER_OFFSETS,
+  type OffsetStore,
+  partitionsByTopic,
+  planReset,
+  type ResetPlan,
+  type ResetRow,
+  type ResetTarget,
+  requireNoMembers
+} from '@streambus/admin'
+import { printable } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { formatOffset, type OffsetsFile, readOffsetsFile } from '../group/offsets-file.ts'
-import { planReset, type ResetPlan, type ResetRow } from '../group/reset-plan.ts'
-import { parseTarget, type ResetTarget, type TargetOptions } from '../group/reset-target.ts'
-import { parseTopics, resolveTopics, type TopicSelection } from '../group/topic-selection.ts'
 import type { Call } from '../io.ts'
-import { printable } from '../output/format.ts'
+import { formatOffset, type OffsetsFile, readOffsetsFile } from '../options/offsets-file.ts'
+import { parseTarget, type TargetOptions } from '../options/reset-target.ts'
+import { parseTopics, resolveTopics, type TopicSelection } from '../options/topic-selection.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { rejectShareGroup } from '../queue/share-groups.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface GroupResetOptions extends TargetOptions {
@@ -23,47 +28,17 @@ export interface GroupResetOptions extends TargetOptions {
 }
 
 /** The validated command line. */
-interface Order {
+interface ResetRequest {
   readonly groupId: string
   readonly target: ResetTarget
-  /** Null: the group's committed partitions, or those in the file. */
+  /** The selected topics. Null selects the group's committed partitions, or those in the file. */
   readonly topics: TopicSelection | null
   readonly file: OffsetsFile
 }
 
-interface Member {
-  readonly clientId: string
-  readonly host: string
-}
-
-/** Where a type of group keeps its offsets. */
-export interface OffsetStore {
-  /** Null: the group does not exist. */
-  find(
-    cluster: ClusterClient,
-    groupId: string
-  ): Promise<{ readonly state: string; readonly members: readonly Member[] } | null>
-  /** A null offset: the group has the partition, but no offset in it yet. */
-  fetch(cluster: ClusterClient, groupId: string): Promise<readonly (Place & { readonly offset: number | null })[]>
-  readonly commit: typeof commitOffsets
-}
-
-type Place = Pick<PartitionOffset, 'topic' | 'partition'>
 type ResetCall = Call<GroupResetOptions>
 
 const NO_FILE: OffsetsFile = { offsets: [], otherCount: 0 }
-const NAMES_MAX = 3
-
-const CONSUMER_OFFSETS: OffsetStore = {
-  async find(cluster, groupId) {
-    const [described] = await describeGroups(cluster, [groupId])
-    if (described?.error && !isUnknownGroup(described)) throw described.error
-    if (!described?.group) await rejectShareGroup(cluster, groupId, 'reset-offsets')
-    return described?.group ?? null
-  },
-  fetch: async (cluster, groupId) => (await fetchCommitted(cluster, [groupId])).flatMap(({ offsets }) => offsets),
-  commit: commitOffsets
-}
 
 export function groupResetOffsets(call: ResetCall): Promise<number> {
   return resetOffsets(call, CONSUMER_OFFSETS)
@@ -72,15 +47,15 @@ export function groupResetOffsets(call: ResetCall): Promise<number> {
 /** Shows what would be committed for a group without members, and with --execute commits it. */
 export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise<number> {
   const { io, options } = call
-  const order = await readOrder(call)
-  const { groupId, target } = order
-  const isDone = options.execute === true
+  const request = await parseRequest(call)
+  const { groupId, target } = request
+  const shouldCommit = options.execute === true
   const { plan, failed } = await withCluster(call, async cluster => {
     const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
-    const made = await makePlan(cluster, store, order)
-    if (isNew) made.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
-    const commits = made.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
-    return { plan: made, failed: isDone ? await store.commit(cluster, groupId, commits) : [] }
+    const resetPlan = await makePlan(cluster, store, request)
+    if (isNew) resetPlan.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
+    const commits = resetPlan.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
+    return { plan: resetPlan, failed: shouldCommit ? await store.commit(cluster, groupId, commits) : [] }
   })
   for (const warning of plan.warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   const rows = plan.rows.filter(
@@ -91,7 +66,7 @@ export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise
   return ExitCode.ok
 }
 
-async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
+async function parseRequest({ io, args, options }: ResetCall): Promise<ResetRequest> {
   const groupId = args[0] as string
   const { topic: texts, allTopics = false } = options
   if (options.execute && options.dryRun) throw new UsageError('--execute and --dry-run are mutually exclusive')
@@ -116,32 +91,15 @@ async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
   return { groupId, target, topics: texts === undefined ? null : parseTopics(texts), file: NO_FILE }
 }
 
-/** Throws NON_EMPTY_GROUP if the group has members. Returns true if the group does not exist yet. */
-async function requireNoMembers(cluster: ClusterClient, store: OffsetStore, groupId: string): Promise<boolean> {
-  const group = await store.find(cluster, groupId)
-  if (group === null) return true
-  const { state, members } = group
-  if (members.length === 0 && (state === 'Empty' || state === 'Dead')) return false
-  throw new BrokerError(
-    Errors.NON_EMPTY_GROUP,
-    `group ${groupId}`,
-    `has ${members.length} member(s) and is ${state}; offsets can be reset only for an inactive group: stop ${namesOf(members)}, wait until they have left (for a crashed consumer, until its session times out), then retry`
+async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: ResetRequest) {
+  const storedOffsets = await store.fetch(cluster, groupId)
+  const committed = storedOffsets.flatMap(({ offset, ...partition }) =>
+    offset === null ? [] : [{ ...partition, offset }]
   )
-}
-
-function namesOf(members: readonly Member[]): string {
-  if (members.length === 0) return 'its consumers'
-  const names = members.slice(0, NAMES_MAX).map(({ clientId, host }) => `${clientId} on ${host}`)
-  return members.length > NAMES_MAX ? `${names.join(', ')} and ${members.length - NAMES_MAX} more` : names.join(', ')
-}
-
-async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: Order) {
-  const stored = await store.fetch(cluster, groupId)
-  const committed = stored.flatMap(({ offset, ...place }) => (offset === null ? [] : [{ ...place, offset }]))
   const isFile = target.kind === 'file'
   const partitions =
-    topics === null ? partitionsOf(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
-  if (partitions.size === 0) throw nothingToDo(groupId, isFile, file)
+    topics === null ? partitionsByTopic(isFile ? file.offsets : storedOffsets) : await resolveTopics(cluster, topics)
+  if (partitions.size === 0) throw noOffsetsError(groupId, isFile, file)
   const skipsMissing = topics === null && !isFile
   const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
   const warnings = [...plan.warnings]
@@ -149,50 +107,41 @@ async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, t
   return { rows: plan.rows, warnings } satisfies ResetPlan
 }
 
-function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
+function noOffsetsError(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
   if (!isFile) {
     return new UsageError(`--all-topics: group ${groupId} has no committed offsets; specify topics with --topic TOPIC`)
   }
-  const others = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
-  return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
-}
-
-function partitionsOf(offsets: readonly Place[]): Map<string, number[]> {
-  const topics = Map.groupBy(offsets, ({ topic }) => topic)
-  return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
+  const otherGroupsText = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
+  return new UsageError(`--from-file contains no offsets for group ${groupId}${otherGroupsText}`)
 }
 
 function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): void {
-  const isDone = options.execute === true
+  const isExecuted = options.execute === true
   if (options.json) {
-    const partitions = rows.map(({ topic, partition, old, new: taken, wanted, start, end }) => {
-      return { topic, partition, old, new: taken, wanted, start, end }
+    const partitions = rows.map(({ topic, partition, old, new: newOffset, wanted, start, end }) => {
+      return { topic, partition, old, new: newOffset, wanted, start, end }
     })
-    printJson(io.stdout, { group: args[0], executed: isDone, partitions })
+    printJson(io.stdout, { group: args[0], executed: isExecuted, partitions })
     return
   }
   if (options.export) {
     for (const { topic, partition, new: offset } of rows) io.stdout.line(formatOffset({ topic, partition, offset }))
     return
   }
-  printTable(
-    io.stdout,
-    [
-      { title: 'TOPIC', value: row => row.topic },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'OLD', value: row => row.old ?? '-', align: 'right' },
-      { title: 'NEW', value: row => row.new, align: 'right' },
-      { title: 'CHANGE', value: changeText, align: 'right' },
-      { title: 'LAG', value: row => row.end - row.new, align: 'right' }
-    ],
-    rows
-  )
+  printTable(io.stdout, rows, [
+    { title: 'TOPIC', value: row => row.topic },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'OLD', value: row => row.old ?? '-', align: 'right' },
+    { title: 'NEW', value: row => row.new, align: 'right' },
+    { title: 'CHANGE', value: changeText, align: 'right' },
+    { title: 'LAG', value: row => row.end - row.new, align: 'right' }
+  ])
   const group = printable(args[0] as string)
-  if (isDone) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
+  if (isExecuted) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
   else io.stderr.line('dry run: nothing was changed; add --execute to commit the new offsets')
 }
 
-function changeText({ old, new: taken }: ResetRow): string {
+function changeText({ old, new: newOffset }: ResetRow): string {
   if (old === null) return '-'
-  return taken > old ? `+${taken - old}` : String(taken - old)
+  return newOffset > old ? `+${newOffset - old}` : String(newOffset - old)
 }

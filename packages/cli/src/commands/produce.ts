@@ -1,24 +1,21 @@
 // `streambus produce`: sends records from files or standard input to a topic.
 import { randomInt } from 'node:crypto'
+import { formatCount } from '@streambus/admin/format'
 import { decodeText, TextError } from '@streambus/base'
 import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { withCluster } from '../cluster.ts'
+import { retryReporter, withCluster } from '../cluster.ts'
+import { InputError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatCount } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson } from '../output/table.ts'
-import { troubleTeller } from '../output/trouble.ts'
-import { InputError } from '../produce/input-error.ts'
-import { type InputFormat, type LineRules, lineRecords, type RecordTaker } from '../produce/line-records.ts'
+import { type InputFormat, type LineRules, lineRecords, type RecordHandler } from '../produce/line-records.ts'
 import { openSources, readAll, type Source } from '../produce/source.ts'
 import { TextLines } from '../produce/text-lines.ts'
-import { withUnconfirmed } from '../produce/unconfirmed.ts'
-import { unescape } from '../unescape.ts'
-import { parsePairs, UsageError } from '../usage-error.ts'
+import { parsePairs, UsageError, unescape } from '../usage-error.ts'
 
 export interface ProduceOptions extends AdminOption {
   readonly file?: readonly string[]
@@ -46,13 +43,13 @@ export interface ProduceOptions extends AdminOption {
 const CREATION_RETRY = { totalMs: 5000, pauseMs: 50, pauseMsMax: 500 }
 
 /** Default retry timeout, like the Java client's delivery.timeout.ms. */
-const GIVE_UP_MS = 120_000
+const RETRY_TIMEOUT_MS = 120_000
 
 interface Counters {
   records: number
   bytes: number
   isInterrupted: boolean
-  /** Null until it is open. */
+  /** Null until the producer is open. */
   producer: Producer | null
 }
 
@@ -63,7 +60,7 @@ interface Counters {
 export async function produce(call: Call<ProduceOptions>): Promise<number> {
   const { io, args, options } = call
   const topic = args[0] as string
-  refuseContradictions(options)
+  rejectConflictingOptions(options)
   const sources = openSources(io, options.file ?? [])
   if (io.stdin.isTTY && sources.some(({ stream }) => stream === io.stdin)) {
     io.stderr.line('each line you type is sent as a record; press Ctrl-D to finish')
@@ -75,7 +72,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     isShown: options.progress ?? (io.stderr.isTty && !io.stdin.isTTY),
     amount: () => counters
   })
-  const undo = io.onInterrupt(() => {
+  const removeInterruptHandler = io.onInterrupt(() => {
     counters.isInterrupted = true
     for (const { stream } of sources) stream.destroy()
     counters.producer?.beginShutdown()
@@ -84,18 +81,18 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     const producer = await withCluster(
       call,
       async cluster => {
-        const opened = await openProducer(call, cluster, topic)
-        counters.producer = opened
+        const topicProducer = await openProducer(call, cluster, topic)
+        counters.producer = topicProducer
         try {
           for (const source of sources)
-            if (!counters.isInterrupted) await sendSource(call, opened, { source, counters })
+            if (!counters.isInterrupted) await sendSource(call, topicProducer, { source, counters })
         } catch (error) {
           // An invalid line must not discard the records before it.
-          await opened.flush()
+          await topicProducer.flush()
           throw error
         }
-        await opened.flush()
-        return opened
+        await topicProducer.flush()
+        return topicProducer
       },
       () => counters.isInterrupted
     )
@@ -103,10 +100,10 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     report(call, producer, { topic, counters, summary: progress.summary(), elapsedMs: progress.elapsedMs })
   } catch (error) {
     const { records, producer, isInterrupted } = counters
-    throw withUnconfirmed(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
+    throw withUnacknowledgedCount(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
   } finally {
     progress.stop()
-    undo()
+    removeInterruptHandler()
     for (const { stream } of sources) stream.destroy()
   }
   return counters.isInterrupted ? ExitCode.interrupted : ExitCode.ok
@@ -126,8 +123,8 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
     batchBytes: options.batchBytes,
     lingerMs: options.linger,
     timeoutMs: options.timeout,
-    retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : GIVE_UP_MS,
-    onRetry: troubleTeller(call, 'the broker rejects writes')
+    retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : RETRY_TIMEOUT_MS,
+    onRetry: retryReporter(call, 'the broker rejects writes')
   })
 }
 
@@ -151,11 +148,11 @@ async function sendSource(
     skipsBlankLines: options.schema === true,
     notice: text => io.stderr.line(`streambus: ${source.name}: ${text}`)
   }
-  const before = counters.records
+  const initialCount = counters.records
   const encode = options.schema || options.keySchema ? await encodersOf(call) : null
-  const take: RecordTaker = (givenKey, given, extras) => {
-    const key = givenKey === null ? null : (encode?.key?.(givenKey) ?? givenKey)
-    const value = given === null ? null : (encode?.value?.(given) ?? given)
+  const take: RecordHandler = (rawKey, rawValue, extras) => {
+    const key = rawKey === null ? null : (encode?.key?.(rawKey) ?? rawKey)
+    const value = rawValue === null ? null : (encode?.value?.(rawValue) ?? rawValue)
     producer.append(
       key,
       value,
@@ -169,35 +166,39 @@ async function sendSource(
       take(rules.key, options.schema ? Buffer.from(decodeText(await readAll(source))) : await readAll(source))
     else await sendLines(producer, source, { rules, take, isBinary: options.binary === true })
   } catch (error) {
-    // An interrupt destroys the stream under the loop; that is no failure.
+    // An interrupt destroys the input stream during the read, which is not a failure.
     if (counters.isInterrupted) return
-    if (!isOfInput(error)) throw error
-    const sent = counters.records - before
-    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sent)} records before it were sent`)
+    if (!isInputError(error)) throw error
+    const sentCount = counters.records - initialCount
+    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sentCount)} records before it were sent`)
   }
 }
 
 type Encoder = ((json: Buffer) => Buffer) | null
 
 async function encodersOf(call: Call<ProduceOptions>): Promise<{ key: Encoder; value: Encoder }> {
-  const { fieldEncoder, warner } = await import('../schema/record-schemas.ts')
+  const { fieldEncoder, warningPrinter } = await import('../schema/record-schemas.ts')
   const { SchemaRegistry } = await import('../schema/registry.ts')
   const { schema, keySchema, message, keyMessage } = call.options
-  const [registry, topic, warn] = [await SchemaRegistry.of(call), call.args[0] as string, warner(call.io.stderr)]
+  const [registry, topic, warn] = [
+    await SchemaRegistry.of(call),
+    call.args[0] as string,
+    warningPrinter(call.io.stderr)
+  ]
   return {
     key: keySchema ? await fieldEncoder(registry, { topic, field: 'key' }, { warn, message: keyMessage }) : null,
     value: schema ? await fieldEncoder(registry, { topic, field: 'value' }, { warn, message }) : null
   }
 }
 
-function isOfInput(error: unknown): error is Error {
+function isInputError(error: unknown): error is Error {
   return error instanceof InputError || error instanceof TextError || error instanceof RangeError
 }
 
 async function sendLines(
   producer: Producer,
   { stream }: Source,
-  { rules, take, isBinary }: { rules: LineRules; take: RecordTaker; isBinary: boolean }
+  { rules, take, isBinary }: { rules: LineRules; take: RecordHandler; isBinary: boolean }
 ): Promise<void> {
   const records = lineRecords(rules, take)
   const lines = new TextLines({
@@ -213,7 +214,7 @@ async function sendLines(
   records.end()
 }
 
-function refuseContradictions(options: ProduceOptions): void {
+function rejectConflictingOptions(options: ProduceOptions): void {
   const { key, keySeparator, format, raw, keepPartitions, partition, null: nullText } = options
   if ((options.message !== undefined && !options.schema) || (options.keyMessage !== undefined && !options.keySchema)) {
     throw new UsageError('--message requires --schema, and --key-message requires --key-schema')
@@ -262,4 +263,16 @@ function report(
       partitions
     })
   } else io.stderr.line(`sent to ${topic}: ${summary}`)
+}
+
+/** Adds the number of unacknowledged records to the error. The broker may have stored some of them anyway. */
+function withUnacknowledgedCount(
+  error: unknown,
+  counts: { readonly read: number; readonly confirmed: number; readonly isInterrupted: boolean }
+): unknown {
+  const unackedCount = counts.read - counts.confirmed
+  const summary = `${formatCount(unackedCount)} of ${formatCount(counts.read)} records were not acknowledged`
+  if (counts.isInterrupted) return new InterruptedError(`interrupted: ${summary}`, { cause: error })
+  if (error instanceof Error && unackedCount > 0) error.message += `; ${summary}`
+  return error
 }

@@ -1,4 +1,5 @@
 // `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
+import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,
   type DeadLetterRedrive,
@@ -8,12 +9,11 @@ import {
 } from '@streambus/console/dead-letters'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatCount, printable } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 import { KafkaStore } from '../redrive/kafka-store.ts'
 import type { Sink } from '../sink.ts'
 import { parseTime } from '../time-text.ts'
@@ -46,7 +46,7 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
   return withCluster(call, async cluster => {
     if (options.dryRun || options.yes) return run(call, cluster, request)
     const preview = await lastReport(call, cluster, { ...request, isDryRun: true })
-    if (!preview.isAll || countOf(preview, 'sent') === 0) return printResult(call, preview, true)
+    if (!preview.isAll || countOf(preview, 'sent') === 0) return printReport(call, preview, true)
     printLetters(io.stderr, preview, true)
     if (await confirm(io, `send ${jobsText(preview)}? Every group of a source topic receives them`))
       return run(call, cluster, { ...request, ends: preview.ends })
@@ -56,11 +56,11 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
 }
 
 function requestOf({ io, args: [topic = ''], options }: Call<RedriveOptions>): DeadLetterRedrive {
-  const at = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
+  const timeBound = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
     text === undefined ? null : { kind: 'time', timeMs: Math.floor(parseTime(text, option, io.clock.wallMs())) }
   const { start, until } = offsetRange(options) ?? {
-    start: at(options.since, '--since'),
-    until: at(options.until, '--until')
+    start: timeBound(options.since, '--since'),
+    until: timeBound(options.until, '--until')
   }
   return {
     query: {
@@ -91,7 +91,7 @@ function offsetRange(options: RedriveOptions): Record<'start' | 'until', DeadLet
 }
 
 async function run(call: Call<RedriveOptions>, cluster: ClusterClient, request: DeadLetterRedrive): Promise<number> {
-  return printResult(call, await lastReport(call, cluster, request), request.isDryRun)
+  return printReport(call, await lastReport(call, cluster, request), request.isDryRun)
 }
 
 /** The report is incomplete after Ctrl-C. An error is thrown after the counts so far have been printed. */
@@ -102,7 +102,7 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
   const host = { monotonicMs: () => clock.monotonicMs(), pause: () => Promise.resolve() }
   let report: DeadLetterReport = { letters: [], done: 0, total: 0, ends: [], isAll: false }
   let isInterrupted = false
-  const release = call.io.onInterrupt(() => {
+  const removeInterruptHandler = call.io.onInterrupt(() => {
     isInterrupted = true
   })
   try {
@@ -114,11 +114,11 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
     throw error
   } finally {
     progress.stop()
-    release()
+    removeInterruptHandler()
   }
 }
 
-function printResult({ io, args, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
+function printReport({ io, args, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
   const { letters, isAll } = report
   if (options.json) printJson(io.stdout, { dryRun: isDryRun, complete: isAll, letters })
   else {
@@ -142,12 +142,12 @@ function printLetters(sink: Sink, { letters }: DeadLetterReport, isDryRun: boole
     {
       title: 'EXAMPLE',
       value: ({ example }) => `partition ${example.partition}, offset ${example.offset}`,
-      drops: true
+      canOmit: true
     }
   ]
   if (letters.some(({ reason }) => reason !== null))
     columns.push({ title: 'REASON', value: ({ reason }) => reason ?? '', wraps: true })
-  if (letters.length > 0) printTable(sink, columns, letters)
+  if (letters.length > 0) printTable(sink, letters, columns)
 }
 
 function jobsText(report: DeadLetterReport): string {

@@ -26,14 +26,18 @@ export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
   if (options.withParent === true) stopWithParent()
   try {
-    const plain = givenSettings(options)
+    const baseOptions = settingsFromFlags(options)
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
-    const hook = file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, plain, call)
-    const given =
-      options.secure === true ? await (await import('../secure/secured-start.ts')).securedStart(plain, io) : plain
-    if (options.brokers !== undefined) return await startSeveral(options.brokers, { ...given, applyFile: file }, io)
+    const hook =
+      file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, baseOptions, call)
+    const runOptions =
+      options.secure === true
+        ? await (await import('../secure/secured-start.ts')).securedStart(baseOptions, io)
+        : baseOptions
+    if (options.brokers !== undefined)
+      return await startLocalCluster(options.brokers, { ...runOptions, applyFile: file }, io)
     const { runBroker } = await import('@streambus/broker')
-    return await runBroker({ ...given, ...hook })
+    return await runBroker({ ...runOptions, ...hook })
   } catch (error) {
     const { ConfigErrors } = await import('@streambus/broker/config')
     if (!(error instanceof ConfigErrors)) throw error
@@ -50,7 +54,7 @@ function stopWithParent(): void {
   else process.once('disconnect', stop)
 }
 
-async function startSeveral(count: number, given: SharedOptions, io: Io): Promise<number> {
+async function startLocalCluster(count: number, runOptions: SharedOptions, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
   const [{ planBrokers }, { runBrokers }, { localClusterId, portProblem }, { nodeDisk, nodePrng }] = await Promise.all([
     import('../local-cluster/plan.ts'),
@@ -58,29 +62,31 @@ async function startSeveral(count: number, given: SharedOptions, io: Io): Promis
     import('@streambus/broker/local-cluster'),
     import('@streambus/base/node')
   ])
-  const input = { ...given, environment: io.env, readFile: (file: string) => readFileSync(file) }
+  const input = { ...runOptions, environment: io.env, readFile: (file: string) => readFileSync(file) }
   const config = await startConfig(input)
   const plans = planBrokers(count, config)
   const configs = await Promise.all(
-    plans.map(({ settings }) => startConfig({ ...input, flags: { ...given.flags, ...settings } }))
+    plans.map(({ settings }) => startConfig({ ...input, flags: { ...runOptions.flags, ...settings } }))
   )
   const problem = await portProblem(configs, io.clock)
   if (problem !== null) {
     io.stderr.line(problem)
     return ExitCode.failure
   }
-  // A user who ran a single broker before would look for its topics.
-  const own = config.values['log.dirs'].find(directory => existsSync(path.join(directory, 'meta.properties')))
-  if (own !== undefined) {
-    const wayOut = 'to grow that broker into a cluster, start the other brokers with --join'
-    io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${wayOut}`)
+  // Warn if a single broker has used this directory, because the user would expect its topics in the cluster.
+  const singleBrokerDir = config.values['log.dirs'].find(directory =>
+    existsSync(path.join(directory, 'meta.properties'))
+  )
+  if (singleBrokerDir !== undefined) {
+    const remedy = 'to grow that broker into a cluster, start the other brokers with --join'
+    io.stderr.line(`the topics of the single broker in ${singleBrokerDir} are not in this cluster: ${remedy}`)
   }
-  const flags = { ...given.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
-  return runBrokers(plans, { ...given, flags }, io)
+  const flags = { ...runOptions.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
+  return runBrokers(plans, { ...runOptions, flags }, io)
 }
 
 /** Converts the flags into settings. */
-export function givenSettings(options: StartOptions): RunOptions {
+export function settingsFromFlags(options: StartOptions): RunOptions {
   const flags: Record<string, string> = Object.create(null) as Record<string, string>
   for (const { name, value } of parsePairs(options.set ?? [], '--set')) flags[name] = value
   if (options.listeners !== undefined) flags['listeners'] = options.listeners

@@ -1,28 +1,25 @@
 // `streambus topic describe`: prints the partitions, offsets, settings and retention of topics.
-
+import { ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
+import { formatBytes } from '@streambus/admin/format'
 import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
-import { describeConfigs, ResourceType } from '../config-resource.ts'
-import { isChanged } from '../config-source.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { keptOf, keptText } from '../kept.ts'
-import { formatBytes } from '../output/format.ts'
+import { retentionBoundsOf, retentionText } from '../output/effective-retention.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 
 type Description = Awaited<ReturnType<typeof describe>>
 
-/** One topic after the other. */
 export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
   const { io, args, options } = call
   const descriptions = await withCluster(call, async cluster => {
-    const found: Description[] = []
-    for (const name of args) found.push(await describe(call, cluster, name))
-    return found
+    const results: Description[] = []
+    for (const name of args) results.push(await describe(call, cluster, name))
+    return results
   })
   if (options.json) printJson(io.stdout, descriptions)
   else for (const description of descriptions) print(io.stdout, description)
@@ -31,20 +28,22 @@ export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
 
 async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: string) {
   const topic = await cluster.topic(name)
-  const led = topic.partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partitionIndex }) => partitionIndex)
-  const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
-  const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
-  const configs = await describeConfigs(cluster, { type: ResourceType.topic, name })
-  const kept = keptOf(configs, topic.partitions.length)
+  const onlinePartitions = topic.partitions
+    .filter(({ leaderId }) => leaderId >= 0)
+    .map(({ partitionIndex }) => partitionIndex)
+  const startOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: EARLIEST })
+  const endOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: LATEST })
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
+  const bounds = retentionBoundsOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
   const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
   return {
     name,
     id: topic.topicId,
     isInternal: topic.isInternal,
-    configs: Object.fromEntries(configs.filter(isChanged).map(config => [config.name, config.value])),
-    keptAtMost: kept,
-    keeps: kept === null ? null : keptText(kept, configs, topic.partitions.length),
+    configs: Object.fromEntries(configs.filter(isOverride).map(config => [config.name, config.value])),
+    keptAtMost: bounds,
+    keeps: bounds === null ? null : retentionText(bounds, configs, topic.partitions.length),
     partitions: topic.partitions
       .map(partition => ({
         partition: partition.partitionIndex,
@@ -53,15 +52,15 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
         replicas: partition.replicaNodes,
         inSync: partition.isrNodes,
         offline: partition.offlineReplicas,
-        firstOffset: first.get(partition.partitionIndex) ?? null,
-        nextOffset: next.get(partition.partitionIndex) ?? null,
+        firstOffset: startOffsets.get(partition.partitionIndex) ?? null,
+        nextOffset: endOffsets.get(partition.partitionIndex) ?? null,
         ...(remoteLogs && { remote: remoteLogs.get(partition.partitionIndex) ?? null })
       }))
       .sort((a, b) => a.partition - b.partition)
   }
 }
 
-/** Empty, with a notice, if the admin port is unavailable. */
+/** Reads a topic's remote logs. Prints a notice and returns an empty map if the admin port is unavailable. */
 function remoteLogsOf(
   call: Call<AdminOption>,
   cluster: ClusterClient,
@@ -82,29 +81,21 @@ function print(sink: Sink, { name, id, configs, keeps, partitions }: Description
     ['changed settings', settings.join(', ') || 'none'],
     ...(keeps === null ? [] : [['keeps', keeps] as const])
   ])
-  printTable(
-    sink,
-    [
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
-      { title: 'EPOCH', value: row => row.leaderEpoch, align: 'right' },
-      { title: 'REPLICAS', value: row => row.replicas.join(','), cuts: true },
-      { title: 'IN SYNC', value: row => row.inSync.join(','), cuts: true },
-      { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
-      { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
+    { title: 'EPOCH', value: row => row.leaderEpoch, align: 'right' },
+    { title: 'REPLICAS', value: row => row.replicas.join(','), canTruncate: true },
+    { title: 'IN SYNC', value: row => row.inSync.join(','), canTruncate: true },
+    { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
+    { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
+  ])
   if (partitions.every(({ remote }) => remote === undefined)) return
   sink.line('')
-  printTable(
-    sink,
-    [
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'LOCAL FIRST', value: row => row.remote?.localStartOffset ?? '?', align: 'right' },
-      { title: 'REMOTE SIZE', value: row => formatBytes(row.remote?.sizeBytes ?? -1), align: 'right' },
-      { title: 'UPLOAD LAG', value: row => uploadLagText(row.remote), align: 'right' }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'LOCAL FIRST', value: row => row.remote?.localStartOffset ?? '?', align: 'right' },
+    { title: 'REMOTE SIZE', value: row => formatBytes(row.remote?.sizeBytes ?? -1), align: 'right' },
+    { title: 'UPLOAD LAG', value: row => uploadLagText(row.remote), align: 'right' }
+  ])
 }

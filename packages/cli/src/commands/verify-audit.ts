@@ -7,7 +7,7 @@ import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
-export async function verifyAuditLog({ io, args, options }: Call): Promise<number> {
+export async function verifyAuditCommand({ io, args, options }: Call): Promise<number> {
   const [path = ''] = args
   if (!existsSync(path)) throw new UsageError(`${path} does not exist`)
   const report = verifyAudit(filesOf(path))
@@ -19,10 +19,10 @@ export async function verifyAuditLog({ io, args, options }: Call): Promise<numbe
 }
 
 function* filesOf(path: string): Generator<AuditFile, void> {
-  const [folder, own] = [dirname(path), basename(path)]
+  const [folder, baseName] = [dirname(path), basename(path)]
   // Include files after a gap in the numbering, so that a deleted file shows as a break in the chain.
   const numbers = readdirSync(folder).flatMap(name => {
-    const number = name.startsWith(`${own}.`) ? name.slice(own.length + 1) : ''
+    const number = name.startsWith(`${baseName}.`) ? name.slice(baseName.length + 1) : ''
     return /^[1-9]\d*$/.test(number) ? [Number(number)] : []
   })
   for (const number of [...numbers.toSorted((a, b) => b - a), 0]) {

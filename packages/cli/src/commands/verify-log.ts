@@ -1,7 +1,7 @@
 // `streambus verify-log`: checks log directories, partitions or files without changing them.
 import { dirname } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { nodeDisk } from '@streambus/base/node'
+import { lockHolder as holderOfFile, nodeDisk } from '@streambus/base/node'
 import {
   readDirectoryContext,
   type VerifyOptions,
@@ -9,15 +9,14 @@ import {
   verifyLogDirectory,
   verifyPartition
 } from '@streambus/storage-log/verify'
-import { lockHolder } from '../dump/lock-holder.ts'
+import { findTarget, type VerifyTarget } from '../dump/find-files.ts'
 import { VerifyOutput } from '../dump/verify-output.ts'
-import { findTarget, type VerifyTarget } from '../dump/verify-targets.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 
 export interface VerifyLogOptions {
-  /** `--no-gaps` */
+  /** False with --no-gaps. */
   readonly gaps?: boolean
   readonly quiet?: boolean
   readonly progress?: boolean
@@ -28,7 +27,6 @@ class OutputClosed extends Error {
   override readonly name = 'OutputClosed'
 }
 
-/** Checks logs without changing anything. */
 export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): Promise<number> {
   const { json = false, quiet = false } = options
   const targets = args.map(findTarget)
@@ -43,8 +41,8 @@ export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): 
   const report: VerifyReport = {
     finding: finding => output.finding(finding),
     file: file => output.file(file),
-    async progress(more) {
-      bytes += more
+    async progress(addedBytes) {
+      bytes += addedBytes
       await io.stdout.drained()
       if (io.stdout.isBroken) throw new OutputClosed()
       await setImmediate()
@@ -52,7 +50,7 @@ export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): 
   }
   try {
     for (const target of targets) {
-      const isLive = sayWhoHolds(io, target)
+      const isLive = warnIfInUse(io, target)
       await verifyTarget(target, { report, output, verify: { noGaps: options.gaps === false, isLive } })
     }
     output.summary()
@@ -75,18 +73,30 @@ async function verifyTarget(
     if (onlyPath !== null) readDirectoryContext(disk, directory, report)
     else await verifyLogDirectory({ ...verify, disk, directory, report, onPartition: facts => output.partition(facts) })
   } else {
-    const silent: VerifyReport = { finding: () => {}, file: () => {} }
-    const context = readDirectoryContext(disk, dirname(directory), silent)
+    const silentReport: VerifyReport = { finding: () => {}, file: () => {} }
+    const context = readDirectoryContext(disk, dirname(directory), silentReport)
     const facts = await verifyPartition({ ...verify, disk, directory, report, context })
     if (onlyPath === null) output.partition(facts)
   }
 }
 
-function sayWhoHolds(io: Io, { kind, directory }: VerifyTarget): boolean {
+function warnIfInUse(io: Io, { kind, directory }: VerifyTarget): boolean {
   const logDirectory = kind === 'partition' ? dirname(directory) : directory
   const holder = lockHolder(logDirectory)
   if (holder === null) return false
-  const what = `${logDirectory} is in use by ${holder}`
-  io.stderr.line(`streambus: ${what}: each partition's active segment may change during the check`)
+  const warning = `${logDirectory} is in use by ${holder}`
+  io.stderr.line(`streambus: ${warning}: each partition's active segment may change during the check`)
   return true
+}
+
+/**
+ * Describes the process that holds a log directory's lock; null if there is none or it cannot be determined. Does not
+ * take the lock, which would write to the directory.
+ */
+export function lockHolder(logDirectory: string): string | null {
+  try {
+    return holderOfFile(`${logDirectory}/.lock`)
+  } catch {
+    return null
+  }
 }

@@ -1,12 +1,19 @@
 // `streambus verify-mirror`: checks that this cluster has the records of another, and translates group offsets.
+import { printable } from '@streambus/admin/format'
+import {
+  type GroupResult,
+  groupsOf,
+  type Mirror,
+  type PartitionResult,
+  topicsOf,
+  verifyGroups,
+  verifyTopics
+} from '@streambus/admin/mirror'
 import type { ClusterClient } from '@streambus/wire-client'
 import { readClientSettings } from '../client-security.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { type GroupResult, groupsOf, verifyGroups } from '../mirror/verify-groups.ts'
-import { type Mirror, type PartitionResult, topicsOf, verifyTopics } from '../mirror/verify-topics.ts'
-import { printable } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson, printTable } from '../output/table.ts'
 import { parseTime } from '../time-text.ts'
@@ -26,7 +33,7 @@ interface Report {
   readonly problems: readonly string[]
 }
 
-/** The topics of the brokers, the schema registry and MirrorMaker 2. */
+/** Matches the internal topics of the brokers, the schema registry and MirrorMaker 2. */
 const NOT_MIRRORED = /^(__.*|_schemas|mm2-.*\.internal|.*\.checkpoints\.internal|heartbeats)$/
 
 /** The cluster of --bootstrap is the target. */
@@ -63,11 +70,11 @@ async function verify(mirror: Mirror, names: readonly string[]): Promise<Report>
   if ((await brokersOf(source)) === (await brokersOf(target))) {
     throw new UsageError('the source and the target are the same cluster')
   }
-  const all = await topicsOf(source)
-  const unknown = names.find(name => !all.has(name))
-  if (unknown !== undefined) throw new UsageError(`topic ${unknown} does not exist on the source`)
+  const sourceTopics = await topicsOf(source)
+  const unknownTopic = names.find(name => !sourceTopics.has(name))
+  if (unknownTopic !== undefined) throw new UsageError(`topic ${unknownTopic} does not exist on the source`)
   const topics = new Map(
-    [...all].filter(([name]) => (names.length > 0 ? names.includes(name) : !NOT_MIRRORED.test(name)))
+    [...sourceTopics].filter(([name]) => (names.length > 0 ? names.includes(name) : !NOT_MIRRORED.test(name)))
   )
   if (topics.size === 0) problems.push('the source has no topics that this user may describe')
   const { offsets, active, unsupported } = await groupsOf(source, topics)
@@ -86,43 +93,35 @@ async function verify(mirror: Mirror, names: readonly string[]): Promise<Report>
   return { partitions, groups, warnings, problems }
 }
 
-/** Cluster ids do not identify a cluster: operators reuse them. */
+/** Identifies a cluster by its broker addresses, because operators reuse cluster ids. */
 async function brokersOf(cluster: ClusterClient): Promise<string> {
   const { brokers } = await cluster.retry(() => cluster.metadata([]))
   return String(brokers.map(({ host, port }) => `${host}:${port}`).sort())
 }
 
 function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups, warnings, problems }: Report): void {
-  printTable(
-    io.stdout,
-    [
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'RECORDS', value: row => row.records, align: 'right' },
-      { title: 'EXTRA', value: row => row.extra, align: 'right' },
-      { title: 'STATUS', value: row => (row.firstMissing === null ? 'complete' : 'incomplete') }
-    ],
-    partitions
-  )
+  printTable(io.stdout, partitions, [
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'RECORDS', value: row => row.records, align: 'right' },
+    { title: 'EXTRA', value: row => row.extra, align: 'right' },
+    { title: 'STATUS', value: row => (row.firstMissing === null ? 'complete' : 'incomplete') }
+  ])
   if (groups.length > 0) {
     io.stdout.line('')
-    printTable(
-      io.stdout,
-      [
-        { title: 'GROUP', value: row => row.group, cuts: true },
-        { title: 'TOPIC', value: row => row.topic, cuts: true },
-        { title: 'PARTITION', value: row => row.partition, align: 'right' },
-        { title: 'SOURCE', value: row => row.source, align: 'right' },
-        { title: 'TRANSLATED', value: row => row.translated ?? '?', align: 'right' },
-        { title: 'TARGET', value: row => row.target ?? '-', align: 'right' },
-        { title: 'STATUS', value: row => row.status }
-      ],
-      groups
-    )
+    printTable(io.stdout, groups, [
+      { title: 'GROUP', value: row => row.group, canTruncate: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+      { title: 'PARTITION', value: row => row.partition, align: 'right' },
+      { title: 'SOURCE', value: row => row.source, align: 'right' },
+      { title: 'TRANSLATED', value: row => row.translated ?? '?', align: 'right' },
+      { title: 'TARGET', value: row => row.target ?? '-', align: 'right' },
+      { title: 'STATUS', value: row => row.status }
+    ])
   }
   for (const warning of warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   for (const problem of problems) io.stderr.line(`streambus: ${printable(problem)}`)
   if (problems.length > 0) return
-  const compared = options.since === undefined ? 'record' : `record since ${printable(options.since)}`
-  io.stderr.line(`the target has every ${compared}${options.commitOffsets ? ', and the offsets of every group' : ''}`)
+  const scopeText = options.since === undefined ? 'record' : `record since ${printable(options.since)}`
+  io.stderr.line(`the target has every ${scopeText}${options.commitOffsets ? ', and the offsets of every group' : ''}`)
 }

@@ -1,34 +1,25 @@
 // Defines every command, in the order of the help.
-import { defineAcl } from './acl.ts'
 import { defineApply } from './apply.ts'
 import { defineBackup } from './backup.ts'
-import { defineCluster } from './cluster.ts'
+import { defineCluster, defineFeature, defineQuorum } from './cluster.ts'
 import { defineCompletion } from './completion.ts'
 import { defineConfig } from './config.ts'
 import { defineConsume } from './consume.ts'
 import type { Definition } from './define.ts'
-import { defineDoctor } from './doctor.ts'
-import { defineDumpLog } from './dump-log.ts'
-import { defineFeature } from './feature.ts'
+import { defineDoctor, defineTop } from './diagnostics.ts'
 import { defineGroup } from './group.ts'
 import { defineProduce } from './produce.ts'
-import { defineQueues } from './queues.ts'
-import { defineQuorum } from './quorum.ts'
+import { defineQueues, defineRedrive } from './queues.ts'
 import { defineQuota } from './quota.ts'
-import { defineRedrive } from './redrive.ts'
 import { defineSchema } from './schema.ts'
-import { defineSecure } from './secure.ts'
+import { defineAcl, defineSecure, defineUser } from './security.ts'
 import { defineStart } from './start.ts'
-import { defineTop } from './top.ts'
 import { defineTopic } from './topic.ts'
 import { defineTxn } from './txn.ts'
-import { defineUser } from './user.ts'
-import { defineVerifyAudit } from './verify-audit.ts'
-import { defineVerifyLog } from './verify-log.ts'
-import { defineVerifyMirror } from './verify-mirror.ts'
+import { defineDumpLog, defineVerifyAudit, defineVerifyLog, defineVerifyMirror } from './verify.ts'
 
 export function defineAll(definition: Definition): void {
-  const all = [
+  const defineFunctions = [
     defineStart,
     defineTopic,
     defineProduce,
@@ -56,5 +47,5 @@ export function defineAll(definition: Definition): void {
     defineBackup,
     defineCompletion
   ]
-  for (const define of all) define(definition)
+  for (const define of defineFunctions) define(definition)
 }

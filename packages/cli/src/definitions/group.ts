@@ -2,7 +2,6 @@
 import type { Command } from 'commander'
 import { collect, type Definition, examples, lazy, withWatch } from './define.ts'
 
-/** `group list|describe|lag|reset-offsets|delete` */
 export function defineGroup(definition: Definition): void {
   const group = definition.program.command('group').description('consumer groups: members, offsets and lag')
   group.addHelpText('after', examples([['streambus group lag', 'the lag of every group']]))
@@ -71,7 +70,7 @@ StreamBus, STATUS also shows whether a group has stopped or is catching up.`
     )
 }
 
-/** The partitions and the target of an offset reset. */
+/** Adds the options that select the partitions and the target of an offset reset. */
 export function withResetOptions(command: Command): Command {
   return command
     .option('-t, --topic <topic[:0,1,…]>', 'a topic, or some of its partitions (repeatable)', collect)

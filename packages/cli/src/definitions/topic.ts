@@ -1,10 +1,9 @@
 // Arguments and help of the `streambus topic` commands.
 import type { Command } from 'commander'
-import { collect, type Definition, examples, INTERNAL_OPTION, lazy, SETTINGS_HELP, whole } from './define.ts'
+import { collect, type Definition, examples, INTERNAL_OPTION, integerOption, lazy, SETTINGS_HELP } from './define.ts'
 
 const PARTITIONS_MAX = 100_000
 
-/** `topic list|create|describe|delete|alter` */
 export function defineTopic(definition: Definition): void {
   const topic = definition.program.command('topic').description('list, create, describe, delete and alter topics')
   topic.addHelpText('after', examples([['streambus topic create orders --partitions 3', '']]))
@@ -19,7 +18,7 @@ function defineReaders(definition: Definition, topic: Command): void {
     .command('list')
     .description('list all topics')
     .option(...INTERNAL_OPTION)
-    .action(lazy(definition, async () => (await import('../commands/topic-list.ts')).topicList))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicList))
     .addHelpText('after', examples([["streambus topic list --json | jq -r '.[].name'", 'names only']]))
 
   topic
@@ -36,17 +35,17 @@ function defineCreate(definition: Definition, topic: Command): void {
     .option(
       '-p, --partitions <n>',
       "number of partitions (default: the broker's num.partitions)",
-      whole('-p', 1, PARTITIONS_MAX)
+      integerOption('-p', 1, PARTITIONS_MAX)
     )
     .option(
       '-r, --replication-factor <n>',
       "replication factor (default: the broker's default.replication.factor)",
-      whole('-r', 1, 100)
+      integerOption('-r', 1, 100)
     )
     .option('-c, --config <name=value>', 'a topic setting (repeatable)', collect)
     .option('--if-not-exists', 'do not fail if a topic already exists')
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/topic-create.ts')).topicCreate))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicCreate))
     .addHelpText(
       'after',
       examples([
@@ -61,7 +60,7 @@ function defineDelete(definition: Definition, topic: Command): void {
     .command('delete <name...>')
     .description('delete topics and all their records')
     .option('--if-exists', 'do not fail if a topic does not exist')
-    .action(lazy(definition, async () => (await import('../commands/topic-delete.ts')).topicDelete))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicDelete))
     .addHelpText('after', examples([['streambus topic delete orders clicks', 'cannot be undone']]))
 }
 
@@ -69,11 +68,11 @@ function defineAlter(definition: Definition, topic: Command): void {
   topic
     .command('alter <name>')
     .description('add partitions or change settings')
-    .option('-p, --partitions <n>', 'new partition count; it can only increase', whole('-p', 1, PARTITIONS_MAX))
+    .option('-p, --partitions <n>', 'new partition count; it can only increase', integerOption('-p', 1, PARTITIONS_MAX))
     .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
     .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/topic-alter.ts')).topicAlter))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicAlter))
     .addHelpText(
       'after',
       examples([

@@ -1,41 +1,43 @@
-// Prints offset indexes (.index) and time indexes (.timeindex), for `dump-log`.
+// Prints offset, time and transaction indexes (.index, .timeindex, .txnindex), for `dump-log`.
 import { readFileSync } from 'node:fs'
-import { formatTimestamp } from '../output/format.ts'
-import type { DumpFile } from './file-kinds.ts'
+import { formatTimestamp } from '@streambus/admin/format'
+import { nodeDisk } from '@streambus/base/node'
+import { readTransactionSeal, TRANSACTION_ENTRY_BYTES, TRANSACTION_SEAL_BYTES } from '@streambus/storage-log/verify'
+import type { DumpFile } from './find-files.ts'
 import type { Report } from './report.ts'
 
 const OFFSET_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
 
-/** Offset index: int32 offset (relative to the file's name) and int32 position; both rise. */
+/** An offset index entry is an int32 relative offset and an int32 position. Both must increase. */
 export function dumpOffsetIndex(file: DumpFile, report: Report): void {
-  const last = { offset: -1, position: -1 }
+  const previousEntry = { offset: -1, position: -1 }
   dumpEntries(file, report, OFFSET_ENTRY_BYTES, (bytes, at) => {
-    const relative = bytes.readInt32BE(at)
+    const relativeOffset = bytes.readInt32BE(at)
     const position = bytes.readInt32BE(at + 4)
-    report.item('entry', { offset: file.baseOffset + relative, position })
-    if (relative <= last.offset || position <= last.position)
+    report.item('entry', { offset: file.baseOffset + relativeOffset, position })
+    if (relativeOffset <= previousEntry.offset || position <= previousEntry.position)
       report.problem(at, 'the entry is not greater than the previous one')
-    last.offset = relative
-    last.position = position
+    previousEntry.offset = relativeOffset
+    previousEntry.position = position
   })
 }
 
-/** Time index: int64 milliseconds and int32 offset (relative to the file's name); both rise. */
+/** A time index entry is an int64 timestamp and an int32 relative offset. Neither may decrease. */
 export function dumpTimeIndex(file: DumpFile, report: Report): void {
-  const last = { timestamp: -1, offset: -1 }
+  const previousEntry = { timestamp: -1, offset: -1 }
   dumpEntries(file, report, TIME_ENTRY_BYTES, (bytes, at) => {
     const timestamp = Number(bytes.readBigInt64BE(at))
-    const relative = bytes.readInt32BE(at + 8)
-    report.item('entry', { timestamp, time: formatTimestamp(timestamp), offset: file.baseOffset + relative })
-    if (timestamp < last.timestamp || relative < last.offset)
+    const relativeOffset = bytes.readInt32BE(at + 8)
+    report.item('entry', { timestamp, time: formatTimestamp(timestamp), offset: file.baseOffset + relativeOffset })
+    if (timestamp < previousEntry.timestamp || relativeOffset < previousEntry.offset)
       report.problem(at, 'the entry is not greater than the previous one')
-    last.timestamp = timestamp
-    last.offset = relative
+    previousEntry.timestamp = timestamp
+    previousEntry.offset = relativeOffset
   })
 }
 
-/** Kafka keeps the indexes of an active segment at full size; what follows the last entry is zero. */
+/** Kafka preallocates the indexes of an active segment, so trailing zeros are not entries. */
 function dumpEntries(
   { path }: DumpFile,
   report: Report,
@@ -52,4 +54,43 @@ function dumpEntries(
     else visit(bytes, entry * entryBytes)
   }
   report.end({ file: path, bytes: bytes.length, counts: { entries: count } })
+}
+
+/**
+ * Aborted transactions in Kafka's format: int16 version (0), int64 producer id, first offset, offset of the marker,
+ * last stable offset. StreamBus appends a checksummed trailer (the seal), which is shorter than an entry.
+ */
+export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
+  const bytes = readFileSync(path)
+  const seal = readTransactionSeal(nodeDisk, path)
+  const endAt = bytes.length - (seal === null ? 0 : TRANSACTION_SEAL_BYTES)
+  report.begin(path)
+  let entries = 0
+  let lastMarker = -1
+  for (let at = 0; at < endAt; at += TRANSACTION_ENTRY_BYTES) {
+    if (at + TRANSACTION_ENTRY_BYTES > endAt) {
+      report.problem(at, `the last entry has ${endAt - at} of ${TRANSACTION_ENTRY_BYTES} bytes`)
+      break
+    }
+    const version = bytes.readInt16BE(at)
+    const lastOffset = Number(bytes.readBigInt64BE(at + 18))
+    report.item('aborted', {
+      version,
+      producerId: Number(bytes.readBigInt64BE(at + 2)),
+      firstOffset: Number(bytes.readBigInt64BE(at + 10)),
+      lastOffset,
+      lastStableOffset: Number(bytes.readBigInt64BE(at + 26))
+    })
+    if (version !== 0) report.problem(at, `version is ${version}; only 0 is supported`)
+    if (lastOffset <= lastMarker) report.problem(at, 'the entry is not greater than the previous one')
+    lastMarker = lastOffset
+    entries++
+  }
+  if (seal !== null) {
+    const { endOffset, maxTimestampMs, maxTimestampOffset, logBytes, crc, computedCrc } = seal
+    const maxTime = formatTimestamp(maxTimestampMs)
+    report.item('seal', { endOffset, maxTime, maxTimestampOffset, logBytes, isValid: crc === computedCrc })
+    if (crc !== computedCrc) report.problem(bytes.length - 4, `stored CRC is ${crc}, computed CRC is ${computedCrc}`)
+  }
+  report.end({ file: path, bytes: bytes.length, counts: { entries } })
 }

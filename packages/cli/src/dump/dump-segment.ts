@@ -1,4 +1,5 @@
 // Prints and checks a segment file (.log) batch by batch, for `dump-log`.
+import { formatTimestamp } from '@streambus/admin/format'
 import type { DiskFile } from '@streambus/base'
 import { nodeDisk } from '@streambus/base/node'
 import {
@@ -30,9 +31,8 @@ import {
   readTimestampType
 } from '@streambus/protocol/records'
 import { findValidBatch } from '@streambus/storage-log/verify'
-import { jsonContents } from '../consume/text.ts'
-import { formatTimestamp } from '../output/format.ts'
-import type { DumpFile } from './file-kinds.ts'
+import { jsonContents } from '../output/records.ts'
+import type { DumpFile } from './find-files.ts'
 import type { Report } from './report.ts'
 
 export interface SegmentOptions {
@@ -43,7 +43,7 @@ export interface SegmentOptions {
 /** A larger length indicates corruption: no broker accepts such a batch. */
 const BATCH_BYTES_MAX = 1024 * 1024 * 1024
 const DECOMPRESSED_BYTES_MAX = 1024 * 1024 * 1024
-/** Types of control records; from the third on only metadata logs have them (KIP-595, KIP-630, KIP-853). */
+/** Control record types by id. All but the first two occur only in metadata logs (KIP-595, KIP-630, KIP-853). */
 const CONTROL_TYPES = [
   'abort',
   'commit',
@@ -94,39 +94,42 @@ export class SegmentDump {
   /** Scans byte by byte for the next valid batch, and reports the skipped range. */
   #skipToBatch(file: DiskFile, from: number, fileBytes: number, atLeastBytes = 0): number {
     if (this.#isZeroToEnd(file, from, fileBytes)) return fileBytes
-    const next = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
-    const until = next < 0 ? fileBytes : next
+    const batchPosition = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
+    const endPosition = batchPosition < 0 ? fileBytes : batchPosition
     // A tail that recovery truncated may start in the middle of a batch.
-    if (until > from) this.#report.item('skipped', { position: from, bytes: until - from })
-    return until
+    if (endPosition > from) this.#report.item('skipped', { position: from, bytes: endPosition - from })
+    return endPosition
   }
 
-  /** Puts the batch at `at` into the buffer; its size, or 0 when there is none. */
+  /** Reads the batch at position `at` into the buffer. Returns its size, or 0 if no valid batch starts there. */
   #readBatch(file: DiskFile, at: number, fileBytes: number): number {
-    const leftBytes = fileBytes - at
-    const prefixBytes = Math.min(HEADER_BYTES, leftBytes)
+    const remainingBytes = fileBytes - at
+    const prefixBytes = Math.min(HEADER_BYTES, remainingBytes)
     file.read(this.#buffer.subarray(0, prefixBytes), at)
     if (isZero(this.#buffer.subarray(0, prefixBytes)) && this.#isZeroToEnd(file, at, fileBytes)) {
-      this.#report.item('tail', { position: at, preallocatedBytes: leftBytes })
+      this.#report.item('tail', { position: at, preallocatedBytes: remainingBytes })
       return 0
     }
-    if (leftBytes < HEADER_BYTES)
-      return this.#refuse(at, `${leftBytes} bytes are too few for a batch header; possibly a torn write`)
+    if (remainingBytes < HEADER_BYTES)
+      return this.#reportInvalid(at, `${remainingBytes} bytes are too few for a batch header; possibly a torn write`)
     const magic = readMagic(this.#buffer, 0)
     if (magic !== MAGIC)
-      return this.#refuse(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
+      return this.#reportInvalid(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
     const sizeBytes = PREFIX_BYTES + this.#buffer.readInt32BE(LENGTH_AT)
     if (sizeBytes < HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
-      return this.#refuse(at, `invalid batch size ${sizeBytes}`)
-    if (sizeBytes > leftBytes) {
-      return this.#refuse(at, `batch of ${sizeBytes} bytes, but only ${leftBytes} remain; possibly a torn write`)
+      return this.#reportInvalid(at, `invalid batch size ${sizeBytes}`)
+    if (sizeBytes > remainingBytes) {
+      return this.#reportInvalid(
+        at,
+        `batch of ${sizeBytes} bytes, but only ${remainingBytes} remain; possibly a torn write`
+      )
     }
     if (sizeBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(sizeBytes)
     file.read(this.#buffer.subarray(0, sizeBytes), at)
     return sizeBytes
   }
 
-  #refuse(at: number, message: string): 0 {
+  #reportInvalid(at: number, message: string): 0 {
     this.#report.problem(at, message)
     return 0
   }
@@ -144,16 +147,16 @@ export class SegmentDump {
 
   #dumpBatch(position: number, sizeBytes: number): void {
     const batch = this.#buffer.subarray(0, sizeBytes)
-    const isCrcRight = computeCrc(batch, 0, sizeBytes) === readCrc(batch, 0)
-    this.#report.item('batch', batchFacts(batch, position, isCrcRight))
+    const isCrcValid = computeCrc(batch, 0, sizeBytes) === readCrc(batch, 0)
+    this.#report.item('batch', batchFacts(batch, position, isCrcValid))
     this.#batches++
     this.#records += readRecordCount(batch, 0)
-    this.#check(batch, position, isCrcRight)
-    if ((this.#options.records || isControl(batch, 0)) && isCrcRight) this.#dumpRecords(batch, position)
+    this.#check(batch, position, isCrcValid)
+    if ((this.#options.records || isControl(batch, 0)) && isCrcValid) this.#dumpRecords(batch, position)
   }
 
-  #check(batch: Buffer, position: number, isCrcRight: boolean): void {
-    if (!isCrcRight) {
+  #check(batch: Buffer, position: number, isCrcValid: boolean): void {
+    if (!isCrcValid) {
       this.#report.problem(
         position,
         `stored CRC is ${readCrc(batch, 0)}, computed CRC is ${computeCrc(batch, 0, batch.length)}`
@@ -193,16 +196,16 @@ export class SegmentDump {
       this.#report.problem(position, (error as Error).message)
       return
     }
-    const expected = readRecordCount(batch, 0)
-    if (count !== expected && !this.#report.isBroken)
-      this.#report.problem(position, `${count} records, but the header declares ${expected}`)
+    const expectedCount = readRecordCount(batch, 0)
+    if (count !== expectedCount && !this.#report.isBroken)
+      this.#report.problem(position, `${count} records, but the header declares ${expectedCount}`)
   }
 }
 
 function batchFacts(
   batch: Buffer,
   position: number,
-  isCrcRight: boolean
+  isCrcValid: boolean
 ): Record<string, string | number | boolean | null> {
   const producerId = readProducerId(batch, 0)
   const producer =
@@ -226,7 +229,7 @@ function batchFacts(
     ...((readAttributes(batch, 0) & DELETE_HORIZON_BIT) === 0
       ? {}
       : { deleteHorizon: formatTimestamp(readBaseTimestamp(batch, 0)) }),
-    isValid: isCrcRight
+    isValid: isCrcValid
   }
 }
 

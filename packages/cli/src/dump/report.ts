@@ -1,5 +1,5 @@
 // Prints what `dump-log` finds: a line for each batch, record or entry, and a verdict for each file.
-import { formatBytes, formatCount, printable } from '../output/format.ts'
+import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
 
 export type Fact = string | number | boolean | null | Record<string, unknown> | readonly Record<string, unknown>[]
@@ -11,14 +11,14 @@ export interface Verdict {
   readonly counts: Readonly<Record<string, number>>
 }
 
-/** Prints what a dump finds: a line of facts per item, a verdict per file. With `json`, an object a line. */
+/** Prints one line per batch, record or entry, and one verdict per file, as text or as JSON lines. */
 export class Report {
   readonly #sink: Sink
   readonly #json: boolean
   readonly #quiet: boolean
   #file = ''
   #problems: string[] = []
-  #damagedFiles = 0
+  #corruptFileCount = 0
 
   constructor(sink: Sink, options: { json: boolean; quiet: boolean }) {
     this.#sink = sink
@@ -27,7 +27,7 @@ export class Report {
   }
 
   get damagedFiles(): number {
-    return this.#damagedFiles
+    return this.#corruptFileCount
   }
 
   get isBroken(): boolean {
@@ -40,7 +40,7 @@ export class Report {
     if (!this.#json && !this.#quiet) this.#sink.line(`\n${file}`)
   }
 
-  /** One batch, record or entry. */
+  /** Prints one batch, record or index entry. */
   item(type: string, facts: Readonly<Record<string, Fact>>): void {
     if (this.#quiet) return
     if (this.#json) {
@@ -48,7 +48,7 @@ export class Report {
       return
     }
     const indent = type === 'record' ? '    ' : '  '
-    const text = Object.entries(facts).map(([name, value]) => `${name}: ${show(value)}`)
+    const text = Object.entries(facts).map(([name, value]) => `${name}: ${formatValue(value)}`)
     this.#sink.line(`${indent}${text.join(' ')}`)
   }
 
@@ -61,7 +61,7 @@ export class Report {
 
   end({ file, bytes, counts }: Verdict): void {
     const problems = this.#problems
-    if (problems.length > 0) this.#damagedFiles++
+    if (problems.length > 0) this.#corruptFileCount++
     const isSound = problems.length === 0
     if (this.#json) {
       this.#sink.line(JSON.stringify({ type: 'file', file, bytes, ...counts, isSound, problems }))
@@ -77,8 +77,8 @@ export class Report {
   }
 }
 
-/** Anything but a plain word is quoted, so that a value can neither look like another fact nor steer a terminal. */
-function show(value: Fact): string {
+/** Quotes anything but a plain word, so that a value cannot look like another field or control the terminal. */
+function formatValue(value: Fact): string {
   if (typeof value === 'string') return /^[\w.:+-]+$/.test(value) ? value : printable(JSON.stringify(value))
   return typeof value === 'object' && value !== null ? printable(JSON.stringify(value)) : String(value)
 }

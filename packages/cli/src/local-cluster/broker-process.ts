@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '@streambus/base'
 
 const MAIN = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
-/** Long enough to observe a failover. */
+/** The restart delay, which is long enough to observe a failover. */
 const RESTART_MS = 2_000
 
 export interface BrokerProcessOptions {
@@ -14,22 +14,22 @@ export interface BrokerProcessOptions {
   /** Arguments of `streambus start`. */
   readonly args: readonly string[]
   /** Receives the broker's log lines and notices about the process. */
-  readonly say: (line: string) => void
+  readonly log: (line: string) => void
 }
 
 export class BrokerProcess {
   readonly #options: BrokerProcessOptions
   #child: ChildProcess | null = null
-  #restart: Timer | null = null
+  #restartTimer: Timer | null = null
   #isStopping = false
 
   constructor(options: BrokerProcessOptions) {
     this.#options = options
   }
 
-  /** Resolves with its ready line, or with its exit code when it cannot start. */
+  /** Resolves with the broker's "ready" output line, or with its exit code if it cannot start. */
   async start(): Promise<string | number> {
-    const { args, say, clock } = this.#options
+    const { args, log, clock } = this.#options
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
     const child = spawn(process.execPath, [...process.execArgv, MAIN, 'start', ...args, '--with-parent'], {
       detached: true,
@@ -37,33 +37,33 @@ export class BrokerProcess {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
     })
     this.#child = child
-    const ended = once(child, 'exit') as Promise<[number | null, string | null]>
-    createInterface({ input: child.stderr as NodeJS.ReadableStream }).on('line', say)
+    const exitEvent = once(child, 'exit') as Promise<[number | null, string | null]>
+    createInterface({ input: child.stderr as NodeJS.ReadableStream }).on('line', log)
     const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream })
-    const ready = once(lines, 'line') as Promise<[string]>
-    const [first] = await Promise.race([ready, ended])
-    if (typeof first !== 'string') {
+    const readyEvent = once(lines, 'line') as Promise<[string]>
+    const [lineOrExitCode] = await Promise.race([readyEvent, exitEvent])
+    if (typeof lineOrExitCode !== 'string') {
       this.#child = null
-      return first ?? 1
+      return lineOrExitCode ?? 1
     }
-    void ended.then(([code, signal]) => {
+    void exitEvent.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
-      say(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
-      this.#restart = clock.after(RESTART_MS, () => void this.start())
+      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
+      this.#restartTimer = clock.after(RESTART_MS, () => void this.start())
     })
-    return first
+    return lineOrExitCode
   }
 
   /** Shuts the broker down gracefully. Resolves when it has exited. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    this.#restart?.cancel()
+    this.#restartTimer?.cancel()
     const child = this.#child
     if (child === null) return
-    const ended = once(child, 'exit')
-    // Not SIGTERM, which on Windows terminates the process without a graceful shutdown.
+    const exitEvent = once(child, 'exit')
+    // Close the IPC channel instead of sending SIGTERM, which on Windows skips the graceful shutdown.
     if (child.connected) child.disconnect()
-    await ended
+    await exitEvent
   }
 }

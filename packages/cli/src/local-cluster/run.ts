@@ -6,44 +6,44 @@ import { BrokerProcess } from './broker-process.ts'
 import type { BrokerPlan } from './plan.ts'
 
 export interface SharedOptions extends RunOptions {
-  /** Every broker applies it, so the last one to join does so before its ready line. */
+  /** Every broker applies this resource file, so the last one to join does so before it reports ready. */
   readonly applyFile?: string | undefined
 }
 
-/** `given`: what all have in common. Returns the exit code. */
-export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOptions, io: Io): Promise<number> {
-  const stopped = Promise.withResolvers<'stopped'>()
-  const undo = io.onInterrupt(() => stopped.resolve('stopped'))
+/** Runs the brokers until Ctrl-C or a failed start, and returns the exit code. */
+export async function runBrokers(plans: readonly BrokerPlan[], sharedOptions: SharedOptions, io: Io): Promise<number> {
+  const stopSignal = Promise.withResolvers<'stopped'>()
+  const removeInterruptHandler = io.onInterrupt(() => stopSignal.resolve('stopped'))
   const brokers = plans.map(({ nodeId, settings }) => {
-    const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...given.flags, ...settings }
+    const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...sharedOptions.flags, ...settings }
     const args = Object.entries(flags).flatMap(([name, value]) => ['--set', `${name}=${value}`])
-    const file = given.configFile === undefined ? [] : ['--config', given.configFile]
-    const apply = given.applyFile === undefined ? [] : ['--apply', given.applyFile]
+    const file = sharedOptions.configFile === undefined ? [] : ['--config', sharedOptions.configFile]
+    const apply = sharedOptions.applyFile === undefined ? [] : ['--apply', sharedOptions.applyFile]
     // JSON log lines already carry the broker id.
-    const say = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
-    return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], say })
+    const log = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
+    return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], log })
   })
-  const started = brokers.map(broker => broker.start())
-  const failed = Promise.race(
-    started.map(async start => {
+  const startups = brokers.map(broker => broker.start())
+  const firstFailure = Promise.race(
+    startups.map(async start => {
       const result = await start
       return typeof result === 'number' ? result : new Promise<never>(() => {})
     })
   )
-  const result = await Promise.race([Promise.all(started), failed, stopped.promise])
+  const result = await Promise.race([Promise.all(startups), firstFailure, stopSignal.promise])
   if (Array.isArray(result) && result.every(line => typeof line === 'string')) {
     io.stdout.line(readyLine(result))
-    await stopped.promise
+    await stopSignal.promise
   }
   // Stop the first broker last, because it serves the console.
   for (const broker of brokers.toReversed()) await broker.stop()
-  undo()
+  removeInterruptHandler()
   return typeof result === 'number' ? result : ExitCode.ok
 }
 
-/** As for a single broker, with the addresses and folders of all. */
+/** Combines the brokers' ready lines into one line with all addresses and log directories. */
 export function readyLine(lines: readonly string[]): string {
   const parts = lines.map(line => /^streambus ready: kafka (.*?), data in (.*), (admin .*)$/.exec(line) ?? [])
-  const all = (at: 1 | 2): string => parts.map(part => part[at]).join(', ')
-  return `streambus ready: kafka ${all(1)}, data in ${all(2)}, ${parts[0]?.[3]}`
+  const joinField = (at: 1 | 2): string => parts.map(part => part[at]).join(', ')
+  return `streambus ready: kafka ${joinField(1)}, data in ${joinField(2)}, ${parts[0]?.[3]}`
 }

@@ -1,33 +1,33 @@
 // Shows the progress and speed of long work on stderr.
+import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
-import { formatBytes, formatCount, formatSeconds } from './format.ts'
 
-const EVERY_MS = 500
+const UPDATE_INTERVAL_MS = 500
 
-export interface Amount {
-  /** Left out where only bytes are counted. */
+export interface ProgressTotals {
+  /** Undefined if only bytes are counted. */
   readonly records?: number
   readonly bytes: number
 }
 
-/** A line on stderr that says how far long work is and how fast it goes. Silent unless `isShown`. */
+/** A progress line on stderr with the totals and the current rate. Prints nothing unless `isShown`. */
 export class Progress {
   readonly #clock: Clock
   readonly #sink: Sink
   readonly #isShown: boolean
-  readonly #amount: () => Amount
+  readonly #amount: () => ProgressTotals
   readonly #startedMs: number
   #timer: Timer | null = null
-  #last: Amount & { readonly atMs: number }
+  #lastSample: ProgressTotals & { readonly atMs: number }
 
-  constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => Amount }) {
+  constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => ProgressTotals }) {
     this.#clock = options.clock
     this.#sink = options.sink
     this.#isShown = options.isShown
     this.#amount = options.amount
     this.#startedMs = options.clock.monotonicMs()
-    this.#last = { records: 0, bytes: 0, atMs: this.#startedMs }
+    this.#lastSample = { records: 0, bytes: 0, atMs: this.#startedMs }
     if (this.#isShown) this.#schedule()
   }
 
@@ -35,21 +35,21 @@ export class Progress {
     return this.#clock.monotonicMs() - this.#startedMs
   }
 
-  /** Ends the line. */
+  /** Stops the updates and clears the progress line. */
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null
     if (this.#isShown && this.#sink.canRedraw) this.#sink.write('\r\u001b[K')
   }
 
-  /** Everything so far: '12,345 records, 1.23 MB in 0.52 s (23,740 records/s, 2.37 MB/s)'. */
+  /** The totals, such as '12,345 records, 1.23 MB in 0.52 s (23,740 records/s, 2.37 MB/s)'. */
   summary(): string {
     const amount = this.#amount()
     return `${describe(amount)} in ${formatSeconds(this.elapsedMs)} (${rate(amount, this.elapsedMs)})`
   }
 
   #schedule(): void {
-    this.#timer = this.#clock.after(EVERY_MS, () => {
+    this.#timer = this.#clock.after(UPDATE_INTERVAL_MS, () => {
       this.#print()
       this.#schedule()
     })
@@ -59,20 +59,20 @@ export class Progress {
     const amount = this.#amount()
     const { records, bytes } = amount
     const atMs = this.#clock.monotonicMs()
-    const more = records === undefined ? {} : { records: records - (this.#last.records ?? 0) }
-    const since = { ...more, bytes: bytes - this.#last.bytes }
-    const text = `${describe(amount)}, ${rate(since, atMs - this.#last.atMs)}`
-    this.#last = { ...amount, atMs }
+    const recordDelta = records === undefined ? {} : { records: records - (this.#lastSample.records ?? 0) }
+    const delta = { ...recordDelta, bytes: bytes - this.#lastSample.bytes }
+    const text = `${describe(amount)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
+    this.#lastSample = { ...amount, atMs }
     this.#sink.write(this.#sink.canRedraw ? `\r${text}\u001b[K` : `${text}\n`)
   }
 }
 
-function describe({ records, bytes }: Amount): string {
+function describe({ records, bytes }: ProgressTotals): string {
   return `${records === undefined ? '' : `${formatCount(records)} records, `}${formatBytes(bytes)}`
 }
 
-function rate({ records, bytes }: Amount, elapsedMs: number): string {
+function rate({ records, bytes }: ProgressTotals, elapsedMs: number): string {
   const seconds = Math.max(elapsedMs, 1) / 1000
-  const counted = records === undefined ? '' : `${formatCount(Math.round(records / seconds))} records/s, `
-  return `${counted}${formatBytes(Math.round(bytes / seconds))}/s`
+  const recordRate = records === undefined ? '' : `${formatCount(Math.round(records / seconds))} records/s, `
+  return `${recordRate}${formatBytes(Math.round(bytes / seconds))}/s`
 }

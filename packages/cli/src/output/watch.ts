@@ -1,17 +1,20 @@
-// Redraws the same text in place on a terminal until Ctrl-C.
+// Implements --watch: redraws a command's output in place until Ctrl-C.
+import { Writable } from 'node:stream'
+import { formatTimestamp, printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'
-import { isRetriable } from '@streambus/wire-client'
-import type { Io } from '../io.ts'
-import type { Sink } from '../sink.ts'
+import { type ClusterClient, isRetriable } from '@streambus/wire-client'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call, Io } from '../io.ts'
+import { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
-import { printable } from './format.ts'
 
 const CLEAR = '\u001b[2J\u001b[H'
 const HOME = '\u001b[H'
 const CLEAR_LINE = '\u001b[K'
 const CLEAR_BELOW = '\u001b[J'
 
-export interface WatchOptions {
+export interface RedrawOptions {
   readonly io: Io
   readonly intervalMs: number
   /** The text to show now, line by line. */
@@ -20,7 +23,7 @@ export interface WatchOptions {
   readonly abort: () => void
 }
 
-/** Throws UsageError unless something can be refreshed in place. */
+/** Throws UsageError unless stdout is a terminal that supports redrawing. */
 export function requireTerminal({ stdout }: Io, isJson: boolean): void {
   if (isJson) throw new UsageError('--watch and --json are mutually exclusive; run the command in a loop instead')
   if (stdout.canRedraw) return
@@ -32,32 +35,32 @@ export function requireTerminal({ stdout }: Io, isJson: boolean): void {
  * Redraws `frame` in place until interrupted. Retriable errors are shown above the last frame; other errors, and any
  * error of the first frame, are thrown.
  */
-export async function watch({ io, intervalMs, frame, abort }: WatchOptions): Promise<void> {
+export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Promise<void> {
   const { stdout } = io
   let isInterrupted = false
   let wake: (() => void) | null = null
   let timer: Timer | null = null
-  const undo = io.onInterrupt(() => {
+  const removeInterruptHandler = io.onInterrupt(() => {
     isInterrupted = true
     timer?.cancel()
     wake?.()
     abort()
   })
   const isDone = (): boolean => isInterrupted || stdout.isBroken
-  let last: readonly string[] | null = null
+  let lastFrame: readonly string[] | null = null
   try {
     while (!isDone()) {
-      let trouble: string[] = []
-      const before = last
+      let errorLines: string[] = []
+      const previousFrame = lastFrame
       try {
-        last = await frame()
+        lastFrame = await frame()
       } catch (error) {
         if (isDone()) break
-        if (before === null || !isRetriable(error)) throw error
-        trouble = [`streambus: ${(error as Error).message}`]
+        if (previousFrame === null || !isRetriable(error)) throw error
+        errorLines = [`streambus: ${(error as Error).message}`]
       }
       if (isDone()) break
-      show(stdout, [...trouble, ...(last ?? [])], before === null)
+      show(stdout, [...errorLines, ...(lastFrame ?? [])], previousFrame === null)
       await stdout.drained()
       if (isDone()) break
       await new Promise<void>(resolve => {
@@ -66,20 +69,99 @@ export async function watch({ io, intervalMs, frame, abort }: WatchOptions): Pro
       })
     }
   } finally {
-    undo()
+    removeInterruptHandler()
   }
 }
 
-/** Lines that fit; the cursor rests on the line below the text. */
-export function roomFor({ size }: Sink): number {
+/** The number of lines that fit on the screen, leaving the last row for the cursor. */
+export function usableRows({ size }: Sink): number {
   return Math.max(1, size.rows - 1)
 }
 
 function show(sink: Sink, lines: readonly string[], isFirst: boolean): void {
   const { columns } = sink.size
-  const room = roomFor(sink)
-  const fits = lines.length <= room
-  const shown = fits ? lines : [...lines.slice(0, room - 1), `… ${lines.length - room + 1} more lines`]
-  const text = shown.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
+  const rows = usableRows(sink)
+  const fits = lines.length <= rows
+  const visibleLines = fits ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
+  const text = visibleLines.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
   sink.write(`${isFirst ? CLEAR : HOME}${text}${CLEAR_BELOW}`)
+}
+
+export interface WatchOptions {
+  readonly watch?: boolean
+  /** The refresh interval in milliseconds. */
+  readonly interval?: number
+}
+
+const INTERVAL_MS = 2000
+
+/** Whether --watch is given. Throws UsageError for conflicting options. */
+export function isWatching({ io, options }: Call<WatchOptions>): boolean {
+  if (options.interval !== undefined && !options.watch) {
+    throw new UsageError('--interval requires --watch')
+  }
+  if (options.watch !== true) return false
+  requireTerminal(io, options.json === true)
+  return true
+}
+
+/** Redraws `frame` under a title line until interrupted. Resolves with the exit code. */
+export async function watchCluster(
+  call: Call<WatchOptions>,
+  title: string,
+  frame: (cluster: ClusterClient) => Promise<readonly string[]>
+): Promise<number> {
+  const { io, options } = call
+  const intervalMs = options.interval ?? INTERVAL_MS
+  const stop = Promise.withResolvers<void>()
+  let isStopped = false
+  const watchLoop = withCluster(
+    call,
+    cluster =>
+      watch({
+        io,
+        intervalMs,
+        frame: async () => {
+          const lines = await frame(cluster)
+          const now = formatTimestamp(io.clock.wallMs())
+          return [`${now}  Ctrl-C to exit; every ${intervalMs} ms: ${title}`, '', ...lines]
+        },
+        abort() {
+          isStopped = true
+          stop.resolve()
+          void cluster.destroy()
+        }
+      }),
+    () => isStopped
+  )
+  // An interrupt must not wait for an unresponsive broker.
+  await Promise.race([watchLoop, stop.promise])
+  return ExitCode.ok
+}
+
+/** A sink with the width of another one, but without terminal styles. */
+class CaptureSink extends Sink {
+  readonly #target: Sink
+
+  constructor(stream: Writable, target: Sink) {
+    super(stream)
+    this.#target = target
+  }
+
+  override get size(): Sink['size'] {
+    return this.#target.size
+  }
+}
+
+/** Captures the lines that `print` writes, without styles, at the width of `target`. */
+export function printedLines(target: Sink, print: (sink: Sink) => void): string[] {
+  const chunks: string[] = []
+  const stream = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      chunks.push(chunk.toString())
+      done()
+    }
+  })
+  print(new CaptureSink(stream, target))
+  return chunks.join('').replace(/\n$/, '').split('\n')
 }

@@ -3,21 +3,21 @@ const NEWLINE = 0x0a
 /** No broker accepts a longer record, so longer lines are rejected instead of buffered. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Gets `bytes[start, end)`; valid only during the call. */
-export type LineTaker = (bytes: Buffer, start: number, end: number) => void
+/** Receives the line `bytes[start, end)`, which is valid only during the call. */
+export type LineHandler = (bytes: Buffer, start: number, end: number) => void
 
 /**
- * Cuts a byte stream at \n bytes and never looks at anything else, so that lines may hold any bytes. Lines inside one
- * chunk are handed out in place; a line across chunks is joined once.
+ * Splits a byte stream at \n, so lines may contain any other bytes. A line within one chunk is not copied; a line that
+ * spans chunks is copied once.
  */
 export class LineSplitter {
-  readonly #take: LineTaker
+  readonly #onLine: LineHandler
   readonly #lineBytesMax: number
   #parts: Buffer[] = []
   #partsBytes = 0
 
-  constructor(take: LineTaker, lineBytesMax = LINE_BYTES_MAX) {
-    this.#take = take
+  constructor(onLine: LineHandler, lineBytesMax = LINE_BYTES_MAX) {
+    this.#onLine = onLine
     this.#lineBytesMax = lineBytesMax
   }
 
@@ -26,25 +26,25 @@ export class LineSplitter {
     let start = 0
     let end = chunk.indexOf(NEWLINE)
     if (end !== -1 && this.#partsBytes > 0) {
-      this.#keep(chunk.subarray(0, end))
+      this.#bufferPart(chunk.subarray(0, end))
       this.#flush()
       start = end + 1
       end = chunk.indexOf(NEWLINE, start)
     }
     while (end !== -1) {
-      this.#take(chunk, start, end)
+      this.#onLine(chunk, start, end)
       start = end + 1
       end = chunk.indexOf(NEWLINE, start)
     }
-    if (start < chunk.length) this.#keep(chunk.subarray(start))
+    if (start < chunk.length) this.#bufferPart(chunk.subarray(start))
   }
 
-  /** The end of the stream: what stands after the last \n is a line too, unless it is empty. */
+  /** Ends the stream, and emits the last line if it has no trailing \n. */
   end(): void {
     if (this.#partsBytes > 0) this.#flush()
   }
 
-  #keep(part: Buffer): void {
+  #bufferPart(part: Buffer): void {
     this.#partsBytes += part.length
     if (this.#partsBytes > this.#lineBytesMax) {
       throw new RangeError(
@@ -59,6 +59,6 @@ export class LineSplitter {
     const line = this.#parts.length === 1 && first !== undefined ? first : Buffer.concat(this.#parts, this.#partsBytes)
     this.#parts = []
     this.#partsBytes = 0
-    this.#take(line, 0, line.length)
+    this.#onLine(line, 0, line.length)
   }
 }

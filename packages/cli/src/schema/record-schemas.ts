@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { CorruptBatchError, walkRecords } from '@streambus/client'
 import type { RecordView } from '@streambus/protocol/records'
 import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
-import { InputError } from '../produce/input-error.ts'
+import { InputError } from '../errors.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
 const ID_BYTES = 5
@@ -11,58 +11,58 @@ const ID_BYTES = 5
 const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
-export type Readable = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
+export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
 /** Prints each warning once. */
-export function warner(stderr: { line(text: string): void }): (text: string) => void {
-  const said = new Set<string>()
+export function warningPrinter(stderr: { line(text: string): void }): (text: string) => void {
+  const printedWarnings = new Set<string>()
   return text => {
-    if (said.has(text) || said.size > WARNINGS_MAX) return
-    said.add(text)
-    stderr.line(`streambus: warning: ${said.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
+    if (printedWarnings.has(text) || printedWarnings.size > WARNINGS_MAX) return
+    printedWarnings.add(text)
+    stderr.line(`streambus: warning: ${printedWarnings.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
   }
 }
 
-/** For records that are read. What has no schema stays as it is. */
+/** Decodes consumed records with their schemas. A record without a schema is left unchanged. */
 export class ReadSchemas {
   readonly #registry: SchemaRegistry
   readonly #options: CodecOptions
-  /** By id; null: there is no such schema, and the bytes are something else. */
+  /** Codecs by schema id. Null if the id has no usable schema. */
   readonly #codecs = new Map<number, RecordCodec | null>()
-  /** Ids of which a record could not be decoded. */
-  readonly #failed = new Set<number>()
+  /** The schema ids for which a decoding failure has been reported. */
+  readonly #failedSchemaIds = new Set<number>()
 
   constructor(registry: SchemaRegistry, options: CodecOptions = {}) {
     this.#registry = registry
     this.#options = options
   }
 
-  /** Asks for the schemas of these batches that are not known yet. */
-  async learn(batches: Buffer): Promise<void> {
-    const missing = new Set<number>()
-    const note = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missing.add(id))
+  /** Fetches the schemas that these batches use and that are not cached yet. */
+  async loadSchemas(batches: Buffer): Promise<void> {
+    const missingIds = new Set<number>()
+    const addIfMissing = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missingIds.add(id))
     try {
       walkRecords(batches, ({ key, value }) => {
-        note(idOf(key))
-        note(idOf(value))
+        addIfMissing(idOf(key))
+        addIfMissing(idOf(value))
         return true
       })
     } catch (error) {
       // The consumer reports the corrupt batch when it reaches it.
       if (!(error instanceof CorruptBatchError)) throw error
     }
-    for (const id of missing) this.#codecs.set(id, await this.#codecOf(id))
+    for (const id of missingIds) this.#codecs.set(id, await this.#codecOf(id))
   }
 
-  decoded({ offset, timestamp, key, value, headers }: Readable): Readable {
+  decoded({ offset, timestamp, key, value, headers }: PrintableRecord): PrintableRecord {
     return { offset, timestamp, headers, key: this.#decode(key, offset), value: this.#decode(value, offset) }
   }
 
   async #codecOf(id: number): Promise<RecordCodec | null> {
-    const found = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
-    if (found === null) return null
-    const { schemaType = 'AVRO', schema } = found
-    const references = await this.#registry.referenced(found)
+    const registeredSchema = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
+    if (registeredSchema === null) return null
+    const { schemaType = 'AVRO', schema } = registeredSchema
+    const references = await this.#registry.referenced(registeredSchema)
     const warn = (text: string): void => this.#options.warn?.(`schema ${id}: ${text}`)
     try {
       return recordCodec({ schemaType, schema, references }, { ...this.#options, warn })
@@ -80,8 +80,8 @@ export class ReadSchemas {
       return Buffer.from(codec.decode(bytes.subarray(ID_BYTES)))
     } catch (error) {
       const text = `offset ${offset} does not match schema ${id} (${(error as Error).message})`
-      if (!this.#failed.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
-      this.#failed.add(id)
+      if (!this.#failedSchemaIds.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
+      this.#failedSchemaIds.add(id)
       return bytes
     }
   }
@@ -93,12 +93,12 @@ export async function fieldEncoder(
   { topic, field }: { readonly topic: string; readonly field: 'key' | 'value' },
   options: CodecOptions
 ): Promise<(json: Buffer) => Buffer> {
-  const found = await registry.version(`${topic}-${field}`, 'latest')
-  const { id, schemaType = 'AVRO', schema } = found
+  const latestSchema = await registry.version(`${topic}-${field}`, 'latest')
+  const { id, schemaType = 'AVRO', schema } = latestSchema
   if (options.message !== undefined && schemaType !== 'PROTOBUF') {
     throw new InputError(`a message type applies only to Protobuf, but schema ${id} is ${schemaType}`)
   }
-  const codec = recordCodec({ schemaType, schema, references: await registry.referenced(found) }, options)
+  const codec = recordCodec({ schemaType, schema, references: await registry.referenced(latestSchema) }, options)
   const prefix = Buffer.alloc(ID_BYTES)
   prefix.writeInt32BE(id, 1)
   return json => {

@@ -1,7 +1,7 @@
-// Lets the settings of `start --secure` be read before it has added its own.
+// Lets `start --secure` load the configuration before the generated security settings are added.
 import type { RunOptions } from '@streambus/broker'
 
 /** A broker with secured listeners that joins others needs a cluster CA, which --secure supplies. */
-export function beforeSecure(given: RunOptions): RunOptions & { readonly willHaveClusterCa: true } {
-  return { ...given, willHaveClusterCa: true }
+export function beforeSecure(runOptions: RunOptions): RunOptions & { readonly willHaveClusterCa: true } {
+  return { ...runOptions, willHaveClusterCa: true }
 }

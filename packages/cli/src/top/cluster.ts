@@ -1,9 +1,7 @@
 // The cluster-wide part of `top`, from the admin API: all brokers with their traffic, and all consumer groups.
-import { getJson } from '../admin-http.ts'
-import { type AdminGroups, listAdminGroups } from '../group/admin-groups.ts'
-import type { Scraped } from './moments.ts'
+import { type AdminGroups, getJson, listAdminGroups, type ScrapeTarget } from '@streambus/admin/monitoring'
 
-/** Per second. Null values are unknown. */
+/** Rates per second. Null means unknown. */
 export interface Traffic {
   readonly messagesIn: number | null
   readonly bytesIn: number | null
@@ -46,8 +44,8 @@ interface BrokerJson {
 type Counter = 'messages_in' | 'bytes_in' | 'messages_out' | 'bytes_out'
 
 /** Never rejects. */
-export async function sampleCluster({ address, clock, timeoutMs }: Scraped): Promise<ClusterSample> {
-  // Brokers report at once, but the response may wait for one that is missing.
+export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget): Promise<ClusterSample> {
+  // Take the time before the request: live brokers report at once, but a broker that is down can delay the response.
   const atMs = clock.monotonicMs()
   const [cluster, groups] = await Promise.all([
     getJson(address, '/api/v1/cluster', timeoutMs).catch(() => null),
@@ -61,10 +59,16 @@ export function clusterReadingOf(before: ClusterSample, after: ClusterSample): C
   if (after.brokers === null) return null
   const seconds = (after.atMs - before.atMs) / 1000
   const brokers = after.brokers.map(({ id, report }): BrokerReading => {
-    const earlier = before.brokers?.find(each => each.id === id)?.report
+    const previousReport = before.brokers?.find(each => each.id === id)?.report
     const rate = (counter: Counter): number | null => {
-      if (!report?.traffic || !earlier?.traffic || earlier.started_at !== report.started_at || seconds <= 0) return null
-      return (report.traffic[counter] - earlier.traffic[counter]) / seconds
+      if (
+        !report?.traffic ||
+        !previousReport?.traffic ||
+        previousReport.started_at !== report.started_at ||
+        seconds <= 0
+      )
+        return null
+      return (report.traffic[counter] - previousReport.traffic[counter]) / seconds
     }
     return {
       id,

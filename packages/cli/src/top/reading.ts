@@ -1,8 +1,14 @@
 // Computes the values that `top` shows from two scrapes of a broker's metrics and two samples of the admin API.
-import type { AdminGroup } from '../group/admin-groups.ts'
-import { isInternalTopic } from '../internal-topics.ts'
+import { isInternalTopic } from '@streambus/admin'
+import {
+  type AdminGroup,
+  gauge,
+  quantile,
+  rate,
+  type ScrapeInterval,
+  type TimedScrape
+} from '@streambus/admin/monitoring'
 import { type ClusterReading, type ClusterSample, clusterReadingOf } from './cluster.ts'
-import { gauge, type Interval, type Moment, quantile, rate } from './rates.ts'
 
 /**
  * `cluster`, `groups` and `missingBrokers` cover the whole cluster; the other fields describe the scraped broker. Null
@@ -62,24 +68,27 @@ export interface GroupReading {
   readonly group: string
   readonly lag: number | null
   readonly lagSeconds: number | null
-  /** Burrow's: OK, WARN, STOP, STALL, REWIND; '-' if unknown. */
+  /** The status as the lag monitor Burrow defines it: OK, WARN, STOP, STALL or REWIND; '-' if unknown. */
   readonly status: string
   /** Null if the broker does not report it. */
   readonly members: number | null
 }
 
-export function readingOf(interval: Interval, samples?: { before: ClusterSample; after: ClusterSample }): Reading {
+export function readingOf(
+  interval: ScrapeInterval,
+  samples?: { before: ClusterSample; after: ClusterSample }
+): Reading {
   const { after } = interval
   const cluster = samples === undefined ? null : clusterReadingOf(samples.before, samples.after)
-  const listed = samples?.after.groups ?? null
-  const down = cluster?.brokers.filter(({ isMissing }) => isMissing).map(({ id }) => id) ?? []
+  const groupListing = samples?.after.groups ?? null
+  const downBrokerIds = cluster?.brokers.filter(({ isMissing }) => isMissing).map(({ id }) => id) ?? []
   const id = after.scrape.get('streambus_broker_info')?.[0]?.labels['broker_id']
-  const busy = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'active')
-  const idle = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'idle')
+  const busyRate = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'active')
+  const idleRate = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'idle')
   return {
     cluster,
-    missingBrokers: [...new Set([...down, ...(listed?.missingBrokers ?? [])])].sort((a, b) => a - b),
-    hasAllGroups: listed?.missingBrokers != null,
+    missingBrokers: [...new Set([...downBrokerIds, ...(groupListing?.missingBrokers ?? [])])].sort((a, b) => a - b),
+    hasAllGroups: groupListing?.missingBrokers != null,
     broker: {
       id: id === undefined ? null : Number(id),
       version: after.scrape.get('streambus_build_info')?.[0]?.labels['version'] ?? '?',
@@ -88,7 +97,8 @@ export function readingOf(interval: Interval, samples?: { before: ClusterSample;
       activeRequests: gauge(after, 'streambus_broker_active_requests'),
       cpuCores: rate(interval, 'process_cpu_seconds_total'),
       memoryBytes: gauge(after, 'process_resident_memory_bytes'),
-      loopBusy: busy === null || idle === null || busy + idle === 0 ? null : busy / (busy + idle)
+      loopBusy:
+        busyRate === null || idleRate === null || busyRate + idleRate === 0 ? null : busyRate / (busyRate + idleRate)
     },
     produce: flowOf(interval, 'produced', 'produce'),
     consume: flowOf(interval, 'consumed', 'consume'),
@@ -100,30 +110,30 @@ export function readingOf(interval: Interval, samples?: { before: ClusterSample;
       freeShare: freeShareOf(interval)
     },
     topics: topicsOf(interval),
-    groups: (listed?.groups.map(groupReadingOf) ?? groupsOf(interval)).sort(byLag)
+    groups: (groupListing?.groups.map(groupReadingOf) ?? groupsOf(interval)).sort(byLag)
   }
 }
 
-function freeShareOf({ after }: Interval): number | null {
+function freeShareOf({ after }: ScrapeInterval): number | null {
   const shares = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
-    const of = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
-    return of('streambus_log_dir_free_bytes') / of('streambus_log_dir_total_bytes')
+    const metricValue = (name: string): number => gauge(after, name, ({ log_dir: logDir }) => logDir === directory) ?? 0
+    return metricValue('streambus_log_dir_free_bytes') / metricValue('streambus_log_dir_total_bytes')
   })
-  // An offline directory has no figures.
-  const known = shares.filter(Number.isFinite)
-  return known.length === 0 ? null : Math.min(...known)
+  // An offline log directory reports no sizes.
+  const validShares = shares.filter(Number.isFinite)
+  return validShares.length === 0 ? null : Math.min(...validShares)
 }
 
-function flowOf(interval: Interval, done: string, verb: string): Flow {
+function flowOf(interval: ScrapeInterval, pastTense: string, verb: string): Flow {
   return {
-    messages: rate(interval, `streambus_messages_${done}_total`),
-    bytes: rate(interval, `streambus_bytes_${done}_total`),
+    messages: rate(interval, `streambus_messages_${pastTense}_total`),
+    bytes: rate(interval, `streambus_bytes_${pastTense}_total`),
     p50Seconds: quantile(interval, `streambus_${verb}_latency_seconds`, 0.5),
     p99Seconds: quantile(interval, `streambus_${verb}_latency_seconds`, 0.99)
   }
 }
 
-function requestsOf(interval: Interval): RequestRate[] {
+function requestsOf(interval: ScrapeInterval): RequestRate[] {
   const name = 'streambus_request_duration_seconds_count'
   const rates = labelsOf(interval.after, name, 'api').map(api => {
     return { api, perSecond: rate(interval, name, labels => labels['api'] === api) ?? 0 }
@@ -131,14 +141,15 @@ function requestsOf(interval: Interval): RequestRate[] {
   return rates.filter(({ perSecond }) => perSecond > 0).sort((a, b) => b.perSecond - a.perSecond)
 }
 
-function topicsOf(interval: Interval): Reading['topics'] {
+function topicsOf(interval: ScrapeInterval): Reading['topics'] {
   const name = 'streambus_topic_bytes_in_total'
-  const of = (metric: string, topic: string): number => rate(interval, metric, labels => labels['topic'] === topic) ?? 0
+  const metricValue = (metric: string, topic: string): number =>
+    rate(interval, metric, labels => labels['topic'] === topic) ?? 0
   return labelsOf(interval.after, name, 'topic')
     .map(topic => ({
       topic,
-      bytesIn: of(name, topic),
-      bytesOut: of('streambus_topic_bytes_out_total', topic),
+      bytesIn: metricValue(name, topic),
+      bytesOut: metricValue('streambus_topic_bytes_out_total', topic),
       isInternal: isInternalTopic(topic)
     }))
     .filter(({ bytesIn, bytesOut }) => bytesIn + bytesOut > 0)
@@ -156,7 +167,7 @@ function byLag(a: GroupReading, b: GroupReading): number {
 }
 
 /** The groups in the broker's own metrics. The series without a group name is a placeholder. */
-function groupsOf({ after }: Interval): GroupReading[] {
+function groupsOf({ after }: ScrapeInterval): GroupReading[] {
   const { scrape } = after
   const seconds = new Map<string, number>()
   for (const { labels, value } of scrape.get('streambus_consumer_group_lag_seconds') ?? []) {
@@ -175,6 +186,6 @@ function groupsOf({ after }: Interval): GroupReading[] {
     })
 }
 
-function labelsOf(after: Moment, name: string, label: string): string[] {
+function labelsOf(after: TimedScrape, name: string, label: string): string[] {
   return [...new Set((after.scrape.get(name) ?? []).map(({ labels }) => labels[label] ?? ''))]
 }

@@ -1,13 +1,18 @@
 // Lays out the values of `top` as lines for a terminal.
-
-import { statusOf, statusText } from '../group/standing.ts'
-import { formatBytes, formatCount, formatDuration, formatSeconds } from '../output/format.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatSeconds,
+  partialNotice,
+  UNKNOWN
+} from '@streambus/admin/format'
+import { statusOf, statusText } from '@streambus/admin/lag'
 import { type Column, renderTable } from '../output/table.ts'
 import type { BrokerReading } from './cluster.ts'
 import type { Flow, GroupReading, Reading } from './reading.ts'
 
-/** Rows of each list. */
+/** The maximum number of rows in each list. */
 const ROWS_MAX = 8
 const NONE = '-'
 
@@ -30,15 +35,15 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
     { rows: topics.length, show: lines => list(TOPIC_COLUMNS, topics, { lines, columns }) },
     { rows: reading.groups.length, show: lines => list(GROUP_COLUMNS, reading.groups, { lines, columns }) }
   ]
-  const none = ['no requests', 'no topic traffic', 'no consumer groups']
-  // An empty line before each, and a line of titles.
-  const lines = sharesOf(
+  const emptyNotices = ['no requests', 'no topic traffic', 'no consumer groups']
+  // Each list also needs a blank line and a header line.
+  const lines = distributeLines(
     lists.map(each => Math.min(each.rows, ROWS_MAX + 1)),
     rows - head.length - 2 * lists.length
   )
   return [
     ...head,
-    ...lists.flatMap((each, at) => ['', ...(each.rows === 0 ? [none[at] ?? ''] : each.show(lines[at] ?? 0))])
+    ...lists.flatMap((each, at) => ['', ...(each.rows === 0 ? [emptyNotices[at] ?? ''] : each.show(lines[at] ?? 0))])
   ]
 }
 
@@ -48,16 +53,18 @@ interface List {
   readonly show: (lines: number) => string[]
 }
 
-/** Distributes `room` lines round-robin among the lists that need more; each gets at least one. */
-function sharesOf(wanted: readonly number[], room: number): number[] {
-  const shares = wanted.map(lines => Math.min(lines, 1))
+/**
+ * Distributes the available lines round-robin among the lists that need more. Each non-empty list gets at least one.
+ */
+function distributeLines(heights: readonly number[], availableLines: number): number[] {
+  const shares = heights.map(lines => Math.min(lines, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
-  let left = Math.min(room, sum(wanted)) - sum(shares)
-  while (left > 0) {
-    for (const [at, lines] of wanted.entries()) {
-      if (left <= 0 || (shares[at] ?? 0) >= lines) continue
+  let remainingLines = Math.min(availableLines, sum(heights)) - sum(shares)
+  while (remainingLines > 0) {
+    for (const [at, lines] of heights.entries()) {
+      if (remainingLines <= 0 || (shares[at] ?? 0) >= lines) continue
       shares[at] = (shares[at] ?? 0) + 1
-      left--
+      remainingLines--
     }
   }
   return shares
@@ -125,12 +132,12 @@ const FLOW_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
 ]
 
 const REQUEST_COLUMNS: readonly Column<Reading['requests'][number]>[] = [
-  { title: 'REQUEST', value: row => row.api, cuts: true },
+  { title: 'REQUEST', value: row => row.api, canTruncate: true },
   { title: 'PER SECOND', value: row => perSecond(row.perSecond), align: 'right' }
 ]
 
 const TOPIC_COLUMNS: readonly Column<Reading['topics'][number]>[] = [
-  { title: 'TOPIC', value: row => row.topic, cuts: true },
+  { title: 'TOPIC', value: row => row.topic, canTruncate: true },
   { title: 'IN/S', value: row => bytes(row.bytesIn), align: 'right' },
   { title: 'OUT/S', value: row => bytes(row.bytesOut), align: 'right' }
 ]
@@ -142,7 +149,7 @@ function groupStatus({ lag, members, status }: GroupReading): string {
 }
 
 const GROUP_COLUMNS: readonly Column<GroupReading>[] = [
-  { title: 'GROUP', value: row => row.group, cuts: true },
+  { title: 'GROUP', value: row => row.group, canTruncate: true },
   { title: 'LAG', value: row => (row.lag === null ? UNKNOWN : formatCount(row.lag)), align: 'right' },
   {
     title: 'BEHIND',
@@ -157,9 +164,9 @@ function list<Row>(
   rows: readonly Row[],
   size: { readonly lines: number; readonly columns: number }
 ): string[] {
-  const shown = rows.length <= size.lines ? rows.length : size.lines - 1
-  const lines = renderTable(columns, rows.slice(0, shown), size.columns)
-  return shown === rows.length ? lines : [...lines, `… ${rows.length - shown} more`]
+  const visibleCount = rows.length <= size.lines ? rows.length : size.lines - 1
+  const lines = renderTable(columns, rows.slice(0, visibleCount), size.columns)
+  return visibleCount === rows.length ? lines : [...lines, `… ${rows.length - visibleCount} more`]
 }
 
 function facts(pairs: readonly (readonly [string, string])[]): string {

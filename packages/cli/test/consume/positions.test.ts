@@ -1,6 +1,6 @@
 import { startOffset } from '@streambus/client'
 import { expect, it } from 'vitest'
-import { parseStart } from '../../src/consume/parse-start.ts'
+import { parseStart } from '../../src/commands/consume.ts'
 import { UsageError } from '../../src/usage-error.ts'
 
 const LOG = { first: 10, end: 30 }
@@ -36,6 +36,6 @@ it.each([
   ['0', 'last week'],
   ['0', '2026-99-99'],
   ['0', '-1']
-])('refuses --offset %s --timestamp %s', (offset, timestamp) => {
+])('rejects --offset %s --timestamp %s', (offset, timestamp) => {
   expect(() => parseStart(offset, timestamp, NOW)).toThrow(UsageError)
 })

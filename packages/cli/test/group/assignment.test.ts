@@ -1,7 +1,7 @@
 import { readAssignment } from '@streambus/client'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { assignmentText, partitionCount } from '../../src/group/assignment.ts'
+import { assignmentText, partitionCount } from '../../src/commands/group-describe.ts'
 import { assignmentOf } from './group-rig.ts'
 
 describe('an assignment', () => {
@@ -15,7 +15,7 @@ describe('an assignment', () => {
     expect(readAssignment(Buffer.alloc(0))).toEqual([])
   })
 
-  it('is what was written, for any topics', () => {
+  it('round-trips for any topics', () => {
     const topics = fc.dictionary(fc.string({ minLength: 1 }), fc.uniqueArray(fc.nat(1000)))
     fc.assert(
       fc.property(topics, expected => {

@@ -1,7 +1,7 @@
+import { planReset } from '@streambus/admin'
 import { createClient } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { planReset } from '../../src/group/reset-plan.ts'
 import { GroupRig } from './group-rig.ts'
 
 let rig: GroupRig
@@ -23,12 +23,12 @@ function plan(skipsMissing: boolean): ReturnType<typeof planReset> {
   return planReset(cluster, { target: { kind: 'latest' }, partitions, committed: [], fromFile: [], skipsMissing })
 }
 
-it('leaves out a partition that is gone, and says so', async () => {
+it('skips a missing partition with a warning', async () => {
   const { rows, warnings } = await plan(true)
   expect(rows.map(row => [row.topic, row.partition, row.new])).toEqual([['clicks', 0, 5]])
   expect(warnings).toEqual([expect.stringContaining('partition 1 of clicks: it no longer exists')])
 })
 
-it('refuses the whole plan when a partition that is gone was asked for', async () => {
+it('rejects the plan if a requested partition is missing', async () => {
   await expect(plan(false)).rejects.toThrow('clicks')
 })

@@ -1,5 +1,5 @@
 // Reads the committed offsets of groups, and commits offsets for groups without members.
-import { Errors, errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
+import { Errors, errorByCode, type OffsetFetchResponse, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { fromCoordinators } from '../coordinators.ts'
@@ -8,7 +8,7 @@ export interface PartitionOffset {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** The consumer's own text, if it committed any. */
+  /** The metadata string of the commit, if any. */
   readonly metadata?: string
 }
 
@@ -24,7 +24,7 @@ const WHOLE_GROUP_VERSION = 2
 
 /** All committed offsets of the groups, including those of deleted topics. Empty for an unknown group. */
 export function fetchCommitted(cluster: ClusterClient, groupIds: readonly string[]): Promise<GroupOffsets[]> {
-  return fromCoordinators(cluster, groupIds, (connection, { keys: requested }) => fetchFrom(connection, requested))
+  return fromCoordinators(cluster, groupIds, (connection, { keys: ids }) => fetchFrom(connection, ids))
 }
 
 async function fetchFrom(connection: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
@@ -33,38 +33,20 @@ async function fetchFrom(connection: Connection, groupIds: readonly string[]): P
     throw new Error('the broker cannot list all offsets of a group (OffsetFetch v2, Kafka 0.10.2); use a newer broker')
   }
   if (version >= MANY_GROUPS_VERSION) {
-    const requested = groupIds.map(groupId => ({ groupId, topics: null }))
-    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: requested }, { version })
+    const groupRequests = groupIds.map(groupId => ({ groupId, topics: null }))
+    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: groupRequests }, { version })
     return groups.map(({ groupId, topics, errorCode }) => groupOffsets(groupId, topics, errorCode))
   }
-  const found: GroupOffsets[] = []
+  const results: GroupOffsets[] = []
   for (const groupId of groupIds) {
-    const { topics, errorCode } = await connection.send(
-      offsetFetchApi,
-      { groupId, topics: null, groups: [] },
-      { version }
-    )
-    found.push(groupOffsets(groupId, topics, errorCode))
+    const request = { groupId, topics: null, groups: [] }
+    const { topics, errorCode } = await connection.send(offsetFetchApi, request, { version })
+    results.push(groupOffsets(groupId, topics, errorCode))
   }
-  return found
+  return results
 }
 
-interface TopicCommit {
-  readonly name: string
-  readonly partitions: { partitionIndex: number; committedOffset: number; committedMetadata: string }[]
-}
-
-interface TopicOffsets {
-  readonly name: string
-  readonly partitions: readonly {
-    readonly partitionIndex: number
-    readonly committedOffset: number
-    readonly metadata: string | null
-    readonly errorCode: number
-  }[]
-}
-
-function groupOffsets(groupId: string, topics: readonly TopicOffsets[], errorCode: number): GroupOffsets {
+function groupOffsets(groupId: string, topics: OffsetFetchResponse['topics'], errorCode: number): GroupOffsets {
   check(`offsets of group ${groupId}`, { errorCode })
   const offsets: PartitionOffset[] = []
   for (const { name: topic, partitions } of topics) {
@@ -96,8 +78,8 @@ export async function commitOffsets(
         if (errorCode === 0 || offset === undefined) return []
         const isJoined = errorCode === Errors.UNKNOWN_MEMBER_ID.code
         const detail = isJoined ? 'a member has joined in the meantime; stop it and retry' : null
-        const what = `group ${groupId}, partition ${partitionIndex} of ${name}`
-        const error = new BrokerError(errorByCode(errorCode), what, detail)
+        const subject = `group ${groupId}, partition ${partitionIndex} of ${name}`
+        const error = new BrokerError(errorByCode(errorCode), subject, detail)
         // Retrying the whole commit is safe, because it is idempotent.
         if (isJoined || error.retriable) throw error
         return [{ ...offset, error }]
@@ -107,7 +89,7 @@ export async function commitOffsets(
 }
 
 /** Offsets in the form that OffsetCommit and TxnOffsetCommit take. */
-export function offsetsByTopic(offsets: readonly PartitionOffset[]): TopicCommit[] {
+export function offsetsByTopic(offsets: readonly PartitionOffset[]) {
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return [...topics].map(([name, partitions]) => ({
     name,

@@ -16,7 +16,7 @@ export interface MemberDescription {
   readonly memberId: string
   readonly instanceId: string | null
   readonly clientId: string
-  /** As Kafka's tools print it, with Java's slash in front. */
+  /** The client's address as Kafka's tools print it, with a leading slash. */
   readonly host: string
   /** Null for a protocol other than the consumer's, for which only `assignmentBytes` is known. */
   readonly assignment: readonly TopicPartitions[] | null
@@ -43,7 +43,7 @@ export interface GroupDescription {
 }
 
 /** A group's description, or its error: usually GROUP_ID_NOT_FOUND. */
-export type Described =
+export type DescribeGroupResult =
   | { readonly groupId: string; readonly group: GroupDescription; readonly error: null }
   | { readonly groupId: string; readonly group: null; readonly error: BrokerError }
 
@@ -54,17 +54,17 @@ type ConsumerResponse = ConsumerGroupDescribeResponse['groups'][number]
  * Describes groups of both protocols, in no particular order. ConsumerGroupDescribe (KIP-848) goes first, because
  * DescribeGroups reports such groups as dead. Retriable errors are retried; other errors are returned per group.
  */
-export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Described[]> {
-  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: requested }) => {
-    const consumer = await describeConsumer(connection, requested)
-    const found = consumer
+export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<DescribeGroupResult[]> {
+  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: ids }) => {
+    const consumer = await describeConsumer(connection, ids)
+    const results = consumer
       .filter(({ errorCode }) => errorCode !== Errors.GROUP_ID_NOT_FOUND.code)
-      .map(response => describedOf(response, () => fromConsumer(response, nodeId)))
-    const known = new Set(found.map(({ groupId }) => groupId))
-    const rest = requested.filter(groupId => !known.has(groupId))
-    if (rest.length === 0) return found
-    const { groups } = await connection.send(describeGroupsApi, { groups: rest })
-    return [...found, ...groups.map(response => describedClassic(response, nodeId))]
+      .map(response => resultOf(response, () => fromConsumer(response, nodeId)))
+    const describedIds = new Set(results.map(({ groupId }) => groupId))
+    const remainingIds = ids.filter(groupId => !describedIds.has(groupId))
+    if (remainingIds.length === 0) return results
+    const { groups } = await connection.send(describeGroupsApi, { groups: remainingIds })
+    return [...results, ...groups.map(response => classicResult(response, nodeId))]
   })
 }
 
@@ -73,7 +73,7 @@ export function unknownGroup(groupId: string): BrokerError {
   return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, 'does not exist')
 }
 
-export function isUnknownGroup({ error }: Described): boolean {
+export function isUnknownGroup({ error }: DescribeGroupResult): boolean {
   return error?.code === Errors.GROUP_ID_NOT_FOUND.code
 }
 
@@ -88,17 +88,17 @@ async function describeConsumer(
   return groups.filter(({ errorCode }) => errorCode !== Errors.UNSUPPORTED_VERSION.code)
 }
 
-function describedClassic(response: ClassicResponse, nodeId: number): Described {
+function classicResult(response: ClassicResponse, nodeId: number): DescribeGroupResult {
   const { groupId, errorCode, groupState } = response
   const isUnknown = errorCode === Errors.GROUP_ID_NOT_FOUND.code || (errorCode === 0 && groupState === 'Dead')
   if (isUnknown) return { groupId, group: null, error: unknownGroup(groupId) }
-  return describedOf(response, () => fromClassic(response, nodeId))
+  return resultOf(response, () => fromClassic(response, nodeId))
 }
 
-function describedOf(
+function resultOf(
   { groupId, errorCode, errorMessage }: ClassicResponse | ConsumerResponse,
   group: () => GroupDescription
-): Described {
+): DescribeGroupResult {
   if (errorCode === 0) return { groupId, group: group(), error: null }
   const error = new BrokerError(errorByCode(errorCode), `group ${groupId}`, errorMessage)
   if (error.retriable) throw error
@@ -154,10 +154,8 @@ function fromConsumer(response: ConsumerResponse, coordinator: number): GroupDes
   }
 }
 
-function topicPartitions({
-  topicPartitions: all
-}: ConsumerResponse['members'][number]['assignment']): TopicPartitions[] {
-  return all.map(({ topicName, partitions }) => ({
+function topicPartitions(assignment: ConsumerResponse['members'][number]['assignment']): TopicPartitions[] {
+  return assignment.topicPartitions.map(({ topicName, partitions }) => ({
     topic: topicName,
     partitions: [...partitions].sort((a, b) => a - b)
   }))

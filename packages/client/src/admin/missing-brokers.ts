@@ -4,7 +4,7 @@ import { WireError } from '@streambus/wire-client'
 export class MissingBrokers {
   readonly #ids = new Set<number>()
 
-  /** Sorted. Empty if the result is complete. */
+  /** The ids of the missing brokers, sorted. Empty if the result is complete. */
   get ids(): number[] {
     return [...this.#ids].sort((a, b) => a - b)
   }
@@ -13,7 +13,7 @@ export class MissingBrokers {
     for (const nodeId of nodeIds) this.#ids.add(nodeId)
   }
 
-  /** Null if the broker is unreachable, or was found missing before. Error responses are thrown. */
+  /** Calls `send`. Resolves with null if the broker is unreachable or already marked missing. Other errors throw. */
   async request<T>(nodeId: number, send: () => Promise<T>): Promise<T | null> {
     if (this.#ids.has(nodeId)) return null
     try {

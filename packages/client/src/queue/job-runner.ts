@@ -1,11 +1,14 @@
 // Runs a handler for each delivery, within the worker's concurrency, and acknowledges the result.
 import type { Clock, Timer } from '@streambus/base'
-import type { Delivery, Outcome } from '../share/delivery.ts'
+import type { Delivery, Outcome } from '../share/partition-locks.ts'
 import { QueueError, RejectError } from './errors.ts'
 import { messageOf } from './explain.ts'
-import { Prefetch } from './prefetch.ts'
-import { RunningJob } from './running-job.ts'
 import type { Codec, Handler, Job } from './types.ts'
+
+/** A worker prefetches the jobs that it will start within this time: several round trips, each with a commit. */
+const PREFETCH_HORIZON_MS = 50
+/** The weight of the latest job in the mean duration. */
+const DURATION_WEIGHT = 1 / 64
 
 export interface JobRunnerOptions<Data> {
   readonly clock: Clock
@@ -13,7 +16,7 @@ export interface JobRunnerOptions<Data> {
   readonly codec: Codec<Data>
   readonly handler: Handler<Data>
   readonly concurrency: number
-  /** Null is the default, which depends on the broker. */
+  /** The maximum number of prefetched jobs. Null selects the default, which depends on the broker. */
   readonly prefetch: number | null
   /** The callbacks must not throw. */
   readonly onCompleted: (job: Job<Data>) => void
@@ -22,11 +25,11 @@ export interface JobRunnerOptions<Data> {
 }
 
 const PREFETCH = 256
-/** Prefetched jobs are given back once one has waited this long. It is also the interval of that check. */
+/** Prefetched jobs are released once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
-/** Redeliveries come in runs, and prefetching them would only give them back. */
+/** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
 const REDELIVERY_PAUSE_MS = 1000
-/** A slot yields to the event loop this often, so that synchronous handlers do not hold up renewals. */
+/** Each job loop yields to the event loop this often, so that synchronous handlers do not delay lock renewals. */
 const SLICE_MS = 10
 const NO_BYTES = Buffer.alloc(0)
 
@@ -34,10 +37,10 @@ export class JobRunner<Data> {
   readonly #options: JobRunnerOptions<Data>
   readonly #prefetch: Prefetch
   /** Prefetched deliveries and the times of their arrival, oldest first. */
-  readonly #waiting = new Map<Delivery, number>()
-  readonly #running = new Map<Delivery, RunningJob<Data>>()
+  readonly #waitingDeliveries = new Map<Delivery, number>()
+  readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
   /** Running jobs whose lost lock has been reported. */
-  readonly #lost = new WeakSet<Delivery>()
+  readonly #lostDeliveries = new WeakSet<Delivery>()
   #slots = 0
   #mayPrefetch = false
   #pausedUntilMs = Number.NEGATIVE_INFINITY
@@ -65,19 +68,19 @@ export class JobRunner<Data> {
     const hasSlot = this.#slots < concurrency
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
-    // A crash costs each waiting job an attempt, so only a first attempt may wait.
-    const isUnwanted = this.#state === 'draining' || (isRedelivery && !hasSlot)
-    if (this.#state === 'aborted' || (isUnwanted && delivery.canGiveBack)) return this.#giveBack(delivery)
-    this.#waiting.set(delivery, nowMs)
+    // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
+    const shouldRelease = this.#state === 'draining' || (isRedelivery && !hasSlot)
+    if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
+    this.#waitingDeliveries.set(delivery, nowMs)
     if (hasSlot) void this.#runSlot()
   }
 
   lose(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
-    if (this.#waiting.has(delivery)) return this.#giveBack(delivery)
-    const job = this.#running.get(delivery)
+    if (this.#waitingDeliveries.has(delivery)) return this.#releaseUnstarted(delivery)
+    const job = this.#runningJobs.get(delivery)
     if (job === undefined) return
-    this.#lost.add(delivery)
+    this.#lostDeliveries.add(delivery)
     RunningJob.abort(job, error)
     this.#options.onError(error)
   }
@@ -87,18 +90,18 @@ export class JobRunner<Data> {
     if (this.#slots > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
   }
 
-  /** From now on, starts only the jobs that cannot be given back without using an attempt. */
+  /** From now on, starts only the jobs that cannot be released without using an attempt. */
   drain(): void {
     if (this.#state === 'running') this.#state = 'draining'
-    this.#giveBackWaiting()
+    this.#releaseWaiting()
   }
 
   /** Aborts the running jobs' signals and starts no more jobs. */
   abort(reason: Error): void {
     this.#state = 'aborted'
     this.#timer.cancel()
-    for (const delivery of this.#waiting.keys()) this.#giveBack(delivery)
-    for (const job of this.#running.values()) RunningJob.abort(job, reason)
+    for (const delivery of this.#waitingDeliveries.keys()) this.#releaseUnstarted(delivery)
+    for (const job of this.#runningJobs.values()) RunningJob.abort(job, reason)
   }
 
   async #runSlot(): Promise<void> {
@@ -106,13 +109,13 @@ export class JobRunner<Data> {
     this.#slots++
     let yieldedMs = clock.monotonicMs()
     // The iterator also sees later entries, and skips those that other slots have taken.
-    for (const delivery of this.#waiting.keys()) {
-      this.#waiting.delete(delivery)
+    for (const delivery of this.#waitingDeliveries.keys()) {
+      this.#waitingDeliveries.delete(delivery)
       const startedMs = clock.monotonicMs()
       await this.#run(delivery)
       const nowMs = clock.monotonicMs()
       this.#prefetch.record(nowMs - startedMs)
-      if (nowMs - yieldedMs < SLICE_MS || this.#waiting.size === 0) continue
+      if (nowMs - yieldedMs < SLICE_MS || this.#waitingDeliveries.size === 0) continue
       await new Promise<void>(resolve => (clock.nextTurn === undefined ? resolve() : clock.nextTurn(resolve)))
       yieldedMs = clock.monotonicMs()
     }
@@ -124,14 +127,14 @@ export class JobRunner<Data> {
     if (job === null) return this.#acknowledge(delivery, 'reject', null)
     const { handler, onFailed } = this.#options
     let outcome: Outcome = 'accept'
-    this.#running.set(delivery, job)
+    this.#runningJobs.set(delivery, job)
     try {
       await handler(job)
     } catch (error) {
       outcome = error instanceof RejectError ? 'reject' : 'release'
       onFailed(job, error)
     }
-    this.#running.delete(delivery)
+    this.#runningJobs.delete(delivery)
     this.#acknowledge(delivery, outcome, job)
   }
 
@@ -150,25 +153,99 @@ export class JobRunner<Data> {
     void delivery.acknowledge(outcome).then(result => {
       if (result.isConfirmed) {
         if (outcome === 'accept' && job !== null) this.#options.onCompleted(job)
-      } else if (!this.#lost.has(delivery)) this.#options.onError(result.error)
+      } else if (!this.#lostDeliveries.has(delivery)) this.#options.onError(result.error)
     })
   }
 
   #checkStall(): void {
     const { clock } = this.#options
     this.#timer = clock.after(STALL_MS, () => this.#checkStall())
-    const [oldestMs] = this.#waiting.values()
+    const [oldestMs] = this.#waitingDeliveries.values()
     if (oldestMs === undefined || clock.monotonicMs() - oldestMs < STALL_MS) return
     this.#prefetch.reset()
-    this.#giveBackWaiting()
+    this.#releaseWaiting()
   }
 
-  #giveBackWaiting(): void {
-    for (const delivery of this.#waiting.keys()) if (delivery.canGiveBack) this.#giveBack(delivery)
+  #releaseWaiting(): void {
+    for (const delivery of this.#waitingDeliveries.keys()) if (delivery.canGiveBack) this.#releaseUnstarted(delivery)
   }
 
-  #giveBack(delivery: Delivery): void {
-    this.#waiting.delete(delivery)
+  #releaseUnstarted(delivery: Delivery): void {
+    this.#waitingDeliveries.delete(delivery)
     void delivery.acknowledge('unstarted')
+  }
+}
+
+/** Estimates how many jobs a worker will start soon, and may therefore acquire ahead of a free slot. */
+export class Prefetch {
+  readonly #concurrency: number
+  readonly #max: number
+  #finishedCount = 0
+  #meanMs = 0
+
+  constructor(concurrency: number, max: number) {
+    this.#concurrency = concurrency
+    this.#max = max
+  }
+
+  /** The number of jobs to prefetch. It never exceeds the number measured, so a new worker does not prefetch. */
+  get count(): number {
+    const expectedStarts = Math.floor(
+      (this.#concurrency * PREFETCH_HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON)
+    )
+    return Math.min(this.#max, this.#finishedCount, expectedStarts)
+  }
+
+  record(durationMs: number): void {
+    this.#finishedCount++
+    this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finishedCount)
+  }
+
+  /** Discards the estimate when prefetched jobs wait behind slow jobs, which the mean reflects only once they end. */
+  reset(): void {
+    this.#finishedCount = 0
+    this.#meanMs = 0
+  }
+}
+
+/** The job that a handler receives. */
+class RunningJob<Data> implements Job<Data> {
+  readonly id: string
+  readonly partition: number
+  readonly offset: number
+  readonly data: Data
+  readonly key: string | null
+  readonly headers: Readonly<Record<string, string>>
+  readonly attempt: number
+  readonly timestamp: number
+  declare readonly signal: AbortSignal
+  /** Created on demand, because an AbortSignal costs more than a short job. */
+  #controller: AbortController | null = null
+
+  constructor({ partition, offset, key, headers, deliveryCount, timestamp }: Delivery, data: Data) {
+    this.id = `${partition}:${offset}`
+    this.partition = partition
+    this.offset = offset
+    this.data = data
+    this.key = key?.toString() ?? null
+    this.headers = Object.fromEntries(headers.map(header => [header.key, header.value?.toString() ?? '']))
+    this.attempt = deliveryCount
+    this.timestamp = timestamp
+    Object.defineProperty(this, 'signal', RunningJob.#SIGNAL)
+  }
+
+  /** An own property, so that `{ ...job }` copies it. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: RunningJob<unknown>): AbortSignal {
+      this.#controller ??= new AbortController()
+      return this.#controller.signal
+    }
+  }
+
+  /** Static, so that handlers do not see it. */
+  static abort(job: RunningJob<unknown>, reason: Error): void {
+    job.#controller ??= new AbortController()
+    job.#controller.abort(reason)
   }
 }

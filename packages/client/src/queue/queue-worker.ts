@@ -1,16 +1,28 @@
-// A worker's life cycle: the queue's setup, its share consumer, fatal errors and graceful shutdown.
+// A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
+
 import { nodePrng } from '@streambus/base/node'
+import { DELAY_HEADER } from '@streambus/protocol'
+import { WireError } from '@streambus/wire-client'
+import { describeConfigs } from '../admin/configs.ts'
+import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
-import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
-import { earlyJobReporter } from './early-job-reporter.ts'
 import { QueueError } from './errors.ts'
-import { explain, messageOf } from './explain.ts'
+import { isDenied, messageOf, toQueueError } from './explain.ts'
+import { DELAY_SETTING } from './group-settings.ts'
 import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalid, millisecondsOf } from './options.ts'
-import { outageReporter } from './outage-reporter.ts'
-import { CLOCK, type QueueClient } from './queue-client.ts'
+import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
+
+/** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
+const OUTAGE_MS = 5000
+const OUTAGE_REPEAT_MS = 30_000
+/** The minimum interval between reads of the delay setting. Clock skew can also make a job appear early. */
+const EARLY_JOB_CHECK_MS = 30_000
+/** `close` resolves at most this long after its deadline. */
+export const CLOSE_MARGIN_MS = 3000
+const TIMER_MS_MAX = 2 ** 31 - 1
 
 export interface WorkerContext<Data> {
   readonly client: QueueClient
@@ -36,7 +48,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #runner: JobRunner<Data>
   readonly #joined = Promise.withResolvers<void>()
   readonly #ended = Promise.withResolvers<void>()
-  readonly #deadline = new CloseDeadline(CLOCK)
+  readonly #deadline = new CloseDeadline()
   #consumer: ShareConsumer | null = null
   #closing: Promise<void> | null = null
 
@@ -86,7 +98,7 @@ export class QueueWorker<Data> implements Worker {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
     if (this.#closing !== null) return
-    const reportIfEarly = earlyJobReporter(client, groupId, onError)
+    const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
       cluster: client.cluster,
       prng: nodePrng,
@@ -99,7 +111,7 @@ export class QueueWorker<Data> implements Worker {
       },
       onLockLost: (delivery, error) => this.#runner.lose(delivery, error),
       onAssignment: () => this.#joined.resolve(),
-      onRetry: outageReporter(CLOCK, onError),
+      onRetry: outageReporter(onError),
       onFatal: error => this.#fail(error)
     })
   }
@@ -107,7 +119,7 @@ export class QueueWorker<Data> implements Worker {
   #fail(cause: unknown): void {
     // A worker that was closed during the setup has no use for its result.
     if (this.#closing !== null && this.#consumer === null) return
-    const error = explain(cause)
+    const error = toQueueError(cause)
     this.#closing ??= Promise.resolve()
     this.#runner.abort(error)
     this.#joined.reject(error)
@@ -140,7 +152,7 @@ export function guarded<Args extends unknown[]>(
   onError: (error: Error) => void
 ): (...args: Args) => void {
   if (typeof callback !== 'function') throw invalid('a callback', callback, 'a function')
-  const report = (error: unknown): void => onError(explain(error))
+  const report = (error: unknown): void => onError(toQueueError(error))
   return (...args) => {
     try {
       const result = callback(...args)
@@ -148,5 +160,78 @@ export function guarded<Args extends unknown[]>(
     } catch (error) {
       report(error)
     }
+  }
+}
+
+/** Reports retried errors during an outage, but not during a routine failover. */
+function outageReporter(report: (error: Error) => void): (error: unknown) => void {
+  let firstErrorMs = 0
+  let lastErrorMs = Number.NEGATIVE_INFINITY
+  let reportedMs = Number.NEGATIVE_INFINITY
+  return error => {
+    if (!isTransient(error)) return report(toQueueError(error))
+    const nowMs = CLOCK.monotonicMs()
+    if (nowMs - lastErrorMs > OUTAGE_MS) firstErrorMs = nowMs
+    lastErrorMs = nowMs
+    const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
+    if ((!isTimeout && nowMs - firstErrorMs < OUTAGE_MS) || nowMs - reportedMs < OUTAGE_REPEAT_MS) return
+    reportedMs = nowMs
+    report(toQueueError(error))
+  }
+}
+
+/** Reports once that the worker's group ignores delays, when a job arrives before it is due. */
+function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>): (delivery: Delivery) => void {
+  let nextCheckMs = Number.NEGATIVE_INFINITY
+  const check = async ({ partition, offset }: Delivery, earlyMs: number): Promise<void> => {
+    let cause = `group ${groupId} does not have ${DELAY_SETTING}=true`
+    try {
+      const configs = await describeConfigs(await client.cluster.any(), { type: 'group', name: groupId })
+      if (configs.get(DELAY_SETTING)?.value?.toLowerCase() === 'true') return
+    } catch (error) {
+      if (!isDenied(error)) return
+      cause += ", or the broker's clock is ahead"
+    }
+    if (nextCheckMs === Number.POSITIVE_INFINITY) return
+    nextCheckMs = Number.POSITIVE_INFINITY
+    const message = `job ${partition}:${offset} was delivered ${earlyMs} ms before it is due, because ${cause}`
+    onError(new QueueError('DELAYS_DISABLED', `${message}; set the queue up with delays: true`))
+  }
+  return delivery => {
+    const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
+    if (header === undefined || CLOCK.monotonicMs() < nextCheckMs) return
+    const earlyMs = delivery.timestamp + Number(header.value?.toString()) - CLOCK.wallMs()
+    if (Number.isNaN(earlyMs) || earlyMs <= 0) return
+    nextCheckMs = CLOCK.monotonicMs() + EARLY_JOB_CHECK_MS
+    void check(delivery, earlyMs)
+  }
+}
+
+/** The deadline of a `close`, which a later call can bring forward. */
+export class CloseDeadline {
+  #atMs = Number.POSITIVE_INFINITY
+  #rearm: (() => void) | null = null
+
+  /** Never postpones the deadline. */
+  limit(timeoutMs: number): void {
+    this.#atMs = Math.min(this.#atMs, CLOCK.monotonicMs() + timeoutMs)
+    this.#rearm?.()
+  }
+
+  /** Resolves when the work is done, or `marginMs` after the deadline. Only one call may be pending. */
+  async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
+    const timeout = Promise.withResolvers<void>()
+    const arm = () => {
+      const remainingMs = this.#atMs + marginMs - CLOCK.monotonicMs()
+      return CLOCK.after(Math.min(Math.max(0, Math.ceil(remainingMs)), TIMER_MS_MAX), timeout.resolve)
+    }
+    let timer = arm()
+    this.#rearm = () => {
+      timer.cancel()
+      timer = arm()
+    }
+    await Promise.race([work, timeout.promise])
+    this.#rearm = null
+    timer.cancel()
   }
 }

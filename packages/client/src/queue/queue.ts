@@ -1,14 +1,20 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
-import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
-import { codecOf } from './codecs.ts'
+
 import { QueueError } from './errors.ts'
-import { explain } from './explain.ts'
+import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
-import { checkNames, integerOf, invalid } from './options.ts'
-import { CLOCK, QueueClient } from './queue-client.ts'
+import { checkNames, codecOf, integerOf, invalid } from './options.ts'
+import { QueueClient } from './queue-client.ts'
 import { QueueSetup } from './queue-setup.ts'
-import { closeTimeoutOf, guarded, QueueWorker, type WorkerContext } from './queue-worker.ts'
+import {
+  CLOSE_MARGIN_MS,
+  CloseDeadline,
+  closeTimeoutOf,
+  guarded,
+  QueueWorker,
+  type WorkerContext
+} from './queue-worker.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
 const OPTIONS: readonly (keyof QueueOptions)[] = [
@@ -37,7 +43,7 @@ export class Queue<Data = unknown> {
   readonly #context: WorkerContext<Data>
   readonly #writer: JobWriter
   readonly #workers = new Set<Worker>()
-  readonly #deadline = new CloseDeadline(CLOCK)
+  readonly #deadline = new CloseDeadline()
   #closing: Promise<void> | null = null
   #acceptsJobs = true
 
@@ -64,7 +70,7 @@ export class Queue<Data = unknown> {
   /** Connects and sets the queue up now, instead of on first use. */
   async ready(): Promise<void> {
     if (this.#closing !== null) throw this.#closedError()
-    await this.#context.setup.run().catch(error => Promise.reject(explain(error)))
+    await this.#context.setup.run().catch(error => Promise.reject(toQueueError(error)))
   }
 
   /** Resolves once the job is durable. Concurrent calls share batches, and keep their order per key. */

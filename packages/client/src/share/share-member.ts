@@ -1,19 +1,29 @@
 // One member of a share group: joins, sends heartbeats, receives its assignment and leaves.
 import type { Timer } from '@streambus/base'
 import { Errors, errorByCode, type ShareGroupHeartbeatResponse, shareGroupHeartbeatApi } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, type Connection, DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
+import {
+  BrokerError,
+  type ClusterClient,
+  type Connection,
+  DEFAULT_RETRY,
+  pauseMs,
+  WireError
+} from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
-import { isFatal } from './fatal-errors.ts'
 
 /** Partitions by topic id. */
 export type Assignment = ReadonlyMap<string, ReadonlySet<number>>
 
-export interface ShareMemberOptions {
+/** What the heartbeats and the sessions of one share consumer have in common. */
+export interface ShareContext {
   readonly cluster: ClusterClient
   readonly groupId: string
   readonly memberId: string
   readonly topic: string
+}
+
+export interface ShareMemberOptions extends ShareContext {
   readonly onAssignment: (assignment: Assignment) => void
   readonly onRetry: (error: unknown) => void
   readonly onFatal: (error: unknown) => void
@@ -39,12 +49,10 @@ export class ShareMember {
   #attempts = 0
   #isStopped = false
 
+  /** Sends the first heartbeat at once. */
   constructor(options: ShareMemberOptions) {
     this.#options = options
-  }
-
-  start(): void {
-    void this.#beat()
+    void this.#heartbeat()
   }
 
   /** Stops the heartbeats without leaving the group. */
@@ -63,13 +71,13 @@ export class ShareMember {
     this.stop()
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeat(): Promise<void> {
     let delayMs: number
     try {
       const response = await this.#send()
       if (response === null || this.#isStopped) return
       if (response.errorCode === Errors.GROUP_ID_NOT_FOUND.code && this.#epoch === JOIN_EPOCH) {
-        return this.#options.onFatal(this.#wrongType(response))
+        return this.#options.onFatal(this.#wrongGroupTypeError(response))
       }
       delayMs = this.#apply(response)
     } catch (error) {
@@ -80,7 +88,7 @@ export class ShareMember {
       this.#options.onRetry(error)
       delayMs = pauseMs(DEFAULT_RETRY, this.#attempts++)
     }
-    if (!this.#isStopped) this.#timer = this.#options.cluster.clock.after(delayMs, () => void this.#beat())
+    if (!this.#isStopped) this.#timer = this.#options.cluster.clock.after(delayMs, () => void this.#heartbeat())
   }
 
   /** Null if the member stopped while it connected. */
@@ -116,8 +124,28 @@ export class ShareMember {
     return this.#hasPartitions ? response.heartbeatIntervalMs : pauseMs(policy, this.#attempts++)
   }
 
-  #wrongType({ errorCode, errorMessage }: ShareGroupHeartbeatResponse): BrokerError {
+  #wrongGroupTypeError({ errorCode, errorMessage }: ShareGroupHeartbeatResponse): BrokerError {
     const detail = `${errorMessage ?? 'it is not a share group'}; use another group id, or delete that group`
     return new BrokerError(errorByCode(errorCode), `group ${this.#options.groupId}`, detail)
   }
+}
+
+const FATAL_RESPONSES: ReadonlySet<string> = new Set([
+  'CLUSTER_AUTHORIZATION_FAILED',
+  'GROUP_AUTHORIZATION_FAILED',
+  'TOPIC_AUTHORIZATION_FAILED',
+  'GROUP_MAX_SIZE_REACHED',
+  'INVALID_GROUP_ID',
+  'INVALID_REQUEST',
+  'INVALID_TOPIC_EXCEPTION',
+  'UNSUPPORTED_VERSION'
+])
+
+/**
+ * Whether an error stops a share consumer. Stricter than `!isRetriable`, because a restarting broker also causes failed
+ * TLS handshakes, DNS errors and connections that close before ApiVersions.
+ */
+export function isFatal(error: unknown): boolean {
+  if (error instanceof WireError) return error.failure === 'authentication' || error.failure === 'unsupported'
+  return !(error instanceof BrokerError) || FATAL_RESPONSES.has(error.errorName)
 }

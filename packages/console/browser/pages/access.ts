@@ -1,9 +1,11 @@
-// ACLs, SCRAM users and quotas, and a test of a request that names the deciding ACL.
-
+// The Access page: ACLs, SCRAM users, quotas, and an authorization test that shows which ACL decides a request.
+import type { Acl } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { AccessQuota, AccessRule, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
-import { Refusal } from '../access.ts'
+import type { AccessQuota, AccessUser, AccessPage as Page, SearchResult, Verdict } from '../../src/access.ts'
+import { usePolled } from '../broker.ts'
+import { aclTestCommand } from '../command.ts'
+import { Command, ErrorNotice, Filter, MatchCount, Pending } from '../components.ts'
 import {
   createAcls,
   deleteAcl,
@@ -12,25 +14,20 @@ import {
   removeQuotas,
   setPassword,
   setQuotas
-} from '../admin/access-tasks.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { usePolled } from '../broker.ts'
-import { aclTestCommand } from '../command.ts'
-import { decimalBytes, whole } from '../format.ts'
+} from '../dialogs/access-tasks.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { decimalBytes, formatInteger } from '../format.ts'
 import { type Children, html } from '../html.ts'
-import { amend, route } from '../route.ts'
-import { Pending } from '../status.ts'
-import { Command } from './command-line.ts'
-import { Filter, Shown } from './groups.ts'
+import { route, updateQuery } from '../route.ts'
 
-const LIVE_MS = 5_000
+const POLL_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
 /** The query parameters of an ACL test. */
-const QUESTION = ['who', 'do', 'on', 'name', 'from'] as const
+const TEST_PARAMETERS = ['who', 'do', 'on', 'name', 'from'] as const
 
 /** Decimal units, as in the CLI. */
-const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
+const QUOTA_FORMATTERS: Readonly<Record<string, (limit: number) => string>> = {
   producer_byte_rate: limit => `produce ${decimalBytes(limit)}/s`,
   consumer_byte_rate: limit => `fetch ${decimalBytes(limit)}/s`,
   request_percentage: limit => `request time ${limit} %`,
@@ -39,24 +36,24 @@ const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
 
 export function AccessPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<Page>(`access?find=${encodeURIComponent(find)}`, LIVE_MS)
-  if (problem !== null) return html`<h1>Access</h1><${Refusal} problem=${problem} />`
+  const { data, problem } = usePolled<Page>(`access?find=${encodeURIComponent(find)}`, POLL_MS)
+  if (problem !== null) return html`<h1>Access</h1><${ErrorNotice} problem=${problem} />`
   return html`
     <div class="head">
       <h1>Access</h1>
       <${Filter} label="Find a principal or resource" find=${find} />
     </div>
-    ${data === null ? html`<${Pending} problem=${null} />` : html`<${Parts} page=${data} />`}
+    ${data === null ? html`<${Pending} problem=${null} />` : html`<${Sections} page=${data} />`}
   `
 }
 
-function Parts({ page }: { readonly page: Page }): VNode {
+function Sections({ page }: { readonly page: Page }): VNode {
   const { isOn, rules, users, quotas } = page
   return html`
-    ${isOn ? html`<${Question} page=${page} />` : html`<${Off} />`}
+    ${isOn ? html`<${AccessTest} page=${page} />` : html`<${NoAuthorizerNotice} />`}
     <${Section} title="ACLs" button=${isOn ? html`<${TaskButton} label="Add ACLs" task=${createAcls} />` : null}>
       ${isOn ? html`<${Defaults} page=${page} />` : null}
-      <${Rules} rules=${rules} />
+      <${AclTable} rules=${rules} />
     <//>
     <${Section} title="SCRAM users" button=${html`<${TaskButton} label="Add user" task=${() => setPassword(null)} />`}>
       <${Users} users=${users} />
@@ -84,7 +81,7 @@ function Section({ title, button, children }: SectionProps): VNode {
   </section>`
 }
 
-function Off(): VNode {
+function NoAuthorizerNotice(): VNode {
   return html`<ul class="findings">
     <li class="warning">
       <h3>Authorization is disabled</h3>
@@ -98,23 +95,23 @@ function Off(): VNode {
   </ul>`
 }
 
-/** Keeps the test in the page's address, so that its result can be linked. */
-function Question({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
+/** Keeps the test in the page's URL, so that its result can be linked. */
+function AccessTest({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
   const { query } = route.value
   const [draft, setDraft] = useState<Readonly<Record<string, string>>>(() => ({
     do: 'read',
     on: 'topic',
-    ...Object.fromEntries(QUESTION.flatMap(name => (query.has(name) ? [[name, query.get(name) ?? '']] : [])))
+    ...Object.fromEntries(TEST_PARAMETERS.flatMap(name => (query.has(name) ? [[name, query.get(name) ?? '']] : [])))
   }))
-  const field = (name: (typeof QUESTION)[number]) => ({
+  const field = (name: (typeof TEST_PARAMETERS)[number]) => ({
     value: draft[name] ?? '',
     onInput: (event: Event) => setDraft({ ...draft, [name]: (event.currentTarget as HTMLInputElement).value })
   })
   const onSubmit = (event: Event): void => {
     event.preventDefault()
-    amend(draft['on'] === 'cluster' ? { ...draft, name: '' } : draft)
+    updateQuery(draft['on'] === 'cluster' ? { ...draft, name: '' } : draft)
   }
-  const asked = new URLSearchParams(QUESTION.map(name => [name, query.get(name) ?? '']))
+  const parameters = new URLSearchParams(TEST_PARAMETERS.map(name => [name, query.get(name) ?? '']))
   return html`
     <h2>Test access</h2>
     <form class="tools" onSubmit=${onSubmit}>
@@ -129,14 +126,20 @@ function Question({ page: { operations, bootstrap } }: { readonly page: Page }):
       <input aria-label="Client address" placeholder="any host" ...${field('from')} />
       <button type="submit" class="quiet">Test</button>
     </form>
-    ${asked.get('who') === '' ? null : html`<${Answer} key=${`${asked}`} asked=${asked} bootstrap=${bootstrap} />`}
+    ${parameters.get('who') === '' ? null : html`<${AccessTestResult} key=${`${parameters}`} parameters=${parameters} bootstrap=${bootstrap} />`}
   `
 }
 
-function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonly bootstrap: string }): VNode {
-  const { data, problem } = usePolled<Verdict>(`verdict?${asked}`, LIVE_MS)
-  if (problem !== null) return html`<${Refusal} problem=${problem} />`
-  const command = aclTestCommand(asked, bootstrap)
+function AccessTestResult({
+  parameters,
+  bootstrap
+}: {
+  readonly parameters: URLSearchParams
+  readonly bootstrap: string
+}): VNode {
+  const { data, problem } = usePolled<Verdict>(`verdict?${parameters}`, POLL_MS)
+  if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
+  const command = aclTestCommand(parameters, bootstrap)
   return html`
     <ul class="findings" role="status">
       ${
@@ -153,15 +156,15 @@ function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonl
 }
 
 function Defaults({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
-  const rest = allowsUnruled
+  const note = allowsUnruled
     ? 'Resources without any ACL are open to every principal.'
     : 'Operations that no ACL allows are denied.'
-  return html`<p class="soft">${rest}${superUsers.length === 0 ? null : ` Super users: ${superUsers.join(', ')}.`}</p>`
+  return html`<p class="soft">${note}${superUsers.length === 0 ? null : ` Super users: ${superUsers.join(', ')}.`}</p>`
 }
 
 interface ListProps<Row> {
-  readonly part: Part<Row>
-  /** Plural. */
+  readonly part: SearchResult<Row>
+  /** The plural name of the rows, such as 'quotas'. */
   readonly noun: string
   readonly columns: readonly string[]
   readonly row: (row: Row) => VNode
@@ -181,15 +184,15 @@ function list<Row>({ part, noun, columns, row }: ListProps<Row>): VNode {
       </thead>
       <tbody>${rows.map(row)}</tbody>
     </table>
-    <${Shown} shown=${rows.length} found=${found} total=${total} />
+    <${MatchCount} shown=${rows.length} found=${found} total=${total} />
   `
 }
 
-function Rules({ rules }: Pick<Page, 'rules'>): VNode {
-  const row = (rule: AccessRule): VNode => {
-    const { resourceType, resourceName, patternType, principal, operation, host, permission } = rule
+function AclTable({ rules }: Pick<Page, 'rules'>): VNode {
+  const row = (acl: Acl): VNode => {
+    const { resourceType, resourceName, patternType, principal, operation, host, permission } = acl
     const type = RESOURCE_TYPES.find(([name]) => name === resourceType)?.[1] ?? resourceType
-    return html`<tr key=${JSON.stringify(rule)}>
+    return html`<tr key=${JSON.stringify(acl)}>
       <th scope="row">
         <span class="soft">${type}</span> ${resourceType === 'CLUSTER' ? null : resourceName}
         ${patternType === 'PREFIXED' ? html` <span class="tag calm">prefix</span>` : null}
@@ -199,7 +202,7 @@ function Rules({ rules }: Pick<Page, 'rules'>): VNode {
         <span class=${`tag ${permission === 'ALLOW' ? 'good' : 'bad'}`}>${permission}</span> ${operation}
         ${host === '*' ? null : html` <span class="soft">from ${host}</span>`}
       </td>
-      <td class="controls"><${TaskButton} label="Delete" kind="link danger" task=${() => deleteAcl(rule)} /></td>
+      <td class="controls"><${TaskButton} label="Delete" kind="link danger" task=${() => deleteAcl(acl)} /></td>
     </tr>`
   }
   return list({ part: rules, noun: 'ACLs', columns: ['Resource', 'Principal', 'Operation'], row })
@@ -220,7 +223,9 @@ function Users({ users }: Pick<Page, 'users'>): VNode {
 function Quotas({ quotas }: Pick<Page, 'quotas'>): VNode {
   if (quotas.problem !== undefined) return html`<p class="empty">${quotas.problem}</p>`
   const row = (quota: AccessQuota): VNode => {
-    const texts = Object.entries(quota.limits).map(([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${whole(limit)}`)
+    const texts = Object.entries(quota.limits).map(
+      ([key, limit]) => QUOTA_FORMATTERS[key]?.(limit) ?? `${key} ${formatInteger(limit)}`
+    )
     return html`<tr key=${JSON.stringify(quota.entity)}>
       <th scope="row">${quota.holder}</th>
       <td>${texts.join(', ')}</td>

@@ -1,19 +1,17 @@
 // The brokers, the metadata quorum, the log directories, and this broker's listeners.
-
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
-import { Reassignments } from '../admin/reassignments.ts'
 import { usePolled } from '../broker.ts'
-import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
+import { Fact, MissingBrokers, Pending } from '../components.ts'
+import { Reassignments } from '../dialogs/reassignments.ts'
+import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { Fact } from './fact.ts'
 import { RemoteStorage } from './remote-storage.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 
 export function ClusterPage(): VNode {
-  const { data, problem } = usePolled<Page>('cluster', LIVE_MS)
+  const { data, problem } = usePolled<Page>('cluster', POLL_MS)
   if (data === null) return html`<h1>Cluster</h1><${Pending} problem=${problem} />`
   const { clusterId, counts, version, revision, upMs, status } = data
   return html`
@@ -80,28 +78,28 @@ function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { reado
 function Partitions({ page }: { readonly page: Page }): VNode {
   const { counts, offline, replicas, brokers, missingBrokers } = page
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
-  const problem = (name: string, count: number, isExact = !isPartial): VNode => {
-    const value = isExact ? whole(count) : count === 0 ? 'unknown' : `≥ ${whole(count)}`
+  const countFact = (name: string, count: number, isExact = !isPartial): VNode => {
+    const value = isExact ? formatInteger(count) : count === 0 ? 'unknown' : `≥ ${formatInteger(count)}`
     return html`<${Fact} name=${name} value=${value} isBad=${count > 0} />`
   }
   return html`<dl class="facts">
-    <${Fact} name="Total" value=${whole(counts.partitions)} />
-    ${problem('Offline', offline, true)}
-    ${problem('Under-replicated', replicas.underReplicated)}
-    ${problem('Under min ISR', replicas.underMinIsr)}
+    <${Fact} name="Total" value=${formatInteger(counts.partitions)} />
+    ${countFact('Offline', offline, true)}
+    ${countFact('Under-replicated', replicas.underReplicated)}
+    ${countFact('Under min ISR', replicas.underMinIsr)}
   </dl>`
 }
 
 function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
   const { voters, votersReachable, appliedIndex, entries, sizeBytes, state, lagMs } = quorum
   const hasQuorum = votersReachable * 2 > voters
-  const applied = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
+  const lagSuffix = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
   return html`
     <dl class="facts">
       <${Fact} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
-      <${Fact} name="This broker" value=${`${state} in term ${whole(term)}`} />
-      <${Fact} name="Applied entries" value=${`${whole(appliedIndex + 1)}${applied}`} />
-      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${whole(entries)} entries`} />
+      <${Fact} name="This broker" value=${`${state} in term ${formatInteger(term)}`} />
+      <${Fact} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${lagSuffix}`} />
+      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${formatInteger(entries)} entries`} />
     </dl>
     ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}
   `
@@ -122,8 +120,8 @@ function Listeners({ listeners }: Pick<Page, 'listeners'>): VNode {
         return html`<tr key=${name}>
           <th scope="row">${name} ${isListening ? null : html`<span class="tag bad">closed</span>`}</th>
           <td>${address.replace(/:\d+$/, '')}<wbr />${/:\d+$/.exec(address)?.[0]}</td>
-          <td class="number strong">${whole(connections)}</td>
-          <td class="number wide">${whole(connectionsMax)}</td>
+          <td class="number strong">${formatInteger(connections)}</td>
+          <td class="number wide">${formatInteger(connectionsMax)}</td>
         </tr>`
       })}
     </tbody>

@@ -2,17 +2,17 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeadLetterLine, DeadLetterReport, LetterCount } from '../../src/dead-letters/report.ts'
-import { Refusal } from '../access.ts'
-import { Refused, refusedBy, request, token } from '../broker.ts'
-import { counted, whole } from '../format.ts'
+import { ResponseError, request, requestErrorOf, token } from '../broker.ts'
+import { ErrorNotice } from '../components.ts'
+import { counted, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
-import { addressOf, amend, recordAddress, route } from '../route.ts'
-import { Choice, queryOf } from './choice.ts'
+import { pageUrl, recordUrl, route, updateQuery } from '../route.ts'
+import { queryOf, RecordFilter } from './record-filter.ts'
 import { STARTS } from './redrive.ts'
 
 const FILTERS = ['group', 'source', 'until', 'unverified']
-const UNFINISHED = 'Preview again to continue. For a very large source topic, use streambus redrive.'
+const UNFINISHED_HINT = 'Preview again to continue. For a very large source topic, use streambus redrive.'
 
 const OUTCOMES: Record<LetterCount['outcome'], string> = {
   sent: 'sent',
@@ -28,14 +28,14 @@ interface Run {
   readonly isDryRun: boolean
   readonly isRunning: boolean
   readonly report: DeadLetterReport | null
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 export function DeadLetters({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
   const { query } = route.value
-  const [last, setRun] = useState<Run | null>(null)
+  const [lastRun, setRun] = useState<Run | null>(null)
   // A preview is valid only for its selection.
-  const run = last?.selection === selectionOf(topic) ? last : null
+  const run = lastRun?.selection === selectionOf(topic) ? lastRun : null
   const abort = useRef(new AbortController())
   useEffect(() => {
     setRun(null)
@@ -45,7 +45,7 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
     abort.current.abort()
     abort.current = new AbortController()
     const { signal } = abort.current
-    void follow(selectionOf(topic), ends, signal, next => void (signal.aborted || setRun(next)))
+    void runRedrive(selectionOf(topic), ends, signal, next => void (signal.aborted || setRun(next)))
   }
   const stop = (): void => {
     abort.current.abort()
@@ -56,7 +56,8 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
     start(null)
   }
   const input = (name: string, label: string): VNode => {
-    const onChange = (event: Event): void => amend({ [name]: (event.currentTarget as HTMLInputElement).value.trim() })
+    const onChange = (event: Event): void =>
+      updateQuery({ [name]: (event.currentTarget as HTMLInputElement).value.trim() })
     return html`<input aria-label=${label} placeholder=${label} value=${query.get(name) ?? ''} onChange=${onChange} />`
   }
   const isUnverifiedSent = query.get('unverified') === '1'
@@ -66,14 +67,14 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
       before. Every group of a source topic receives a redriven job.
     </p>
     <fieldset disabled=${run?.isRunning === true}>
-      <${Choice} partitions=${partitions} starts=${STARTS} />
+      <${RecordFilter} partitions=${partitions} starts=${STARTS} />
       <form class="tools second" onSubmit=${onSubmit}>
         ${input('group', 'Share group')} ${input('source', 'Source topic')}
         <${Until} until=${query.get('until')} />
         <label>
           <input
             type="checkbox" checked=${isUnverifiedSent}
-            onChange=${() => amend({ unverified: isUnverifiedSent ? '' : '1' })}
+            onChange=${() => updateQuery({ unverified: isUnverifiedSent ? '' : '1' })}
           /> Include unverified jobs
         </label>
         <button type="submit" class="quiet">Preview</button>
@@ -91,19 +92,19 @@ function selectionOf(topic: string): string {
   return parameters.toString()
 }
 
-/** The link of a single letter sets an offset. */
+/** The input for the end offset, which the link to a single dead letter sets. */
 function Until({ until }: { readonly until: string | null }): VNode {
   const onChange = (event: Event): void => {
     const { value } = event.currentTarget as HTMLInputElement
-    amend({ until: value === '' ? '' : `offset:${value}` })
+    updateQuery({ until: value === '' ? '' : `offset:${value}` })
   }
   const label = 'Before offset'
   const value = until?.replace(/^offset:/, '') ?? ''
   return html`<input type="number" min="0" aria-label=${label} placeholder=${label} value=${value} onChange=${onChange} />`
 }
 
-/** Without `ends` it is a dry run. */
-async function follow(
+/** Requests a redrive and reports its progress. If `ends` is null, the redrive is a dry run. */
+async function runRedrive(
   selection: string,
   ends: DeadLetterReport['ends'] | null,
   signal: AbortSignal,
@@ -114,13 +115,13 @@ async function follow(
   try {
     const response = await request(`dead-letters?${selection}&dry=${run.isDryRun ? 1 : 0}`, { signal, body: { ends } })
     for await (const line of linesOf<DeadLetterLine>(response)) {
-      if ('problem' in line) throw new Refused(409, line.problem)
+      if ('problem' in line) throw new ResponseError(409, line.problem)
       run = { ...run, report: line }
       show(run)
     }
     show({ ...run, isRunning: false })
   } catch (error) {
-    show({ ...run, isRunning: false, problem: refusedBy(error) })
+    show({ ...run, isRunning: false, problem: requestErrorOf(error) })
   }
 }
 
@@ -133,18 +134,18 @@ interface ResultProps {
 
 function Result({ topic, run: { isDryRun, isRunning, report, problem }, send, stop }: ResultProps): VNode {
   const { letters = [], done = 0, total = 0, ends = [], isAll = false } = report ?? {}
-  const sent = letters.reduce((sum, { outcome, count }) => sum + (outcome === 'sent' ? count : 0), 0)
-  const jobs = counted(sent, 'job')
+  const sentCount = letters.reduce((sum, { outcome, count }) => sum + (outcome === 'sent' ? count : 0), 0)
+  const jobs = counted(sentCount, 'job')
   const summary = isDryRun ? `${jobs} would be sent.` : `${jobs} sent.`
-  const stopped = isDryRun ? 'The preview is incomplete.' : `At least ${jobs} sent. The redrive is unfinished.`
+  const stoppedText = isDryRun ? 'The preview is incomplete.' : `At least ${jobs} sent. The redrive is unfinished.`
   return html`
     <div class="panel plan" role="status">
-      <p>${isAll || isRunning ? summary : `${stopped} ${UNFINISHED}`}</p>
+      <p>${isAll || isRunning ? summary : `${stoppedText} ${UNFINISHED_HINT}`}</p>
       ${isRunning ? html`<progress value=${done / Math.max(1, total)} /> <button type="button" onClick=${stop}>Stop</button>` : null}
-      ${isDryRun && isAll && sent > 0 ? html`<button type="button" class="main" onClick=${() => send(ends)}>Send ${jobs}</button>` : null}
+      ${isDryRun && isAll && sentCount > 0 ? html`<button type="button" class="main" onClick=${() => send(ends)}>Send ${jobs}</button>` : null}
     </div>
     ${letters.length === 0 ? null : html`<${Counts} topic=${topic} letters=${letters} isDryRun=${isDryRun} />`}
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
   `
 }
 
@@ -161,11 +162,11 @@ function Counts(props: Pick<ResultProps, 'topic'> & Pick<DeadLetterReport, 'lett
       ${props.letters.map(({ topic, outcome, reason, count, example }) => {
         const result = outcome === 'sent' && props.isDryRun ? 'to be sent' : OUTCOMES[outcome]
         return html`<tr>
-          <th scope="row">${topic === null ? '–' : html`<a href=${addressOf('topics', topic)}>${topic}</a>`}</th>
-          <td class="number strong">${whole(count)}</td>
+          <th scope="row">${topic === null ? '–' : html`<a href=${pageUrl('topics', topic)}>${topic}</a>`}</th>
+          <td class="number strong">${formatInteger(count)}</td>
           <td>
             ${reason === null ? `${result} ·` : html`<span class="tag warn">${result}</span> ${reason}`}${' '}
-            <a href=${recordAddress(props.topic, example.partition, example.offset)}>Show a letter</a>
+            <a href=${recordUrl(props.topic, example.partition, example.offset)}>Show a letter</a>
           </td>
         </tr>`
       })}

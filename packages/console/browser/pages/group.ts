@@ -1,71 +1,73 @@
 // One consumer group: its lag and the cause, its partitions, its members and its membership events.
-
+import type { GroupEvent } from '@streambus/admin/lag'
 import type { VNode } from 'preact'
-import type { GroupEvent } from '../../src/broker-facts.ts'
+import { useState } from 'preact/hooks'
+import type { LagGraphs as Data } from '../../src/graphs.ts'
 import type { GroupPage as Page } from '../../src/groups.ts'
+import type { Points } from '../../src/ring.ts'
 import { usePolled } from '../broker.ts'
-import { counted, duration, moment, orUnknown, whole } from '../format.ts'
+import { MissingBrokers } from '../components.ts'
+import { counted, duration, formatCompact, formatInteger, formatTime, orUnknown } from '../format.ts'
+import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
-import { Spark, spanOf } from '../spark.ts'
-import { MissingBrokers } from '../status.ts'
-import { behindText, Why } from './group-table.ts'
-import { LagGraphs } from './lag-graphs.ts'
-import { MoveOffsets } from './move-offsets.ts'
+import { pageUrl, recordUrl } from '../route.ts'
+import { Sparkline, spanOf } from '../sparkline.ts'
+import { LagStatusTag, timeLagText } from './groups.ts'
+import { ResetOffsets } from './reset-offsets.ts'
 
-const LIVE_MS = 2_000
+const PAGE_POLL_MS = 2_000
 const EVENTS_SHOWN = 50
 
 export function GroupPage({ id }: { readonly id: string }): VNode {
-  const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, PAGE_POLL_MS)
   if (problem !== null) return html`<${NoGroup} id=${id} message=${problem.message} />`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   return html`
     <p class="trail"><a href="#/groups">Groups</a></p>
     <div class="head">
       <h1>${id}</h1>
-      <${Why} ...${data} />
+      <${LagStatusTag} ...${data} />
     </div>
     <${MissingBrokers} ids=${data.missingBrokers} />
     <${Summary} group=${data} />
     <${LagGraphs} id=${id} />
     <h2>Partitions</h2>
     <${Offsets} group=${data} />
-    <${Uncommitted} places=${data.uncommitted} />
+    <${Uncommitted} uncommitted=${data.uncommitted} />
     <h2>Members</h2>
     <${Consumers} group=${data} />
-    <${MoveOffsets} group=${data} />
+    <${ResetOffsets} group=${data} />
     <h2>Timeline</h2>
     <${Timeline} events=${data.events} />
   `
 }
 
-/** A share group has the same namespace, but a page of its own. */
+/** Shown when a group cannot be loaded. Links to the queue page if the id belongs to a share group. */
 function NoGroup({ id, message }: { readonly id: string; readonly message: string }): VNode {
-  const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS).data !== null
+  const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, PAGE_POLL_MS).data !== null
   if (!isQueue) return html`<h1>${id}</h1><p>${message} <a href="#/groups">All groups</a></p>`
-  return html`<h1>${id}</h1><p>This is a share group. <a href=${addressOf('queues', id)}>Show its queue</a></p>`
+  return html`<h1>${id}</h1><p>This is a share group. <a href=${pageUrl('queues', id)}>Show its queue</a></p>`
 }
 
 function Summary({ group }: { readonly group: Page }): VNode {
   const { reason, day, lag, state, members, protocol } = group
   const span = spanOf([day])
   const record = reason?.record ?? null
-  const next = record && recordAddress(record.topic, record.partition, record.offset)
+  const nextRecordUrl = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<div class="summary">
     <div>
-      <p class="value">${behindText(group)}</p>
+      <p class="value">${timeLagText(group)}</p>
       <p class="soft">${lag === null ? 'lag' : `lag, ${counted(lag, 'record')}`}</p>
     </div>
     <div>
-      <${Spark} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
+      <${Sparkline} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
       <p class="soft">${span.text}</p>
     </div>
     <div class="words">
       <p>${reason?.text ?? 'The group has no lag.'}</p>
       ${reason === null || reason.next === '' ? null : html`<p class="next">${reason.next}</p>`}
       ${reason?.kind === 'waiting' ? html`<p><a href="#/transactions">Show transactions</a></p>` : null}
-      ${next === null ? null : html`<p><a href=${next}>Show the next record</a></p>`}
+      ${nextRecordUrl === null ? null : html`<p><a href=${nextRecordUrl}>Show the next record</a></p>`}
       <p class="soft">${state}, ${counted(members, 'member')}${protocol === '' ? '' : `, assignor ${protocol}`}</p>
     </div>
   </div>`
@@ -89,14 +91,14 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
       ${offsets.map(({ topic, partition, committed, committedMs, lag, lagSeconds, consumer, lost }) => {
         return html`<tr key=${`${topic} ${partition}`}>
           <th scope="row">${topic} <span class="soft">${partition}</span></th>
-          <td class="number strong">${behindText({ lag, lagSeconds })}</td>
+          <td class="number strong">${timeLagText({ lag, lagSeconds })}</td>
           <td class="number">
-            ${orUnknown(lag)}${lost ? html` <span class="tag bad">${whole(lost)} deleted unread</span>` : null}
+            ${orUnknown(lag)}${lost ? html` <span class="tag bad">${formatInteger(lost)} deleted unread</span>` : null}
           </td>
           <td class="number wide">
-            ${lag === 0 ? whole(committed) : html`<a href=${recordAddress(topic, partition, committed)}>${whole(committed)}</a>`}
+            ${lag === 0 ? formatInteger(committed) : html`<a href=${recordUrl(topic, partition, committed)}>${formatInteger(committed)}</a>`}
           </td>
-          <td class="number wide">${moment(committedMs, nowMs)}</td>
+          <td class="number wide">${formatTime(committedMs, nowMs)}</td>
           <td class="wide">${consumer ?? html`<span class="soft">unassigned</span>`}</td>
         </tr>`
       })}
@@ -104,9 +106,9 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
   </table>`
 }
 
-function Uncommitted({ places }: { readonly places: Page['uncommitted'] }): VNode | null {
-  if (places.length === 0) return null
-  const names = places.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
+function Uncommitted({ uncommitted }: { readonly uncommitted: Page['uncommitted'] }): VNode | null {
+  if (uncommitted.length === 0) return null
+  const names = uncommitted.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
   return html`<p class="soft">Assigned without a committed offset, so not included in the lag: ${names.join('; ')}.</p>`
 }
 
@@ -126,7 +128,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
           <th scope="row" title=${id}>${client}</th>
           <td>${host}</td>
           <td>${partitions.length === 0 ? html`<span class="soft">none</span>` : null}
-            ${partitions.map(of => html`<span class="share"><a href=${addressOf('topics', of.topic)}>${of.topic}</a> ${of.partitions.join(', ')}</span>`)}
+            ${partitions.map(each => html`<span class="share"><a href=${pageUrl('topics', each.topic)}>${each.topic}</a> ${each.partitions.join(', ')}</span>`)}
           </td>
         </tr>`
       })}
@@ -135,11 +137,11 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
 }
 
 function Timeline({ events }: { readonly events: Page['events'] }): VNode {
-  const newest = events[0]
-  if (newest === undefined) return html`<p class="empty">No events are recorded.</p>`
+  const newestEvent = events[0]
+  if (newestEvent === undefined) return html`<p class="empty">No events are recorded.</p>`
   return html`<ol class="timeline">
     ${events.slice(0, EVENTS_SHOWN).map(event => {
-      return html`<li key=${event.id}><time>${moment(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
+      return html`<li key=${event.id}><time>${formatTime(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
     })}
   </ol>`
 }
@@ -157,4 +159,35 @@ function textOf(event: GroupEvent): VNode {
   }
   if (event.kind === 'rebalance-ended') return html`Rebalance completed in ${duration(event.durationMs)}`
   return html`<b>${event.clientId}</b> ${MEMBER_TEXTS[event.kind]}`
+}
+
+const GRAPH_POLL_MS = 30_000
+
+export function LagGraphs({ id }: { readonly id: string }): VNode {
+  const [hours, setHours] = useState(1)
+  const { data, problem } = usePolled<Data>(`group-graphs?id=${encodeURIComponent(id)}&hours=${hours}`, GRAPH_POLL_MS)
+  return html`<section aria-label="Lag history">
+    <div class="head">
+      <h2>Lag history</h2>
+      <${TimeRange} hours=${hours} onChange=${setHours} />
+    </div>
+    ${problem === null ? null : html`<p class="note">${problem.message}</p>`}
+    <${NotStored} hours=${hours} isStored=${data?.isStored} />
+    ${data === null ? null : graphsOf(data)}
+  </section>`
+}
+
+function graphsOf({ lagSeconds, lag }: Data): VNode {
+  const graphs = [
+    tile('Lag in seconds', lagSeconds, seconds => duration(seconds * 1000)),
+    tile('Lag in records', lag, formatCompact)
+  ].filter(graph => graph !== null)
+  if (graphs.length === 0) return html`<p class="empty">Not enough samples yet. Lag is sampled once a minute.</p>`
+  return html`<div class="tiles halves">${graphs}</div>`
+}
+
+function tile(title: string, points: Points, format: (value: number) => string): VNode | null {
+  if (points.values.filter(value => value !== null).length < 2) return null
+  const lines = [{ label: title, color: '--in', points }]
+  return html`<article class="tile" key=${title}><${Graph} title=${title} lines=${lines} format=${format} /></article>`
 }

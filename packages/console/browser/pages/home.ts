@@ -1,5 +1,4 @@
 // The home page: current problems, traffic, and the groups with the highest lag.
-
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Totals } from '../../src/broker-facts.ts'
@@ -8,24 +7,23 @@ import type { Graphs } from '../../src/graphs.ts'
 import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
 import type { Points } from '../../src/ring.ts'
-import { absence, usePolled } from '../broker.ts'
-import { bytes, counted, duration, short, whole } from '../format.ts'
-import { Graph } from '../graph.ts'
+import { unavailableReason, usePolled } from '../broker.ts'
+import { MissingBrokers, Pending } from '../components.ts'
+import { bytes, counted, duration, formatCompact, formatInteger } from '../format.ts'
+import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { type Children, html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { NotStored, TimeRange } from '../time-range.ts'
-import { behindText, GroupTable } from './group-table.ts'
+import { pageUrl, recordUrl } from '../route.ts'
+import { GroupTable, timeLagText } from './groups.ts'
 
-const LIVE_MS = 2_000
-const GRAPHS_MS = 10_000
-/** Powers of two, because sizes are counted in them. */
+const PAGE_POLL_MS = 2_000
+const GRAPH_POLL_MS = 10_000
+/** Grid intervals are powers of two, because sizes are shown in binary units. */
 const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export function HomePage(): VNode {
-  const { data: home, problem } = usePolled<Home>('home', LIVE_MS)
+  const { data: home, problem } = usePolled<Home>('home', PAGE_POLL_MS)
   const [hours, setHours] = useState(1)
-  const { data: graphs } = usePolled<Graphs>(`graphs?hours=${hours}`, GRAPHS_MS)
+  const { data: graphs } = usePolled<Graphs>(`graphs?hours=${hours}`, GRAPH_POLL_MS)
   const rates = useRates(home)
   if (home === null) return html`<${Pending} problem=${problem} />`
   const isPartial = home.missingBrokers.length > 0
@@ -63,51 +61,51 @@ function About({ home: { broker, counts } }: { readonly home: Home }): VNode {
 
 function Findings({ home }: { readonly home: Home }): VNode {
   const { findings } = home
-  const isAway = absence.value !== null
-  if (findings.length === 0 && !isAway) return html`<${Calm} home=${home} />`
+  const isUnavailable = unavailableReason.value !== null
+  if (findings.length === 0 && !isUnavailable) return html`<${NoFindings} home=${home} />`
   const count = `${counted(findings.length, 'problem')} ${findings.length === 1 ? 'needs' : 'need'} attention`
-  const title = isAway ? 'The broker is unavailable' : count
-  const isBad = isAway || findings.some(({ severity }) => severity === 'error')
+  const title = isUnavailable ? 'The broker is unavailable' : count
+  const isBad = isUnavailable || findings.some(({ severity }) => severity === 'error')
   return html`<section aria-live="polite">
     <h1 class=${isBad ? 'bad' : 'warn'}>${title}</h1>
-    ${isAway ? html`<p class="soft">Showing its last response.</p>` : null}
+    ${isUnavailable ? html`<p class="soft">Showing its last response.</p>` : null}
     <ul class="findings">
-      ${findings.map(finding => html`<${Item} key=${finding.title} finding=${finding} />`)}
+      ${findings.map(finding => html`<${FindingItem} key=${finding.title} finding=${finding} />`)}
     </ul>
   </section>`
 }
 
 /** There are no findings, but groups may still lag. */
-function Calm({ home: { counts, groups } }: { readonly home: Home }): VNode {
+function NoFindings({ home: { counts, groups } }: { readonly home: Home }): VNode {
   if (counts.topics === 0) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
       <p>There are no topics yet. Create one on the <a href="#/topics">Topics</a> page.</p>
     </section>`
   }
-  const furthest = groups.find(({ lagSeconds }) => lagSeconds !== null)
-  if (counts.behind === 0 || furthest === undefined) {
+  const slowestGroup = groups.find(({ lagSeconds }) => lagSeconds !== null)
+  if (counts.behind === 0 || slowestGroup === undefined) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
       <p>All health checks pass, and no group is lagging.</p>
     </section>`
   }
-  const { id, reason } = furthest
+  const { id, reason } = slowestGroup
   return html`<section class="well" aria-live="polite">
-    <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${whole(counts.behind)} groups are lagging`}</h1>
+    <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${formatInteger(counts.behind)} groups are lagging`}</h1>
     <p>
-      All health checks pass. <a href=${addressOf('groups', id)}>${id}</a> has the highest lag,${' '}
-      ${behindText(furthest)}${reason === null ? '' : `: ${reason.label}`}.
+      All health checks pass. <a href=${pageUrl('groups', id)}>${id}</a> has the highest lag,${' '}
+      ${timeLagText(slowestGroup)}${reason === null ? '' : `: ${reason.label}`}.
     </p>
   </section>`
 }
 
-function Item({ finding: { severity, title, text, next, page, record } }: { readonly finding: Finding }): VNode {
-  const look = record && recordAddress(record.topic, record.partition, record.offset)
+function FindingItem({ finding: { severity, title, text, next, page, record } }: { readonly finding: Finding }): VNode {
+  const link = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<li class=${severity}>
     <h3>${page === null ? title : html`<a href=${page}>${title}</a>`}</h3>
     <p>${text}</p>
-    ${next === '' ? null : html`<p class="next">${next}${look && html` <a href=${look}>Show the record</a>`}</p>`}
+    ${next === '' ? null : html`<p class="next">${next}${link && html` <a href=${link}>Show the record</a>`}</p>`}
   </li>`
 }
 
@@ -118,42 +116,42 @@ interface TilesProps {
 }
 
 function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
-  const none: Points = { times: [], values: [] }
-  const of = (name: SeriesName): Points => graphs?.[name] ?? none
-  const last = (name: SeriesName): number | null => of(name).values.findLast(value => value !== null) ?? null
+  const noPoints: Points = { times: [], values: [] }
+  const series = (name: SeriesName): Points => graphs?.[name] ?? noPoints
+  const lastValue = (name: SeriesName): number | null => series(name).values.findLast(value => value !== null) ?? null
   const seconds = (value: number): string => duration(value * 1000)
-  const rate = (value: number): string => `${short(value)}/s`
+  const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
   const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
-  const used = home.disks.reduce((sum, each) => sum + each.used, 0)
-  const full = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
-  const free =
-    disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${full}; `
+  const usage = home.disks.reduce((sum, each) => sum + each.used, 0)
+  const fullInText = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
+  const freeText =
+    disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${fullInText}; `
   const atLeast = home.missingBrokers.length > 0 ? '≥ ' : ''
-  const unmeasured = home.hasMetrics ? '…' : 'unknown'
-  const produce = last('produceP99')
+  const placeholder = home.hasMetrics ? '…' : 'unknown'
+  const produceP99 = lastValue('produceP99')
   return [
     html`<${Tile}
-      title="Records" value=${rates === null ? unmeasured : atLeast + rate(rates.recordsIn)}
+      title="Records" value=${rates === null ? placeholder : atLeast + rate(rates.recordsIn)}
       text=${rates === null ? '' : `produced, ${bytes(rates.bytesIn)}/s; ${rate(rates.recordsOut)} consumed`}
       lines=${[
-        { label: 'produced', color: '--in', points: of('recordsIn') },
-        { label: 'consumed', color: '--out', points: of('recordsOut') }
+        { label: 'produced', color: '--in', points: series('recordsIn') },
+        { label: 'consumed', color: '--out', points: series('recordsOut') }
       ]}
       format=${rate}
     />`,
     html`<${Tile}
-      title="Latency" value=${produce === null ? '–' : seconds(produce)}
-      text=${produce === null ? 'no recent produce requests' : 'produce p99'}
+      title="Latency" value=${produceP99 === null ? '–' : seconds(produceP99)}
+      text=${produceP99 === null ? 'no recent produce requests' : 'produce p99'}
       lines=${[
-        { label: 'produce p99', color: '--in', points: of('produceP99') },
-        { label: 'fetch p99', color: '--out', points: of('fetchP99') }
+        { label: 'produce p99', color: '--in', points: series('produceP99') },
+        { label: 'fetch p99', color: '--out', points: series('fetchP99') }
       ]}
       format=${seconds}
     />`,
     html`<${Tile}
-      title="Disk" value=${atLeast + bytes(used)} text=${[free, html`<a href="#/topics?sort=size">by topic</a>`]}
-      lines=${[{ label: 'used', color: '--in', points: of('diskUsed') }]}
+      title="Disk" value=${atLeast + bytes(usage)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
+      lines=${[{ label: 'used', color: '--in', points: series('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`
   ]
@@ -178,21 +176,21 @@ function Tile({ title, value, text, lines, format, steps }: TileProps): VNode {
   </article>`
 }
 
-/** Per second, between the last two responses. */
+/** Rates per second, computed from the last two responses. */
 function useRates(home: Home | null): Totals | null {
-  const last = useRef<Home | null>(null)
+  const lastResponse = useRef<Home | null>(null)
   const rates = useRef<Totals | null>(null)
-  const before = last.current
+  const before = lastResponse.current
   if (home !== null && home !== before) {
-    last.current = home
+    lastResponse.current = home
     // Totals over different sets of brokers cannot be compared.
     const isComparable = home.hasMetrics && before?.missingBrokers.join() === home.missingBrokers.join()
-    rates.current = before !== null && isComparable ? between(before, home) : null
+    rates.current = before !== null && isComparable ? ratesBetween(before, home) : null
   }
   return rates.current
 }
 
-function between(before: Home, now: Home): Totals {
+function ratesBetween(before: Home, now: Home): Totals {
   const seconds = Math.max(0.001, (now.nowMs - before.nowMs) / 1000)
   // A restart resets the counters.
   const rate = (name: keyof Totals): number => Math.max(0, now.totals[name] - before.totals[name]) / seconds

@@ -1,21 +1,18 @@
 // One job queue: its jobs by state, its retries and dead letters, its partitions, workers and settings.
-
 import type { VNode } from 'preact'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
-import { meaningOf, orUnknown, whole } from '../format.ts'
+import { subcommand } from '../command.ts'
+import { Command, Fact, MissingBrokers } from '../components.ts'
+import { formatInteger, orUnknown, readableConfigValue } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
-import { subcommand } from '../shell.ts'
-import { MissingBrokers } from '../status.ts'
-import { Command } from './command-line.ts'
-import { Fact } from './fact.ts'
+import { pageUrl, recordUrl } from '../route.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
-const LIVE_MS = 2_000
+const POLL_MS = 2_000
 
 export function QueuePage({ id }: { readonly id: string }): VNode {
-  const { data, problem } = usePolled<Page>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`queue?id=${encodeURIComponent(id)}`, POLL_MS)
   if (problem !== null) return html`<h1>${id}</h1><p>${problem.message} <a href="#/queues">All queues</a></p>`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   const { status } = data
@@ -74,7 +71,7 @@ function DeadLetters({ deadLetterTopic: topic, settings }: Page): VNode | null {
   if (topic === null) {
     return html`<p>The queue has no dead-letter topic, so failed jobs are discarded. To keep them, set <code>errors.deadletterqueue.topic.name</code>.</p>`
   }
-  return html`<p>Inspect and redrive dead letters in topic <a href=${addressOf('topics', topic)}>${topic}</a>.</p>`
+  return html`<p>Inspect and redrive dead letters in topic <a href=${pageUrl('topics', topic)}>${topic}</a>.</p>`
 }
 
 function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
@@ -92,14 +89,14 @@ function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
     <tbody>
       ${partitions.map(each => {
         const { topic, partition, startOffset: start, backlog } = each
-        const first =
+        const startOffsetCell =
           start === null || backlog === 0
             ? orUnknown(start)
-            : html`<a href=${recordAddress(topic, partition, start)}>${whole(start)}</a>`
+            : html`<a href=${recordUrl(topic, partition, start)}>${formatInteger(start)}</a>`
         return html`<tr key=${`${topic} ${partition}`}>
-          <th scope="row"><a href=${addressOf('topics', topic)}>${topic}</a> <span class="soft">${partition}</span></th>
+          <th scope="row"><a href=${pageUrl('topics', topic)}>${topic}</a> <span class="soft">${partition}</span></th>
           <${JobCells} ...${each} />
-          <td class="number wide">${first}</td>
+          <td class="number wide">${startOffsetCell}</td>
         </tr>`
       })}
     </tbody>
@@ -121,7 +118,7 @@ function Workers({ workers }: Page): VNode {
         ({ memberId, clientId, clientHost, topics }) => html`<tr key=${memberId}>
           <th scope="row" title=${memberId}>${clientId}</th>
           <td>${clientHost.replace(/^\//, '')}</td>
-          <td>${topics.map(topic => html`<span class="share"><a href=${addressOf('topics', topic)}>${topic}</a></span>`)}</td>
+          <td>${topics.map(topic => html`<span class="share"><a href=${pageUrl('topics', topic)}>${topic}</a></span>`)}</td>
         </tr>`
       )}
     </tbody>
@@ -129,14 +126,14 @@ function Workers({ workers }: Page): VNode {
 }
 
 function noteOf({ name, value, isOwn }: NonNullable<Page['settings']>[number]): string {
-  return [meaningOf(name, value), isOwn ? null : 'default'].filter(Boolean).join(', ')
+  return [readableConfigValue(name, value), isOwn ? null : 'default'].filter(Boolean).join(', ')
 }
 
 /** Overrides come first. */
 function Settings({ id, settings }: Page): VNode {
   if (settings === null)
     return html`<p class="empty">The ACLs do not allow you to describe the settings of this group.</p>`
-  const change = `streambus ${subcommand('config set', ['group', id, 'NAME=VALUE'])}`
+  const command = `streambus ${subcommand('config set', ['group', id, 'NAME=VALUE'])}`
   return html`<table class="settings">
       <thead>
         <tr>
@@ -158,5 +155,5 @@ function Settings({ id, settings }: Page): VNode {
           )}
       </tbody>
     </table>
-    <${Command} label="Change a setting:" text=${change} />`
+    <${Command} label="Change a setting:" text=${command} />`
 }

@@ -1,17 +1,24 @@
 // The records page of a topic: browse, search and live tail.
+
+import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Fate, PartitionProblem, ShownRecord } from '../../src/records/shown.ts'
-import { Refusal } from '../access.ts'
+import type { PartitionProblem, RecordJson, TransactionStatus } from '../../src/records/record-json.ts'
 import { consumeCommand } from '../command.ts'
-import { counted, moment, whole } from '../format.ts'
+import { Command, ErrorNotice } from '../components.ts'
+import { counted, formatInteger, formatTime } from '../format.ts'
 import { html } from '../html.ts'
-import { isNarrow } from '../narrow.ts'
-import { type Streaming, useRecords } from '../record-stream.ts'
+import { type StreamHandle, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
-import { Choice, queryOf } from './choice.ts'
-import { Command } from './command-line.ts'
 import { FieldText, RecordDetails } from './record.ts'
+import { queryOf, RecordFilter } from './record-filter.ts'
+
+/** The phone breakpoint of the style sheets, below which tables have fewer columns. */
+const phoneQuery = matchMedia('(max-width: 700px)')
+
+const isNarrow = signal(phoneQuery.matches)
+
+phoneQuery.addEventListener('change', () => void (isNarrow.value = phoneQuery.matches))
 
 const STARTS = [
   ['', 'Newest first'],
@@ -28,17 +35,17 @@ interface RecordsProps {
 }
 
 export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
-  const address = route.value.query
-  const query = queryOf(topic, address)
+  const pageQuery = route.value.query
+  const query = queryOf(topic, pageQuery)
   const stream = useRecords(query)
   return html`
-    <${Choice} partitions=${partitions} starts=${STARTS} hasKinds />
+    <${RecordFilter} partitions=${partitions} starts=${STARTS} hasKinds />
     <${Status} stream=${stream} />
     <${Problems} stream=${stream} />
-    <${Refusal} problem=${stream.problem} />
+    <${ErrorNotice} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
-      stream.rest !== null && !stream.isRunning && address.get('from') !== 'live'
+      stream.rest !== null && !stream.isRunning && pageQuery.get('from') !== 'live'
         ? html`<p class="more"><button type="button" onClick=${stream.resume}>Continue</button></p>`
         : null
     }
@@ -46,27 +53,29 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   `
 }
 
-function Status({ stream }: { readonly stream: Streaming }): VNode {
+function Status({ stream }: { readonly stream: StreamHandle }): VNode {
   const { records, done, total, skipped, isRunning, rest, stop } = stream
   const isLive = route.value.query.get('from') === 'live'
-  const share = total === 0 ? 1 : done / total
-  const found = counted(records.length, 'record')
-  const more = skipped > 0 ? `, and ${whole(skipped)} skipped because they arrived too fast` : ''
+  const fraction = total === 0 ? 1 : done / total
+  const countText = counted(records.length, 'record')
+  const suffix = skipped > 0 ? `, and ${formatInteger(skipped)} skipped because they arrived too fast` : ''
   const isSearch = (route.value.query.get('find') ?? '') !== ''
-  const scanned = isSearch ? `, ${Math.floor(share * 100)} % of ${whole(total)} scanned` : ` of ${whole(total)}`
+  const scannedText = isSearch
+    ? `, ${Math.floor(fraction * 100)} % of ${formatInteger(total)} scanned`
+    : ` of ${formatInteger(total)}`
   return html`<div class="standing" role="status">
     ${
       isLive
-        ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${found}${more}</span>`
-        : html`<span>${found}${rest === null ? '' : scanned}</span>`
+        ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${countText}${suffix}</span>`
+        : html`<span>${countText}${rest === null ? '' : scannedText}</span>`
     }
-    ${isRunning && !isLive ? html`<progress value=${share} aria-label="Scanned" />` : null}
+    ${isRunning && !isLive ? html`<progress value=${fraction} aria-label="Scanned" />` : null}
     ${isRunning ? html`<button type="button" onClick=${stop}>Stop</button>` : null}
   </div>`
 }
 
-function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
-  const named = (group: readonly PartitionProblem[]): string =>
+function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: StreamHandle }): VNode | null {
+  const subjectOf = (group: readonly PartitionProblem[]): string =>
     group.length === 1
       ? `Partition ${group[0]?.partition} is`
       : `Partitions ${group.map(each => each.partition).join(', ')} are each`
@@ -74,7 +83,7 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
   const sentences = [
     ...Array.from(
       Map.groupBy(unavailable, ({ reason }) => reason),
-      ([reason, group]) => `${named(group)} unavailable: ${reason}.`
+      ([reason, group]) => `${subjectOf(group)} unavailable: ${reason}.`
     ),
     ...undecodable.map(({ partition, reason }) => `In partition ${partition}, ${reason}.`),
     ...(schemaProblem === undefined ? [] : [`Records with a schema are shown as bytes: ${schemaProblem}.`])
@@ -83,13 +92,13 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
   return html`<p class="notice partial" role="alert"><b>These results are incomplete.</b> ${sentences.join(' ')}</p>`
 }
 
-function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: Streaming }): VNode | null {
-  const [open, setOpen] = useState(route.value.query.get('open') ?? '')
+function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: StreamHandle }): VNode | null {
+  const [expandedId, setExpandedId] = useState(route.value.query.get('open') ?? '')
   const { records, isRunning, rest, problem } = stream
   if (records.length === 0) {
     if (problem !== null) return null
-    const none = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
-    return html`<p class="empty">${isRunning ? 'Nothing so far…' : none}</p>`
+    const emptyText = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
+    return html`<p class="empty">${isRunning ? 'Nothing so far…' : emptyText}</p>`
   }
   return html`<table class="records">
     <thead>
@@ -104,8 +113,8 @@ function RecordTable({ topic, stream }: { readonly topic: string; readonly strea
     <tbody>
       ${records.map(record => {
         const id = `${record.partition}@${record.offset}`
-        const isOpen = id === open
-        const toggle = (): void => setOpen(isOpen ? '' : id)
+        const isOpen = id === expandedId
+        const toggle = (): void => setExpandedId(isOpen ? '' : id)
         return html`<${Row} key=${id} topic=${topic} record=${record} isOpen=${isOpen} toggle=${toggle} />`
       })}
     </tbody>
@@ -114,20 +123,20 @@ function RecordTable({ topic, stream }: { readonly topic: string; readonly strea
 
 interface RowProps {
   readonly topic: string
-  readonly record: ShownRecord
+  readonly record: RecordJson
   readonly isOpen: boolean
   readonly toggle: () => void
 }
 
 /** Why read_committed consumers do not see a record. */
-const FATES: Record<Fate, readonly [label: string, kind: string, title: string]> = {
+const TRANSACTION_TAGS: Record<TransactionStatus, readonly [label: string, kind: string, title: string]> = {
   open: ['open', 'warn', 'Its transaction is open: read_committed consumers wait until it ends.'],
   aborted: ['aborted', 'bad', 'Its transaction was aborted: read_committed consumers never see it.'],
   marker: ['marker', 'calm', 'A control record that commits or aborts a transaction. Consumers do not receive it.']
 }
 
-function FateTag({ fate }: { readonly fate: Fate }): VNode {
-  const [label, kind, title] = FATES[fate]
+function TxnTag({ fate }: { readonly fate: TransactionStatus }): VNode {
+  const [label, kind, title] = TRANSACTION_TAGS[fate]
   return html`<span class=${`tag ${kind}`} title=${title}>${label}</span> `
 }
 
@@ -139,13 +148,13 @@ function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
     <tr class=${isOpen ? 'open' : ''} onClick=${toggle}>
       <td>
         <button type="button" class="plain" aria-expanded=${isOpen}>
-          ${timeMs < 0 ? '–' : moment(timeMs, Date.now())}
+          ${timeMs < 0 ? '–' : formatTime(timeMs, Date.now())}
         </button>
       </td>
       <td class="number wide">${partition}</td>
-      <td class="number wide">${whole(offset)}</td>
+      <td class="number wide">${formatInteger(offset)}</td>
       <td class="key"><${FieldText} field=${key} /></td>
-      <td class="line">${fate === null ? null : html`<${FateTag} fate=${fate} />`}<${FieldText} field=${value} /></td>
+      <td class="line">${fate === null ? null : html`<${TxnTag} fate=${fate} />`}<${FieldText} field=${value} /></td>
     </tr>
     ${isOpen ? html`<tr><td colspan=${columns} class="details"><${RecordDetails} topic=${topic} record=${record} /></td></tr>` : null}
   `

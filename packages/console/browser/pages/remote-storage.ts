@@ -1,10 +1,9 @@
-// The Cluster page's section on the object store: the last cut, the upload lag and each broker's requests.
-
+// The Cluster page's section on the object store: the last backup, the upload lag and each broker's requests.
 import type { VNode } from 'preact'
-import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/remote-facts.ts'
-import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
+import type { RemoteBrokerFacts, RemoteFacts, UploadLag } from '../../src/broker-facts.ts'
+import { Fact } from '../components.ts'
+import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { Fact } from './fact.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete']
 const STATE_KINDS: Readonly<Record<string, string>> = { usable: 'good', checking: 'calm', 'no response': 'warn' }
@@ -22,7 +21,7 @@ export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
     <h2>Object store</h2>
     ${url === null ? null : html`<p><code>${url}</code></p>`}
     <dl class="facts">
-      <${Fact} name="Last restorable cut" value=${cutText(backup)} isBad=${backup.isOverdue} />
+      <${Fact} name="Last restorable cut" value=${backupAgeText(backup)} isBad=${backup.isOverdue} />
       <${Fact} name="Upload lag" value=${lagText(uploadLag)} />
       <${Fact} name="Tiered data" value=${`${bytes(sizeBytes)} in ${counted(segments, 'segment')}`} />
       ${originSegments === 0 ? null : html`<${Fact} name="Left to copy" value=${counted(originSegments, 'segment')} />`}
@@ -46,21 +45,23 @@ export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
   `
 }
 
-export function lagText(lag: UploadLagFacts | null): string {
+export function lagText(lag: UploadLag | null): string {
   if (lag === null) return 'unknown'
   return lag.bytes === 0 ? 'none' : `${bytes(lag.bytes)}, ${duration(lag.ms)}`
 }
 
-function cutText({ intervalMs, ageMs }: RemoteFacts['backup']): string {
+function backupAgeText({ intervalMs, ageMs }: RemoteFacts['backup']): string {
   const age = ageMs === null ? 'none' : `${duration(ageMs)} ago`
   return intervalMs === 0 ? `${age} (backup is off)` : age
 }
 
 function Broker({ id, broker }: { readonly id: number; readonly broker: RemoteBrokerFacts | undefined }): VNode {
   const state = broker?.state ?? 'no response'
-  const sum = (name: 'count' | 'failed', only?: string): string => {
-    const requests = broker?.requests.filter(({ operation }) => only === undefined || operation === only)
-    return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, whole)
+  const sum = (name: 'count' | 'failed', operationFilter?: string): string => {
+    const requests = broker?.requests.filter(
+      ({ operation }) => operationFilter === undefined || operation === operationFilter
+    )
+    return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, formatInteger)
   }
   return html`<tr>
     <th scope="row">${id}</th>

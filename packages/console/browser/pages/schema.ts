@@ -2,24 +2,24 @@
 
 import type { VNode } from 'preact'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { deleteSchema, registerSchema, setCompatibility } from '../admin/schema-tasks.ts'
 import { usePolled } from '../broker.ts'
-import { counted, moment } from '../format.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { deleteSchema, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
+import { counted, formatTime } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, amend, route } from '../route.ts'
+import { pageUrl, route, updateQuery } from '../route.ts'
 import { sideBySide } from '../side-by-side.ts'
 import { kindName } from './schemas.ts'
 
-const LIVE_MS = 10_000
+const POLL_MS = 10_000
 
 export function SchemaPage({ name }: { readonly name: string }): VNode {
-  const chosen = new URLSearchParams({ name })
+  const query = new URLSearchParams({ name })
   for (const key of ['old', 'fresh']) {
     const version = route.value.query.get(key)
-    if (version !== null) chosen.set(key, version)
+    if (version !== null) query.set(key, version)
   }
-  const { data, problem } = usePolled<SubjectPage>(`subject?${chosen}`, LIVE_MS)
+  const { data, problem } = usePolled<SubjectPage>(`subject?${query}`, POLL_MS)
   if (problem !== null) return html`<h1>${name}</h1><p>${problem.message} <a href="#/schemas">All schemas</a></p>`
   if (data === null) return html`<h1>${name}</h1><p class="soft">Loading…</p>`
   const { type, versions, level, topic, old, fresh, usedBy } = data
@@ -35,9 +35,9 @@ export function SchemaPage({ name }: { readonly name: string }): VNode {
         <${TaskButton} label="Delete" kind="quiet danger" task=${() => deleteSchema(data)} />
       </div>
     </div>
-    ${topic === null ? null : html`<p>Topic: <a href=${addressOf('topics', topic)}>${topic}</a></p>`}
+    ${topic === null ? null : html`<p>Topic: <a href=${pageUrl('topics', topic)}>${topic}</a></p>`}
     ${old === null ? null : html`<${Compatibility} page=${data} />`}
-    <${Texts} page=${data} />
+    <${SchemaDiff} page=${data} />
     <${Versions} title="References" versions=${fresh.references} />
     <${Versions} title="Referenced by" versions=${usedBy} />
   `
@@ -45,34 +45,34 @@ export function SchemaPage({ name }: { readonly name: string }): VNode {
 
 function Compatibility({ page: { old, fresh, backward, forward } }: { readonly page: SubjectPage }): VNode {
   const [newer, older] = (old?.version ?? 0) > fresh.version ? [old, fresh] : [fresh, old]
-  const [ofNewer, ofOlder] = newer === fresh ? [backward, forward] : [forward, backward]
+  const [newerReaderErrors, olderReaderErrors] = newer === fresh ? [backward, forward] : [forward, backward]
   return html`<ul class="findings">
-    <${Reading} reader=${newer?.version} writer=${older?.version} reasons=${ofNewer} />
-    <${Reading} reader=${older?.version} writer=${newer?.version} reasons=${ofOlder} />
+    <${CompatibilityResult} reader=${newer?.version} writer=${older?.version} reasons=${newerReaderErrors} />
+    <${CompatibilityResult} reader=${older?.version} writer=${newer?.version} reasons=${olderReaderErrors} />
   </ul>`
 }
 
-interface ReadingProps {
+interface CompatibilityResultProps {
   readonly reader: number
   readonly writer: number
   readonly reasons: readonly string[]
 }
 
-function Reading({ reader, writer, reasons }: ReadingProps): VNode {
-  const isWell = reasons.length === 0
-  return html`<li class=${isWell ? 'fine' : 'warning'}>
-    <h3>Consumers with version ${reader} ${isWell ? 'can read' : 'may fail to read'} records of version ${writer}</h3>
+function CompatibilityResult({ reader, writer, reasons }: CompatibilityResultProps): VNode {
+  const canRead = reasons.length === 0
+  return html`<li class=${canRead ? 'fine' : 'warning'}>
+    <h3>Consumers with version ${reader} ${canRead ? 'can read' : 'may fail to read'} records of version ${writer}</h3>
     ${reasons.map(reason => html`<p key=${reason}>${reason}</p>`)}
   </li>`
 }
 
-function Texts({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }): VNode {
+function SchemaDiff({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }): VNode {
   const rows = sideBySide(old === null ? [] : linesOf(old), linesOf(fresh))
   return html`<table class="versions">
     <thead>
       <tr>
-        ${old === null ? null : html`<th scope="col"><${Choice} side="old" version=${old} numbers=${numbers} /></th>`}
-        <th scope="col"><${Choice} side="fresh" version=${fresh} numbers=${numbers} /></th>
+        ${old === null ? null : html`<th scope="col"><${VersionSelect} side="old" version=${old} numbers=${numbers} /></th>`}
+        <th scope="col"><${VersionSelect} side="fresh" version=${fresh} numbers=${numbers} /></th>
       </tr>
     </thead>
     <tbody>
@@ -87,20 +87,20 @@ function Texts({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }
   </table>`
 }
 
-interface ChoiceProps {
+interface VersionSelectProps {
   readonly side: 'old' | 'fresh'
   readonly version: SchemaVersionFacts
   readonly numbers: readonly number[]
 }
 
-function Choice({ side, version: { version, id, timestampMs }, numbers }: ChoiceProps): VNode {
-  const onChange = (event: Event): void => amend({ [side]: (event.currentTarget as HTMLSelectElement).value })
+function VersionSelect({ side, version: { version, id, timestampMs }, numbers }: VersionSelectProps): VNode {
+  const onChange = (event: Event): void => updateQuery({ [side]: (event.currentTarget as HTMLSelectElement).value })
   const label = side === 'old' ? 'Version on the left' : 'Version on the right'
   return html`
     <select class="quiet" aria-label=${label} value=${version} onChange=${onChange}>
       ${numbers.map(number => html`<option key=${number} value=${number}>Version ${number}</option>`)}
     </select>
-    ${' '}id ${id}, ${moment(timestampMs, Date.now())}
+    ${' '}id ${id}, ${formatTime(timestampMs, Date.now())}
   `
 }
 
@@ -109,9 +109,9 @@ function Versions({ title, versions }: VersionsProps): VNode | null {
   return html`<h2>${title}</h2>
     <ul class="timeline">
       ${versions.map(({ subject, version, name }) => {
-        const address = `${addressOf('schemas', subject)}?fresh=${version}`
+        const url = `${pageUrl('schemas', subject)}?fresh=${version}`
         return html`<li key=${`${subject} ${version}`}>
-          <a href=${address}>${subject}</a> version ${version}${name === undefined ? '' : `, as ${name}`}
+          <a href=${url}>${subject}</a> version ${version}${name === undefined ? '' : `, as ${name}`}
         </li>`
       })}
     </ul>`
@@ -132,7 +132,7 @@ function linesOf({ schema, schemaType }: SchemaVersionFacts): string[] {
   }
 }
 
-/** A 64-bit default would be rounded. Older browsers give no source text. */
+/** A JSON reviver that keeps 64-bit defaults from being rounded, if the browser provides the source text. */
 function keepDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value !== 'number' || context?.source === undefined) return value
   return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(context.source)

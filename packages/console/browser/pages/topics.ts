@@ -1,25 +1,23 @@
 // All topics with their produce rate, size and consumer groups.
-
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { createTopic } from '../admin/topic-tasks.ts'
 import { usePolled } from '../broker.ts'
-import { bytes, partialSum, short, whole } from '../format.ts'
+import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { createTopic } from '../dialogs/topic-tasks.ts'
+import { bytes, formatCompact, formatInteger, partialSum } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, amend, route } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { behindText } from './group-table.ts'
-import { Filter, Shown } from './groups.ts'
+import { pageUrl, route, updateQuery } from '../route.ts'
+import { timeLagText } from './groups.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 const GROUPS_SHOWN = 3
 
 export function TopicsPage(): VNode {
   const { query } = route.value
   const find = query.get('find') ?? ''
   const sort = query.get('sort') ?? 'name'
-  const { data, problem } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, LIVE_MS)
+  const { data, problem } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Topics</h1>
@@ -28,12 +26,12 @@ export function TopicsPage(): VNode {
     </div>
     <${MissingBrokers} ids=${data?.missingBrokers ?? []} />
     ${data === null ? html`<${Pending} problem=${problem} />` : html`<${TopicTable} list=${data} sort=${sort} />`}
-    ${data === null ? null : html`<${Shown} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
+    ${data === null ? null : html`<${MatchCount} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
   `
 }
 
 function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: string }): VNode {
-  const { topics, total, size: sizeOfAll } = list
+  const { topics, total, size: totalSize } = list
   const isPartial = list.missingBrokers.length > 0
   if (topics.length === 0 && total > 0) return html`<p class="empty">No topics match.</p>`
   if (topics.length === 0) {
@@ -42,7 +40,7 @@ function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: s
   const column = (order: TopicOrder, label: string, kind = ''): VNode => {
     const direction = order === 'name' ? 'ascending' : 'descending'
     return html`<th scope="col" class=${kind} aria-sort=${sort === order ? direction : undefined}>
-      <button type="button" onClick=${() => amend({ sort: order === 'name' ? '' : order })}>${label}</button>
+      <button type="button" onClick=${() => updateQuery({ sort: order === 'name' ? '' : order })}>${label}</button>
     </th>`
   }
   return html`<table>
@@ -56,7 +54,7 @@ function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: s
     </thead>
     <tbody>
       ${topics.map(topic => {
-        const share = sort === 'size' && sizeOfAll > 0 && !isPartial ? topic.size / sizeOfAll : null
+        const share = sort === 'size' && totalSize > 0 && !isPartial ? topic.size / totalSize : null
         return html`<${Row} key=${topic.name} topic=${topic} share=${share} isPartial=${isPartial} />`
       })}
     </tbody>
@@ -73,21 +71,21 @@ function Row({ topic, share, isPartial }: RowProps): VNode {
   const { name, isInternal, rate, growth, size, records, partitions, offline, groups } = topic
   return html`<tr>
     <th scope="row">
-      <a href=${addressOf('topics', name)}>${name}</a>
+      <a href=${pageUrl('topics', name)}>${name}</a>
       ${isInternal ? html` <span class="tag calm">internal</span>` : null}
       ${offline > 0 ? html` <span class="tag bad">${offline} unavailable</span>` : null}
     </th>
     <td class="number">
-      ${offline > 0 ? 'unknown' : rate === null ? '…' : `${short(rate)}/s`}
+      ${offline > 0 ? 'unknown' : rate === null ? '…' : `${formatCompact(rate)}/s`}
       ${growth === null ? null : html` <small class="soft wide growth">${growth === 0 ? '' : `${bytes(growth)}/s`}</small>`}
     </td>
     <td class="number strong">
       ${partialSum(bytes(size), topic)}
       ${share === null ? null : html`<${Share} share=${share} />`}
     </td>
-    <td class="number wide">${partialSum(whole(records), topic)}</td>
-    <td class="number wide">${whole(partitions)}</td>
-    <td class="wide"><${Readers} groups=${groups} isPartial=${isPartial} /></td>
+    <td class="number wide">${partialSum(formatInteger(records), topic)}</td>
+    <td class="number wide">${formatInteger(partitions)}</td>
+    <td class="wide"><${ConsumerGroups} groups=${groups} isPartial=${isPartial} /></td>
   </tr>`
 }
 
@@ -100,13 +98,13 @@ function Share({ share }: { readonly share: number }): VNode {
   </span>`
 }
 
-export function Readers({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
+export function ConsumerGroups({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
   if (groups.length === 0) return html`<span class="soft">${isPartial ? 'unknown' : 'none'}</span>`
-  const rest = groups.length - GROUPS_SHOWN
+  const omittedCount = groups.length - GROUPS_SHOWN
   return html`<span class="readers">
     ${groups.slice(0, GROUPS_SHOWN).map(group => {
-      return html`<a href=${addressOf('groups', group.id)}>${group.id} <small class="soft">${behindText(group)}</small></a>`
+      return html`<a href=${pageUrl('groups', group.id)}>${group.id} <small class="soft">${timeLagText(group)}</small></a>`
     })}
-    ${rest > 0 ? html`<span class="soft">and ${rest} more</span>` : null}
+    ${omittedCount > 0 ? html`<span class="soft">and ${omittedCount} more</span>` : null}
   </span>`
 }

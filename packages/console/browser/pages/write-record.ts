@@ -1,16 +1,14 @@
 // The form that produces one record: a new one, or an edited copy.
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { ShownRecord } from '../../src/records/shown.ts'
-import { Refusal } from '../access.ts'
-import { ask, changeRefusedBy, type Refused, refusedBy, token } from '../broker.ts'
+import type { RecordJson } from '../../src/records/record-json.ts'
+import { changeErrorOf, type ResponseError, requestErrorOf, requestJson, token } from '../broker.ts'
 import { produceCommand } from '../command.ts'
+import { Command, ErrorNotice } from '../components.ts'
 import { html } from '../html.ts'
-import { recordAddress, route } from '../route.ts'
-import { homeTopicOf } from '../topic-names.ts'
-import { producedOf, textsOf } from '../written-record.ts'
-import { Command } from './command-line.ts'
-import { fetchWhole } from './record.ts'
+import { recordUrl, route } from '../route.ts'
+import { recordFromForm, sourceTopicOf, textsOf } from '../written-record.ts'
+import { fetchFullRecord } from './record.ts'
 
 interface WriteProps {
   readonly topic: string
@@ -18,7 +16,7 @@ interface WriteProps {
   readonly bootstrap: string
 }
 
-interface Written {
+interface ProduceResult {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -29,28 +27,28 @@ export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
   const { query } = route.value
   const isEdit = query.has('offset')
   // Undefined until the broker responds: filling in the form later would overwrite the user's input.
-  const [record, setRecord] = useState<ShownRecord | null | undefined>(isEdit ? undefined : null)
-  const [problem, setProblem] = useState<Refused | null>(null)
+  const [record, setRecord] = useState<RecordJson | null | undefined>(isEdit ? undefined : null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   useEffect(() => {
     if (!isEdit) return
     setProblem(null)
-    const found = fetchWhole(topic, Number(query.get('partition')), Number(query.get('offset')))
-    void found.then(setRecord, (error: unknown) => setProblem(refusedBy(error)))
+    const recordPromise = fetchFullRecord(topic, Number(query.get('partition')), Number(query.get('offset')))
+    void recordPromise.then(setRecord, (error: unknown) => setProblem(requestErrorOf(error)))
   }, [token.value])
-  if (problem !== null) return html`<${Refusal} problem=${problem} />`
+  if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
   if (record === undefined) return html`<p class="soft">Loading…</p>`
   if (isEdit && record === null) return html`<p class="empty">This record does not exist, or has been deleted.</p>`
-  return html`<${Form} record=${record} topic=${isEdit ? homeTopicOf(topic) : topic} bootstrap=${bootstrap} />`
+  return html`<${Form} record=${record} topic=${isEdit ? sourceTopicOf(topic) : topic} bootstrap=${bootstrap} />`
 }
 
-function Form({ record, topic, bootstrap }: WriteProps & { readonly record: ShownRecord | null }): VNode {
-  const [written, setWritten] = useState<Written | null>(null)
-  const [problem, setProblem] = useState<Refused | null>(null)
+function Form({ record, topic, bootstrap }: WriteProps & { readonly record: RecordJson | null }): VNode {
+  const [result, setResult] = useState<ProduceResult | null>(null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   // A second click must not write a second record.
   const [isBusy, setBusy] = useState(false)
   const onSubmit = async (event: Event): Promise<void> => {
     event.preventDefault()
-    setWritten(null)
+    setResult(null)
     setProblem(null)
     setBusy(true)
     const form = new FormData(event.currentTarget as HTMLFormElement)
@@ -58,43 +56,43 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Show
       const value = form.get(name)
       return typeof value === 'string' ? value : ''
     }
-    const typed = { key: text('key'), value: text('value'), headers: text('headers') }
-    const body = { topic: text('topic').trim(), partition: null, ...producedOf(typed, record) }
+    const formTexts = { key: text('key'), value: text('value'), headers: text('headers') }
+    const body = { topic: text('topic').trim(), partition: null, ...recordFromForm(formTexts, record) }
     try {
-      const place = await ask<Pick<Written, 'partition' | 'offset'>>('records', { body })
-      setWritten({ topic: body.topic, ...place, command: produceCommand(body, bootstrap) })
+      const position = await requestJson<Pick<ProduceResult, 'partition' | 'offset'>>('records', { body })
+      setResult({ topic: body.topic, ...position, command: produceCommand(body, bootstrap) })
     } catch (error) {
-      setProblem(changeRefusedBy(error))
+      setProblem(changeErrorOf(error))
     }
     setBusy(false)
   }
-  const shown = record === null ? null : textsOf(record)
+  const texts = record === null ? null : textsOf(record)
   return html`
     <form class="panel write" onSubmit=${onSubmit}>
       <label>
-        Key <input name="key" placeholder="none" spellcheck=${false} defaultValue=${shown?.key ?? ''} />
+        Key <input name="key" placeholder="none" spellcheck=${false} defaultValue=${texts?.key ?? ''} />
       </label>
       <label>Topic <input name="topic" required defaultValue=${topic} /></label>
       <label class="row">
         Value
-        <textarea name="value" rows="10" spellcheck=${false} defaultValue=${shown?.value ?? ''}></textarea>
+        <textarea name="value" rows="10" spellcheck=${false} defaultValue=${texts?.value ?? ''}></textarea>
       </label>
       <label class="row">
         Headers, one per line
-        <textarea name="headers" rows="3" placeholder="source: console" defaultValue=${shown?.headers ?? ''}></textarea>
+        <textarea name="headers" rows="3" placeholder="source: console" defaultValue=${texts?.headers ?? ''}></textarea>
       </label>
       <button type="submit" class="main" disabled=${isBusy}>Write the record</button>
-      <${WrittenText} written=${written} />
+      <${ResultText} written=${result} />
     </form>
-    <${Refusal} problem=${problem} />
-    ${written?.command ? html`<${Command} key=${written.command} text=${written.command} />` : null}
+    <${ErrorNotice} problem=${problem} />
+    ${result?.command ? html`<${Command} key=${result.command} text=${result.command} />` : null}
   `
 }
 
-function WrittenText({ written }: { readonly written: Written | null }): VNode {
+function ResultText({ written }: { readonly written: ProduceResult | null }): VNode {
   if (written === null) return html`<span role="status" />`
   const { topic, partition, offset } = written
   return html`<span role="status">
-    Written: <a href=${recordAddress(topic, partition, offset)}>partition ${partition}, offset ${offset}</a>
+    Written: <a href=${recordUrl(topic, partition, offset)}>partition ${partition}, offset ${offset}</a>
   </span>`
 }

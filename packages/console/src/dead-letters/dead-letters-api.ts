@@ -1,9 +1,9 @@
 // The route that previews and runs a redrive of dead letters.
-import { type ConsoleAnswer, type ConsoleRequest, refused } from '../answer.ts'
+import { type ConsoleRequest, type ConsoleResponse, errorResponse, parseJsonObject } from '../http.ts'
 import { recordStoreOf } from '../records/log-source.ts'
 import { positionOf, readQuery } from '../records/query.ts'
 import type { RecordStore } from '../records/record-store.ts'
-import { objectOf, type RecordsSources, streamLines } from '../records/records-api.ts'
+import { type RecordsSources, streamLines } from '../records/records-api.ts'
 import { isTable } from '../records/redrive-cursor.ts'
 import type { DeadLetterStore } from './dead-letter-store.ts'
 import { type DeadLetterRedrive, redriveDeadLetters } from './redrive-dead-letters.ts'
@@ -20,13 +20,13 @@ export class DeadLettersApi {
     this.#logs = recordStoreOf(sources.logs)
   }
 
-  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleResponse {
     const host = this.#host
-    const request = readRequest(query, objectOf<DeadLetterReport>(body).ends ?? null)
-    if (typeof request === 'string') return refused(ROUTE, 400, request)
+    const request = readRequest(query, parseJsonObject<DeadLetterReport>(body).ends ?? null)
+    if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const from = request.query.topic
     const denial = host.topicRefusal?.('READ', from) ?? null
-    if (denial !== null) return refused(ROUTE, 403, denial)
+    if (denial !== null) return errorResponse(ROUTE, 403, denial)
     const audit = ({ letters }: DeadLetterReport): void => {
       for (const { topic: to, outcome, count: records } of request.isDryRun ? [] : letters)
         if (outcome === 'sent' && to !== null) host.changed('records sent again', caller, { from, to, records })
@@ -43,7 +43,7 @@ export class DeadLettersApi {
       newProducerId: () => logs.newProducerId(),
       append: request => logs.append(request),
       describe: async (topic, operations) => {
-        // First, so that a denied caller does not learn whether the topic exists.
+        // Authorize first, so that a denied caller does not learn whether the topic exists.
         for (const operation of operations) {
           const denial = this.#host.topicRefusal?.(operation, topic) ?? null
           if (denial !== null) throw new Error(denial)
@@ -57,7 +57,7 @@ export class DeadLettersApi {
   }
 }
 
-/** A string is an error message. */
+/** Returns the parsed request, or an error message. */
 function readRequest(parameters: URLSearchParams, ends: DeadLetterReport['ends'] | null): DeadLetterRedrive | string {
   const query = readQuery(parameters)
   if (typeof query === 'string') return query

@@ -1,10 +1,12 @@
-// Parses the query parameters that select records.
-export const PLACES = ['anywhere', 'key', 'value', 'headers'] as const
-export type Place = (typeof PLACES)[number]
+// Parses the query parameters that select records, and matches records against the search text.
+import type { RecordView } from '@streambus/protocol/records'
+
+export const SEARCH_FIELDS = ['anywhere', 'key', 'value', 'headers'] as const
+export type SearchField = (typeof SEARCH_FIELDS)[number]
 
 /** `all`: read_uncommitted. `committed`: read_committed. `markers`: all records and the transaction markers. */
-export const KINDS = ['all', 'committed', 'markers'] as const
-export type Kind = (typeof KINDS)[number]
+const VISIBILITIES = ['all', 'committed', 'markers'] as const
+export type Visibility = (typeof VISIBILITIES)[number]
 
 export type Position =
   | { readonly kind: 'oldest' | 'end' }
@@ -20,13 +22,13 @@ export type Start =
 
 export interface RecordQuery {
   readonly topic: string
-  /** Null: all. */
+  /** Null selects all partitions. */
   readonly partition: number | null
   readonly start: Start
-  /** Case-sensitive. Empty: every record. */
+  /** The case-sensitive search text. Empty matches every record. */
   readonly find: string
-  readonly place: Place
-  readonly kind: Kind
+  readonly place: SearchField
+  readonly kind: Visibility
   /** The response ends after this many records. */
   readonly limit: number
   /** Live tail: continue with new records. */
@@ -35,16 +37,16 @@ export interface RecordQuery {
 
 const LIMIT_MAX = 1_000
 
-/** A string is an error message. */
+/** Returns the parsed query, or an error message. */
 export function readQuery(parameters: URLSearchParams): RecordQuery | string {
   const text = (name: string): string => parameters.get(name) ?? ''
-  const partition = text('partition') === '' ? null : wholeOf(text('partition'))
+  const partition = text('partition') === '' ? null : parseInteger(text('partition'))
   if (partition === undefined) return 'The partition must be a non-negative integer.'
-  const limit = Math.min(LIMIT_MAX, wholeOf(text('limit')) ?? 100)
+  const limit = Math.min(LIMIT_MAX, parseInteger(text('limit')) ?? 100)
   const start = startOf(text('from'))
   if (typeof start === 'string') return start
-  const place = PLACES.find(each => each === text('in')) ?? 'anywhere'
-  const kind = KINDS.find(each => each === text('show')) ?? 'all'
+  const place = SEARCH_FIELDS.find(each => each === text('in')) ?? 'anywhere'
+  const kind = VISIBILITIES.find(each => each === text('show')) ?? 'all'
   const isLive = text('live') === '1'
   return { topic: text('topic'), partition, start, find: text('find'), place, kind, limit, isLive }
 }
@@ -59,13 +61,13 @@ export function partitionsOf(
   return partition === null ? Array.from({ length: count }, (_, index) => index) : [partition]
 }
 
-/** The inverse of `from=` for a position. */
+/** Formats a position as the value of the query parameter `from`. */
 export function positionText(position: Position): string {
   if (position.kind === 'offset') return `offset:${position.offset}`
   return position.kind === 'time' ? `time:${position.timeMs}` : position.kind
 }
 
-/** 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
+/** Parses 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
 function startOf(text: string): Start | string {
   const [first = '', rest = 'end'] = text.split(';')
   const [kind = '', value = ''] = first.split(':')
@@ -75,11 +77,11 @@ function startOf(text: string): Start | string {
   return typeof others === 'string' ? others : { kind, at: offsetsOf(value), others }
 }
 
-/** 'oldest', 'end', 'offset:12', 'time:1700000000000'. */
+/** Parses 'oldest', 'end', 'offset:12' or 'time:1700000000000'. Returns an error message for an invalid number. */
 export function positionOf(text: string): Position | string {
   const [kind = '', value = ''] = text.split(':')
   if (kind === 'oldest' || kind === 'end') return { kind }
-  const number = wholeOf(value)
+  const number = parseInteger(value)
   if (number === undefined)
     return kind === 'time' ? 'The time is invalid.' : 'The offset must be a non-negative integer.'
   return kind === 'time' ? { kind, timeMs: number } : { kind: 'offset', offset: number }
@@ -91,6 +93,27 @@ function offsetsOf(text: string): ReadonlyMap<number, number> {
   return offsets
 }
 
-function wholeOf(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined
+}
+
+export type Match = (record: RecordView) => boolean
+
+/** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
+export function matcher(find: string, searchField: SearchField): Match {
+  if (find === '') return () => true
+  const searchBytes = Buffer.from(find)
+  const inKey: Match = ({ key }) => key?.includes(searchBytes) === true
+  const inValue: Match = ({ value }) => value?.includes(searchBytes) === true
+  const inHeaders: Match = ({ headers }) =>
+    headers.some(({ key, value }) => key.includes(find) || value?.includes(searchBytes) === true)
+  if (searchField === 'key') return inKey
+  if (searchField === 'value') return inValue
+  if (searchField === 'headers') return inHeaders
+  return record => inValue(record) || inKey(record) || inHeaders(record)
+}
+
+/** False when no record of a batch can match. Searching its bytes is faster than decoding each record. */
+export function canMatch(batch: Buffer, isCompressed: boolean, find: string): boolean {
+  return find === '' || isCompressed || batch.includes(find)
 }

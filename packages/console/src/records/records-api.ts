@@ -1,22 +1,38 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
 import { partitionForKey, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
-import { type Caller, type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
-import type { Journal } from '../journal.ts'
-import { decodeField, type Readers } from './decode.ts'
+import {
+  type Caller,
+  type ChangeAudit,
+  type ConsoleRequest,
+  type ConsoleResponse,
+  errorResponse,
+  isNonNegativeInteger,
+  json,
+  parseJsonObject
+} from '../http.ts'
+import { type Decoders, decodeField } from './decode.ts'
 import { type LogSource, recordStoreOf } from './log-source.ts'
 import { readQuery } from './query.ts'
+import type {
+  Field,
+  ProduceBody,
+  RecordJson,
+  RedriveBody,
+  RedriveProgress,
+  ScanResult,
+  TransactionStatus
+} from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { type OnFinished, type RedriveRequest, redrive } from './redrive.ts'
-import { CURSOR_PREFIX, isWhole, readCursor } from './redrive-cursor.ts'
+import { CURSOR_PREFIX, readCursor } from './redrive-cursor.ts'
 import { type ScanSources, scan } from './scan.ts'
-import type { Fate, Field, Found, Produced, RedriveBody, Redriven, ShownRecord } from './shown.ts'
 
 const ROUTE = '/console/api/records'
-const LISTED_BYTES = 4 * 1024
-const WHOLE_BYTES = 1024 * 1024
-/** Below the admin port's limit for a stream. The page continues with the last cursor. */
+const LIST_FIELD_BYTES = 4 * 1024
+const FULL_FIELD_BYTES = 1024 * 1024
+/** The maximum response duration, below the admin port's stream limit. The page resumes from the last cursor. */
 const RESPONSE_MS_MAX = 240_000
 /** By default nginx buffers a response, which would hold back a live tail. */
 const STREAM_HEADERS = { 'X-Accel-Buffering': 'no' }
@@ -29,12 +45,12 @@ interface SchemaDecoder {
   jsonOf(id: number, bytes: Uint8Array): string | null
 }
 
-export interface RecordsSources extends ScanSources, Journal {
+export interface RecordsSources extends ScanSources, ChangeAudit {
   readonly facts: BrokerFacts
   readonly logs: RecordStore | LogSource
   /** Why the caller's ACLs deny the operation; null if they allow it. Default: there are no ACLs. */
   readonly topicRefusal?: (operation: 'READ' | 'WRITE', topic: string) => string | null
-  /** For the audit log. */
+  /** Records in the audit log that the caller has read the topic. */
   readonly recordsRead?: (caller: Caller, topic: string) => void
   /** Decodes data that was written with a schema; null: there are no schemas. */
   readonly schemas: () => Promise<SchemaDecoder | null>
@@ -50,32 +66,32 @@ export class RecordsApi {
   }
 
   /** A POST has `from` in its body, because the cursor of many partitions is too long for a URL. */
-  async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
-    const { from } = objectOf<{ from: unknown }>(body)
+  async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleResponse> {
+    const { from } = parseJsonObject<{ from: unknown }>(body)
     const query = readQuery(typeof from === 'string' ? withFrom(parameters, from) : parameters)
-    if (typeof query === 'string') return refused(ROUTE, 400, query)
-    const forbidden = this.#forbidden('READ', query.topic)
-    if (forbidden !== null) return forbidden
+    if (typeof query === 'string') return errorResponse(ROUTE, 400, query)
+    const denial = this.#denialOf('READ', query.topic)
+    if (denial !== null) return denial
     this.#host.recordsRead?.(caller, query.topic)
-    const bytesMax = parameters.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
+    const bytesMax = parameters.get('whole') === '1' ? FULL_FIELD_BYTES : LIST_FIELD_BYTES
     const schemas = await this.#host.schemas()
-    const readers: Readers = {
+    const decoders: Decoders = {
       unpack: bytes => unpackr.unpack(bytes) as unknown,
       withSchema: (id, bytes) => schemas?.jsonOf(id, bytes) ?? null,
       schemaProblem: schemas?.problem
     }
-    const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, readers)
-    const keep = (record: RecordView, partition: number, fate: Fate | null): ShownRecord =>
-      fate === 'marker' ? marker(record, partition) : { ...shown(record, partition, field), fate }
-    return this.#stream(() => scan(query, this.#store, this.#host, keep), signal)
+    const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, decoders)
+    const mapRecord = (record: RecordView, partition: number, fate: TransactionStatus | null): RecordJson =>
+      fate === 'marker' ? toMarkerJson(record, partition) : { ...toRecordJson(record, partition, field), fate }
+    return this.#stream(() => scan(query, this.#store, this.#host, mapRecord), signal)
   }
 
-  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
-    const request = readRedrive(query, objectOf<RedriveBody>(body))
-    if (typeof request === 'string') return refused(ROUTE, 400, request)
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleResponse {
+    const request = readRedrive(query, parseJsonObject<RedriveBody>(body))
+    if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const { topic } = request.query
-    const forbidden = this.#forbidden('READ', topic) ?? this.#forbidden('WRITE', request.to)
-    if (forbidden !== null) return forbidden
+    const denial = this.#denialOf('READ', topic) ?? this.#denialOf('WRITE', request.to)
+    if (denial !== null) return denial
     this.#host.recordsRead?.(caller, topic)
     const audit: OnFinished = (records, unconfirmed) => {
       const details = { from: topic, to: request.to, records, ...(unconfirmed > 0 && { unconfirmed }) }
@@ -84,19 +100,19 @@ export class RecordsApi {
     return this.#stream(() => redrive(request, this.#store, this.#host, audit), signal)
   }
 
-  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
-    const produced = readProduced(body)
-    if (produced === null) return refused(ROUTE, 400, 'The request body is not a valid record.')
-    const { topic } = produced
-    const forbidden = this.#forbidden('WRITE', topic)
-    if (forbidden !== null) return forbidden
+  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleResponse> {
+    const input = parseProduceBody(body)
+    if (input === null) return errorResponse(ROUTE, 400, 'The request body is not a valid record.')
+    const { topic } = input
+    const denial = this.#denialOf('WRITE', topic)
+    if (denial !== null) return denial
     const count = this.#store.partitionCount(topic)
-    if (count === null) return refused(ROUTE, 404, `The topic ${topic} does not exist.`)
+    if (count === null) return errorResponse(ROUTE, 404, `The topic ${topic} does not exist.`)
     const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text))
-    const key = bytesOf(produced.key)
-    const headers = produced.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
-    const records = [{ key, value: bytesOf(produced.value), headers }]
-    const partition = produced.partition ?? (key === null ? 0 : partitionForKey(key, count))
+    const key = bytesOf(input.key)
+    const headers = input.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
+    const records = [{ key, value: bytesOf(input.value), headers }]
+    const partition = input.partition ?? (key === null ? 0 : partitionForKey(key, count))
     try {
       const producerId = await this.#store.newProducerId()
       const producer = producerId === null ? null : { producerId, baseSequence: 0 }
@@ -106,33 +122,40 @@ export class RecordsApi {
         return json(ROUTE, { partition, offset: result.baseOffset })
       }
       const write = `The write to partition ${partition} of ${topic}`
-      if (result.kind !== 'unconfirmed') return refused(ROUTE, 409, `${write} failed: ${result.reason}.`)
+      if (result.kind !== 'unconfirmed') return errorResponse(ROUTE, 409, `${write} failed: ${result.reason}.`)
       this.#host.changed('record write not confirmed', caller, { topic, partition })
-      return refused(ROUTE, 409, `${write} is not confirmed: ${result.reason}. Look for the record before you retry.`)
+      return errorResponse(
+        ROUTE,
+        409,
+        `${write} is not confirmed: ${result.reason}. Look for the record before you retry.`
+      )
     } catch (error) {
-      return refused(ROUTE, 409, (error as Error).message)
+      return errorResponse(ROUTE, 409, (error as Error).message)
     }
   }
 
-  #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleAnswer | null {
+  #denialOf(operation: 'READ' | 'WRITE', topic: string): ConsoleResponse | null {
     const reason = this.#host.topicRefusal?.(operation, topic) ?? null
-    return reason === null ? null : refused(ROUTE, 403, reason)
+    return reason === null ? null : errorResponse(ROUTE, 403, reason)
   }
 
-  #stream(begin: () => AsyncIterable<Found<ShownRecord> | Redriven>, signal: AbortSignal): ConsoleAnswer {
-    return streamLines(begin, { host: this.#host, signal, route: ROUTE })
+  #stream(
+    startStream: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>,
+    signal: AbortSignal
+  ): ConsoleResponse {
+    return streamLines(startStream, { host: this.#host, signal, route: ROUTE })
   }
 }
 
 /** Newline-delimited JSON; an error is the last line. */
 export function streamLines(
-  begin: () => AsyncIterable<object>,
+  startStream: () => AsyncIterable<object>,
   { host, signal, route }: { readonly host: RecordsSources; readonly signal: AbortSignal; readonly route: string }
-): ConsoleAnswer {
+): ConsoleResponse {
   const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
   async function* lines(): AsyncGenerator<string, void> {
     try {
-      for await (const part of begin()) {
+      for await (const part of startStream()) {
         yield `${JSON.stringify(part)}\n`
         if (signal.aborted || host.monotonicMs() > untilMs) return
       }
@@ -156,8 +179,9 @@ function readRedrive(parameters: URLSearchParams, body: Partial<RedriveBody>): R
   if (!(perSecond >= 1 && perSecond <= 1_000)) return 'The rate must be 1 to 1,000 records per second.'
   const resume = typeof cursor === 'string' ? readCursor(cursor) : null
   if (cursor !== undefined && resume === null) return 'The cursor is invalid.'
-  if (skip !== null && !(isWhole(skip.partition) && isWhole(skip.offset))) return 'The record to skip is invalid.'
-  if (!isWhole(durationMs)) return 'The duration must be a non-negative integer.'
+  if (skip !== null && !(isNonNegativeInteger(skip.partition) && isNonNegativeInteger(skip.offset)))
+    return 'The record to skip is invalid.'
+  if (!isNonNegativeInteger(durationMs)) return 'The duration must be a non-negative integer.'
   const to = parameters.get('to') ?? ''
   return { query, to, perSecond, isDryRun: parameters.get('dry') !== '0', resume, skip, durationMs }
 }
@@ -168,21 +192,15 @@ function withFrom(parameters: URLSearchParams, from: string): URLSearchParams {
   return copy
 }
 
-export function objectOf<T>(text: string): Partial<T> {
-  try {
-    return (JSON.parse(text) as Partial<T> | null) ?? {}
-  } catch {
-    return {}
-  }
-}
-
-function shown(
+function toRecordJson(
   record: RecordView,
   partition: number,
   field: (bytes: Buffer | null) => Field | null
-): Omit<ShownRecord, 'fate'> {
+): Omit<RecordJson, 'fate'> {
   const { headers } = record
-  const isShort = headers.every(({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LISTED_BYTES)
+  const isShort = headers.every(
+    ({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LIST_FIELD_BYTES
+  )
   const deadLetter = isShort ? readDeadLetterOrigin(headers) : null
   return {
     ...(deadLetter !== null && { deadLetter }),
@@ -196,19 +214,19 @@ function shown(
 }
 
 /** The key of a control record is an int16 version and an int16 type: 0 is an abort, 1 a commit. */
-function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: number): ShownRecord {
+function toMarkerJson({ key, offset, timestamp, valueBytes }: RecordView, partition: number): RecordJson {
   const type = key !== null && key.length >= 4 ? key.readInt16BE(2) : -1
   const text = ['A transaction was aborted', 'A transaction was committed'][type] ?? `A marker of type ${type}`
   const value: Field = { kind: 'text', text, bytes: Math.max(0, valueBytes), isCut: false }
   return { partition, offset, timeMs: timestamp, fate: 'marker', key: null, value, headers: [] }
 }
 
-function readProduced(text: string): Produced | null {
-  const { topic, partition = null, key = null, value = null, headers = [] } = objectOf<Produced>(text)
+function parseProduceBody(text: string): ProduceBody | null {
+  const { topic, partition = null, key = null, value = null, headers = [] } = parseJsonObject<ProduceBody>(text)
   const isText = (each: unknown): boolean => each === null || typeof each === 'string'
   const isValid =
     typeof topic === 'string' &&
-    (partition === null || isWhole(partition)) &&
+    (partition === null || isNonNegativeInteger(partition)) &&
     isText(key) &&
     isText(value) &&
     Array.isArray(headers) &&

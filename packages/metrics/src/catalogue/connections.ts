@@ -1,8 +1,6 @@
 // Defines the metrics of client connections by listener.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-// Connections by listener: the parts of the totals.
-
 const perListener = { labels: ['listener'] } as const
 
 export const connectionMetrics = {
@@ -49,7 +47,7 @@ export const connectionMetrics = {
     socketBuffered: gauge(
       'streambus_socket_buffered_bytes',
       'Memory held by incomplete requests (in) and by responses that clients have not read yet (out).',
-      { unit: 'bytes', labels: ['direction'] }
+      { labels: ['direction'] }
     ),
     responseQueueSize: gauge(
       'streambus_response_queue_size',

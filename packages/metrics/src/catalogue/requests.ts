@@ -1,24 +1,23 @@
-// Defines the metrics of requests by API: duration, phases, errors, sizes and service levels.
+// Defines the metrics of requests: duration, phases, errors, sizes, SLOs and delayed requests.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-const seconds = { unit: 'seconds' } as const
 const perApi = { labels: ['api'] } as const
 
 export const requestMetrics = ownedBy('requests', {
   requestDuration: histogram(
     'streambus_request_duration_seconds',
     'Time from reading a request until its response is ready, including long polls and rebalance waits. Fetch is split into FetchConsumer and FetchFollower.',
-    { ...seconds, ...perApi, buckets: 'requestSeconds' }
+    { ...perApi, buckets: 'requestSeconds' }
   ),
   requestPhase: histogram(
     'streambus_request_phase_seconds',
     'Time per request phase for Produce, Fetch and OffsetCommit; all other APIs share api="other".',
-    { ...seconds, labels: ['api', 'phase'], buckets: 'requestSeconds' }
+    { labels: ['api', 'phase'], buckets: 'requestSeconds' }
   ),
   requestPhaseTime: counter(
     'streambus_request_phase_time_seconds_total',
     'Request time by phase: queue (behind an earlier request on the connection), local (processing), commit (fsync and replication), remote (long poll or rebalance), response_queue (behind earlier responses), send (writing to the socket).',
-    { ...seconds, labels: ['api', 'phase'] }
+    { labels: ['api', 'phase'] }
   ),
   requestsInFlight: gauge(
     'streambus_requests_in_flight',
@@ -44,12 +43,10 @@ export const requestMetrics = ownedBy('requests', {
     labels: ['api', 'version']
   }),
   requestSize: histogram('streambus_request_size_bytes', 'Size of requests, excluding the length prefix.', {
-    unit: 'bytes',
     ...perApi,
     buckets: 'sizeBytes'
   }),
   responseSize: histogram('streambus_response_size_bytes', 'Size of responses, including the length prefix.', {
-    unit: 'bytes',
     ...perApi,
     buckets: 'sizeBytes'
   }),
@@ -73,4 +70,28 @@ export const requestMetrics = ownedBy('requests', {
     'Good and bad events for SLOs. Availability: partition results without a server error, also for acks=0. Latency: requests within slo.produce.latency.ms or slo.fetch.latency.ms. Follower fetches are excluded.',
     { labels: ['sli', 'outcome'] }
   )
+})
+
+const operation = { labels: ['operation'] } as const
+
+export const waitMetrics = ownedBy('waits', {
+  purgatorySize: gauge(
+    'streambus_purgatory_size',
+    'Delayed client requests that are waiting now, by operation.',
+    operation
+  ),
+  purgatoryWatchKeys: gauge(
+    'streambus_purgatory_watch_keys',
+    'Watch keys of delayed requests, one for each partition that can complete one. Fetch sessions keep theirs between requests.',
+    operation
+  ),
+  purgatoryCompleted: counter(
+    'streambus_purgatory_completed_total',
+    'Delayed requests that completed (satisfied) or timed out (expired).',
+    { labels: ['operation', 'result'] }
+  ),
+  purgatoryWait: histogram('streambus_purgatory_wait_seconds', 'Time that delayed requests waited.', {
+    ...operation,
+    buckets: 'requestSeconds'
+  })
 })

@@ -12,52 +12,52 @@ const NO_LABELS: Readonly<Record<string, string>> = {}
 /** One metric at one moment. */
 export interface MetricSnapshot {
   readonly definition: Definition
-  /** Whose the values are: each has as many in turn as its cell has lines. */
+  /** Each entry owns the next elements of `values`, one for each line that its cell renders. */
   readonly series: readonly Child<Cell>[]
   readonly values: readonly number[]
-  /** By the place of their value; null: none has one. */
+  /** The exemplars by index in `values`; null if there are none. */
   readonly exemplars: ReadonlyMap<number, Exemplar> | null
 }
 
-/** Reads cells: nothing but numbers is collected, so that one turn of the event loop is enough for very many. */
+/** Takes snapshots. It copies only numbers, so one event loop turn suffices even for very many series. */
 export class Snapshots {
   readonly #cells: Cells
-  /** Metrics without labels, and the zeros of those that have no series yet. */
-  readonly #alone = new Map<MetricKey, Child<Cell>>()
+  /** The single series of each unlabelled metric, and the zero placeholder of each empty family. */
+  readonly #singleSeries = new Map<MetricKey, Child<Cell>>()
 
   constructor(cells: Cells) {
     this.#cells = cells
   }
 
-  /** All metrics at this moment. Without compatibility names if they are not wanted. */
+  /** Takes a snapshot of all metrics, with or without the compatibility metrics. */
   take(withCompatibility: boolean): readonly MetricSnapshot[] {
-    const taken: MetricSnapshot[] = []
+    const snapshots: MetricSnapshot[] = []
     for (const [key, definition] of Object.entries(catalogue) as [MetricKey, Definition][]) {
       if (definition.stability === 'compat' && !withCompatibility) continue
       const series = this.#seriesOf(key, definition)
-      taken.push({ definition, series, ...valuesOf(series) })
+      snapshots.push({ definition, series, ...valuesOf(series) })
     }
-    return taken
+    return snapshots
   }
 
   #seriesOf(key: MetricKey, definition: Definition): readonly Child<Cell>[] {
     const holder: Cell | Family<Cell> = this.#cells[key]
     if (holder instanceof Family && holder.size > 0) return [...holder.children()]
     if (holder instanceof Family && definition.whenEmpty === null) return []
-    let alone = this.#alone.get(key)
-    if (alone === undefined) {
-      alone = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
-      this.#alone.set(key, alone)
+    let child = this.#singleSeries.get(key)
+    if (child === undefined) {
+      child = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
+      this.#singleSeries.set(key, child)
     }
-    return [alone]
+    return [child]
   }
 }
 
-/** So that a query finds something before there is something. */
-function zeroOf({ name, labels, whenEmpty, buckets: set }: Definition): Child<Cell> {
+/** The placeholder series of an empty family, so that queries return zero instead of no data. */
+function zeroOf({ name, labels, whenEmpty, buckets: bucketSet }: Definition): Child<Cell> {
   assert(labels.length === whenEmpty?.length, `${name}: one value per label`)
-  const pairs = Object.fromEntries(labels.map((label, at) => [label, whenEmpty[at] as string]))
-  const cell = set === null ? new Gauge() : new Histogram(buckets[set])
+  const pairs = Object.fromEntries(labels.map((label, index) => [label, whenEmpty[index] as string]))
+  const cell = bucketSet === null ? new Gauge() : new Histogram(buckets[bucketSet])
   return { labels: pairs, cell, prefixes: null }
 }
 
@@ -73,12 +73,37 @@ function valuesOf(series: readonly Child<Cell>[]): Pick<MetricSnapshot, 'values'
 }
 
 function addHistogram(cell: Histogram, values: number[], exemplars: Map<number, Exemplar>): void {
-  let cumulated = 0
+  let cumulativeCount = 0
   for (let bucket = 0; bucket < cell.counts.length; bucket++) {
-    cumulated += cell.counts[bucket] as number
+    cumulativeCount += cell.counts[bucket] as number
     const exemplar = cell.exemplarOf(bucket)
     if (exemplar !== undefined) exemplars.set(values.length, exemplar)
-    values.push(cumulated)
+    values.push(cumulativeCount)
   }
-  values.push(cell.sum, cumulated)
+  values.push(cell.sum, cumulativeCount)
+}
+
+/** A placeholder that gives every series its type. The values are in `Listing.values`. */
+const GAUGE = new Gauge()
+
+/** The series of a gauge that is computed for a single response, and therefore has no cells. */
+export class Listing implements MetricSnapshot {
+  readonly definition: Definition
+  readonly series: Child<Cell>[] = []
+  readonly values: number[] = []
+  readonly exemplars = null
+
+  constructor(definition: Definition) {
+    assert(definition.type === 'gauge', `${definition.name}: only gauges are computed for a response`)
+    this.definition = definition
+  }
+
+  /** `labelValues`: one for each label name. */
+  add(labelValues: readonly string[], value: number): void {
+    const { name, labels: names } = this.definition
+    assert(labelValues.length === names.length, `${name}: one value per label`)
+    const labels = Object.fromEntries(names.map((label, index) => [label, labelValues[index] as string]))
+    this.series.push({ labels, cell: GAUGE, prefixes: null })
+    this.values.push(value)
+  }
 }

@@ -1,37 +1,69 @@
-// Writes a snapshot of the metrics as text, in pieces, so that the event loop is not blocked.
+// Negotiates the exposition format, and renders a snapshot in pieces so that the event loop is not blocked.
 import type { Exemplar } from '../cells.ts'
-import type { Format } from './format.ts'
 import { labelText, prefixesOf } from './labels.ts'
 import type { MetricSnapshot } from './snapshot.ts'
 
-/** A trace and a span id as the exemplar's rules want them: short, and nothing to escape. */
+/** 'text' is Prometheus' text format 0.0.4, for people and old scrapers; 'openmetrics' is OpenMetrics 1.0. */
+export type Format = 'text' | 'openmetrics'
+
+export const CONTENT_TYPES: Record<Format, string> = {
+  text: 'text/plain; version=0.0.4; charset=utf-8',
+  openmetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8'
+}
+
+/** The maximum number of media ranges that are read from an Accept header. */
+const RANGES_MAX = 32
+
+/** Selects OpenMetrics only if the header prefers a supported version of it. The default is text, which suits curl. */
+export function negotiate(accept: string | undefined): Format {
+  let openmetrics = 0
+  let text = -1
+  for (const range of (accept ?? '').split(',', RANGES_MAX)) {
+    const [type = '', ...parameters] = range.split(';').map(part => part.trim().toLowerCase())
+    const quality = qualityOf(parameters)
+    if (type === 'application/openmetrics-text' && isSupportedVersion(parameters))
+      openmetrics = Math.max(openmetrics, quality)
+    else if (type === 'text/plain') text = Math.max(text, quality)
+  }
+  return openmetrics > 0 && openmetrics > text ? 'openmetrics' : 'text'
+}
+
+function isSupportedVersion(parameters: readonly string[]): boolean {
+  const version = parameters.find(parameter => parameter.startsWith('version='))
+  return version === undefined || version === 'version=1.0.0' || version === 'version="1.0.0"'
+}
+
+function qualityOf(parameters: readonly string[]): number {
+  const text = parameters.find(parameter => parameter.startsWith('q='))?.slice(2) ?? '1'
+  const quality = Number(text)
+  return quality >= 0 && quality <= 1 ? quality : 0
+}
+
+/** Exemplar ids must be short and need no escaping. */
 const TRACE_ID = /^[0-9a-f]{1,32}$/
 const SPAN_ID = /^[0-9a-f]{1,16}$/
 
-/**
- * The text of a scrape, in pieces of about `linesPerPiece` lines; between two of them others may have their turn, as
- * the snapshot does not change.
- */
+/** Renders a snapshot in pieces of about `linesPerPiece` lines. The caller may yield between pieces. */
 export function* writeSnapshot(
   metrics: readonly MetricSnapshot[],
   format: Format,
   linesPerPiece: number
 ): Generator<string, void> {
-  // Joined at once: a string that grows by each line is copied as a whole later, when its turn is long over.
+  // Uses join, because V8 would flatten a concatenated string later, outside this time slice.
   let parts: string[] = []
   let lines = 0
   for (const metric of metrics) {
     const { definition, series, values, exemplars } = metric
     parts.push(headOf(metric, format))
-    let at = 0
+    let valueIndex = 0
     for (const each of series) {
       each.prefixes ??= prefixesOf(definition.name, labelText(each.labels), each.cell)
       for (const prefix of each.prefixes) {
-        const exemplar = format === 'openmetrics' ? exemplars?.get(at) : undefined
+        const exemplar = format === 'openmetrics' ? exemplars?.get(valueIndex) : undefined
         parts.push(
           prefix,
-          spellValue(values[at++] as number),
-          exemplar === undefined ? '' : spellExemplar(exemplar),
+          formatValue(values[valueIndex++] as number),
+          exemplar === undefined ? '' : formatExemplar(exemplar),
           '\n'
         )
         lines++
@@ -46,7 +78,7 @@ export function* writeSnapshot(
   yield parts.join('')
 }
 
-/** OpenMetrics names a counter without the `_total` of its samples, and wants units told. */
+/** The HELP and TYPE lines. OpenMetrics drops a counter's `_total` suffix there, and adds a UNIT line. */
 function headOf({ definition: { name, type, unit, help } }: MetricSnapshot, format: Format): string {
   if (format === 'text') return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n`
   const family = type === 'counter' ? name.replace(/_total$/, '') : name
@@ -58,13 +90,13 @@ function escapeHelp(help: string): string {
   return help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }
 
-function spellValue(value: number): string {
+function formatValue(value: number): string {
   if (value === Number.POSITIVE_INFINITY) return '+Inf'
   return value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value)
 }
 
-/** Empty for ids that are not hexadecimal: nobody could look them up, and OpenMetrics limits how long they may be. */
-function spellExemplar({ value, traceId, spanId, timeMs }: Exemplar): string {
+/** Empty for ids that are not hexadecimal: they identify no trace, and OpenMetrics limits an exemplar's length. */
+function formatExemplar({ value, traceId, spanId, timeMs }: Exemplar): string {
   if (!TRACE_ID.test(traceId) || !SPAN_ID.test(spanId)) return ''
-  return ` # {trace_id="${traceId}",span_id="${spanId}"} ${spellValue(value)} ${timeMs / 1000}`
+  return ` # {trace_id="${traceId}",span_id="${spanId}"} ${formatValue(value)} ${timeMs / 1000}`
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { negotiate } from '../../src/exposition/format.ts'
+import { negotiate } from '../../src/exposition/write.ts'
 
 /** What Prometheus 2.42 sends, and 3.x, and others. */
 const HEADERS: readonly (readonly [string | undefined, 'text' | 'openmetrics'])[] = [
@@ -37,7 +37,7 @@ describe('negotiate', () => {
     expect(negotiate(accept)).toBe(format)
   })
 
-  it('answers any header, however long', () => {
+  it('handles a header of any length', () => {
     fc.assert(fc.property(fc.string(), accept => ['text', 'openmetrics'].includes(negotiate(accept))))
     expect(negotiate('text/plain,'.repeat(100_000))).toBe('text')
   })

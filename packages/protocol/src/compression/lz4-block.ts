@@ -1,15 +1,14 @@
 // Compresses and decompresses single LZ4 blocks, with the native package or in plain JavaScript.
 import { createRequire } from 'node:module'
-import { compressBlock } from './lz4-block-writer.ts'
 
 /** One LZ4 block (https://github.com/lz4/lz4/blob/dev/doc/lz4_Block_format.md), without length or checksum. */
 export interface Lz4Blocks {
   compress(bytes: Buffer): Buffer
-  /** At most `outputBytesMax` bytes; throws on more and on bad input. */
+  /** Throws if the block is invalid, or decompresses to more than `outputBytesMax` bytes. */
   decompress(block: Buffer, outputBytesMax: number): Buffer
 }
 
-/** The block holds more than its reader has room for. */
+/** The decompressed block exceeds the output limit. */
 export class OutputFull extends RangeError {
   override readonly name = 'OutputFull'
 
@@ -19,8 +18,8 @@ export class OutputFull extends RangeError {
 }
 
 const MIN_MATCH = 4
-/** Up to here a loop beats calling into the runtime. */
-const COPY_BY_HAND_MAX = 32
+/** Up to this many bytes, a loop is faster than a native copy. */
+const LOOP_COPY_BYTES_MAX = 32
 
 export function nativeLz4(): Lz4Blocks {
   const native = createRequire(import.meta.url)('lz4-napi') as {
@@ -31,15 +30,15 @@ export function nativeLz4(): Lz4Blocks {
     // The package puts the uncompressed length in front; frames do not have it.
     compress: bytes => native.compressSync(bytes).subarray(4),
     decompress: (block, outputBytesMax) => {
-      const prefixed = Buffer.allocUnsafe(block.length + 4)
-      prefixed.writeUInt32LE(outputBytesMax)
-      block.copy(prefixed, 4)
-      return native.uncompressSync(prefixed)
+      const sizePrefixedBlock = Buffer.allocUnsafe(block.length + 4)
+      sizePrefixedBlock.writeUInt32LE(outputBytesMax)
+      block.copy(sizePrefixedBlock, 4)
+      return native.uncompressSync(sizePrefixedBlock)
     }
   }
 }
 
-export function scriptLz4(): Lz4Blocks {
+export function javascriptLz4(): Lz4Blocks {
   return {
     compress: compressBlock,
     decompress: (block, outputBytesMax) => {
@@ -71,7 +70,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
     }
     if (from + literals > end) throw new RangeError('literals beyond the block')
     if (to + literals > limit) throw new OutputFull()
-    if (literals > COPY_BY_HAND_MAX) block.copy(output, to, from, from + literals)
+    if (literals > LOOP_COPY_BYTES_MAX) block.copy(output, to, from, from + literals)
     else for (let index = 0; index < literals; index++) output[to + index] = block[from + index] as number
     to += literals
     from += literals
@@ -97,10 +96,93 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
 
 /** Matches may overlap what they write: offset 1 repeats a byte. */
 function copyMatch(output: Buffer, to: number, offset: number, count: number): number {
-  if (offset >= count && count > COPY_BY_HAND_MAX) {
+  if (offset >= count && count > LOOP_COPY_BYTES_MAX) {
     output.copyWithin(to, to - offset, to - offset + count)
     return to + count
   }
   for (let index = 0; index < count; index++) output[to + index] = output[to + index - offset] as number
   return to + count
+}
+
+/** The format ends a block in at least 5 literals, and no match starts in its last 12 bytes. */
+const LAST_LITERALS = 5
+const LAST_MATCH_START = 12
+const OFFSET_MAX = 0xffff
+const HASH_BITS = 14
+const HASH_MULTIPLIER = 0x9e3779b1
+
+/** Compresses at most 4 MiB greedily, with one match candidate per position, like the reference's fast mode. */
+function compressBlock(bytes: Buffer): Buffer {
+  // Incompressible bytes grow by one in 255 and a token.
+  const output = Buffer.allocUnsafe(bytes.length + Math.ceil(bytes.length / 255) + 16)
+  const positions = new Int32Array(1 << HASH_BITS).fill(-1)
+  const matchStartMax = bytes.length - LAST_MATCH_START
+  let anchor = 0
+  let at = 0
+  let to = 0
+  let misses = 0
+  while (at <= matchStartMax) {
+    const word = bytes.readInt32LE(at)
+    const slot = Math.imul(word, HASH_MULTIPLIER) >>> (32 - HASH_BITS)
+    const candidate = positions[slot] as number
+    positions[slot] = at
+    if (candidate < 0 || at - candidate > OFFSET_MAX || bytes.readInt32LE(candidate) !== word) {
+      // The step size grows with consecutive misses, so that incompressible data is skipped quickly.
+      at += 1 + (misses++ >>> 6)
+      continue
+    }
+    misses = 0
+    const matchEnd = endOfMatch(bytes, candidate + MIN_MATCH, at + MIN_MATCH)
+    to = writeSequence(output, to, bytes, { anchor, at, offset: at - candidate, matchBytes: matchEnd - at })
+    at = matchEnd
+    anchor = at
+  }
+  return output.subarray(0, writeLastLiterals(output, to, bytes, anchor))
+}
+
+interface Sequence {
+  /** The start of the literals, which end at `at`. */
+  readonly anchor: number
+  readonly at: number
+  readonly offset: number
+  readonly matchBytes: number
+}
+
+function endOfMatch(bytes: Buffer, matchPosition: number, inputPosition: number): number {
+  const end = bytes.length - LAST_LITERALS
+  let at = inputPosition
+  let from = matchPosition
+  while (at < end && bytes[at] === bytes[from]) {
+    at++
+    from++
+  }
+  return at
+}
+
+function writeSequence(output: Buffer, start: number, bytes: Buffer, sequence: Sequence): number {
+  const literals = sequence.at - sequence.anchor
+  const match = sequence.matchBytes - MIN_MATCH
+  output[start] = (Math.min(literals, 15) << 4) | Math.min(match, 15)
+  let to = writeLength(output, start + 1, literals)
+  to += bytes.copy(output, to, sequence.anchor, sequence.at)
+  output[to++] = sequence.offset & 0xff
+  output[to++] = sequence.offset >>> 8
+  return writeLength(output, to, match)
+}
+
+function writeLastLiterals(output: Buffer, start: number, bytes: Buffer, anchor: number): number {
+  const literals = bytes.length - anchor
+  output[start] = Math.min(literals, 15) << 4
+  const to = writeLength(output, start + 1, literals)
+  return to + bytes.copy(output, to, anchor)
+}
+
+/** Writes the part of a length that exceeds the token's four bits: bytes of 255, then the remainder. */
+function writeLength(output: Buffer, start: number, length: number): number {
+  if (length < 15) return start
+  let to = start
+  let rest = length - 15
+  for (; rest >= 255; rest -= 255) output[to++] = 255
+  output[to++] = rest
+  return to
 }

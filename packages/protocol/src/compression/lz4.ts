@@ -1,20 +1,19 @@
 // Compresses and decompresses LZ4 frames, with the native package or our own code for the blocks.
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
-import { decompressBlock, type Lz4Blocks, nativeLz4, OutputFull, scriptLz4 } from './lz4-block.ts'
+import { decompressBlock, javascriptLz4, type Lz4Blocks, nativeLz4, OutputFull } from './lz4-block.ts'
 import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 import { OutputBuffer } from './output-buffer.ts'
 import { xxhash32 } from './xxhash32.ts'
 
-// LZ4 frames around block functions: the native package has no output limit for frames and reads only the first of
-// several.
+// Frames are parsed here, because the native package has no output limit for them and reads only the first.
 
 const VERSION_BITS = 0x40
-/** In a block's length: the bytes are stored as they are. */
+/** Set in a block's length field if the block is uncompressed. */
 const STORED_BIT = 0x80000000
-/** What Java clients write: independent blocks of 64 KiB, no checksums. */
-const WRITTEN_HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
-const WRITTEN_BLOCK_BYTES = 64 * 1024
-/** Densest possible: a match length byte of 255. The constant is for a block of few bytes. */
+/** The frame header that Java clients write: independent blocks of 64 KiB, no checksums. */
+const JAVA_FRAME_HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
+const JAVA_BLOCK_BYTES = 64 * 1024
+/** LZ4's maximum compression ratio: one length byte adds 255 output bytes. The slack covers tiny blocks. */
 const RATIO_MAX = 255
 const RATIO_SLACK_BYTES = 64
 
@@ -22,27 +21,27 @@ interface FrameHeader {
   readonly isIndependent: boolean
   readonly hasBlockChecksums: boolean
   readonly hasContentChecksum: boolean
-  /** −1: not said. */
+  /** −1 if the frame does not declare its content size. */
   readonly contentBytes: number
   readonly blockBytesMax: number
 }
 
-let loaded: Lz4Blocks | undefined
+let cachedCodec: Lz4Blocks | undefined
 
-/** One frame as Java clients write it. */
+/** Compresses into a single frame, in the format that Java clients write. */
 export function lz4Compress(bytes: Buffer, blocks = loadLz4()): Buffer {
-  const parts: Buffer[] = [WRITTEN_HEADER]
-  for (let at = 0; at < bytes.length; at += WRITTEN_BLOCK_BYTES) {
-    const plain = bytes.subarray(at, at + WRITTEN_BLOCK_BYTES)
-    const packed = blocks.compress(plain)
-    const isStored = packed.length >= plain.length
-    parts.push(uint32(isStored ? (plain.length | STORED_BIT) >>> 0 : packed.length), isStored ? plain : packed)
+  const parts: Buffer[] = [JAVA_FRAME_HEADER]
+  for (let at = 0; at < bytes.length; at += JAVA_BLOCK_BYTES) {
+    const input = bytes.subarray(at, at + JAVA_BLOCK_BYTES)
+    const block = blocks.compress(input)
+    const isStored = block.length >= input.length
+    parts.push(uint32(isStored ? (input.length | STORED_BIT) >>> 0 : block.length), isStored ? input : block)
   }
   parts.push(uint32(0))
   return Buffer.concat(parts)
 }
 
-/** One or more frames, nothing after them. */
+/** Decompresses one or more frames, and rejects trailing bytes. */
 export function lz4Decompress(bytes: Buffer, outputBytesMax: number, blocks = loadLz4()): Buffer {
   const output = new OutputBuffer('lz4', bytes.length * 4, outputBytesMax)
   const reader = new FrameReader(bytes, output, blocks)
@@ -51,28 +50,30 @@ export function lz4Decompress(bytes: Buffer, outputBytesMax: number, blocks = lo
   return output.toBuffer()
 }
 
-/** What one frame with independent blocks holds, block by block. Its content checksum is not compared. Frames
- * behind it must be empty. */
+/**
+ * Decompresses one frame of independent blocks, block by block, without verifying its content checksum. Any further
+ * frames must be empty.
+ */
 export function* lz4Blocks(bytes: Buffer, blocks = loadLz4()): Generator<Buffer, void> {
   const reader = new FrameReader(bytes, new OutputBuffer('lz4', 0, Number.MAX_SAFE_INTEGER), blocks)
   yield* reader.blocksOfFrame()
 }
 
 function loadLz4(): Lz4Blocks {
-  if (loaded !== undefined) return loaded
+  if (cachedCodec !== undefined) return cachedCodec
   try {
-    loaded = nativeLz4()
+    cachedCodec = nativeLz4()
   } catch {
-    loaded = scriptLz4()
+    cachedCodec = javascriptLz4()
   }
-  return loaded
+  return cachedCodec
 }
 
 class FrameReader {
   readonly #bytes: Buffer
   readonly #output: OutputBuffer
   readonly #blocks: Lz4Blocks
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer, output: OutputBuffer, blocks: Lz4Blocks) {
     this.#bytes = bytes
@@ -81,14 +82,14 @@ class FrameReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length
+    return this.#position === this.#bytes.length
   }
 
   *blocksOfFrame(): Generator<Buffer, void> {
     if (!isLz4Frame(this.#bytes, this.#take(4))) throw corrupt('no frame begins at byte 0')
     const header = this.#header()
     for (let block = this.#nextBlock(header); block !== null; block = this.#nextBlock(header)) {
-      yield block.isStored ? block.bytes : this.#decompressAlone(block.bytes, header)
+      yield block.isStored ? block.bytes : this.#decompressIndependent(block.bytes, header)
     }
     if (header.hasContentChecksum) this.#take(4)
     while (!this.isAtEnd) this.readFrame()
@@ -114,7 +115,7 @@ class FrameReader {
   }
 
   #header(): FrameHeader {
-    const start = this.#at
+    const start = this.#position
     const flags = this.#bytes[this.#take(1)] as number
     const sizes = this.#bytes[this.#take(1)] as number
     if ((flags & 0xc0) !== VERSION_BITS || (flags & Lz4Flags.RESERVED) !== 0)
@@ -127,8 +128,8 @@ class FrameReader {
       contentBytes = this.#uint32() + this.#uint32() * 2 ** 32
       if (contentBytes > this.#output.bytesLeft) this.#output.reserve(contentBytes)
     }
-    const expected = (xxhash32(this.#bytes, start, this.#at) >>> 8) & 0xff
-    if (this.#bytes[this.#take(1)] !== expected) throw corrupt('wrong header checksum')
+    const expectedChecksum = (xxhash32(this.#bytes, start, this.#position) >>> 8) & 0xff
+    if (this.#bytes[this.#take(1)] !== expectedChecksum) throw corrupt('wrong header checksum')
     return {
       isIndependent: (flags & Lz4Flags.INDEPENDENT) !== 0,
       hasBlockChecksums: (flags & Lz4Flags.BLOCK_CHECKSUM) !== 0,
@@ -138,7 +139,7 @@ class FrameReader {
     }
   }
 
-  /** False at the end mark. */
+  /** Returns false at the frame's EndMark. */
   #readBlock(header: FrameHeader, frameStart: number): boolean {
     const block = this.#nextBlock(header)
     if (block === null) return false
@@ -147,7 +148,7 @@ class FrameReader {
     return true
   }
 
-  /** Null at the end mark. */
+  /** Returns null at the frame's EndMark. */
   #nextBlock(header: FrameHeader): { readonly bytes: Buffer; readonly isStored: boolean } | null {
     const word = this.#uint32()
     if (word === 0) return null
@@ -163,7 +164,7 @@ class FrameReader {
 
   #decompress(block: Buffer, header: FrameHeader, frameStart: number): void {
     if (header.isIndependent || this.#output.length === frameStart) {
-      return this.#output.append(this.#decompressAlone(block, header))
+      return this.#output.append(this.#decompressIndependent(block, header))
     }
     try {
       this.#decompressDependent(block, boundOf(block, header), frameStart)
@@ -173,7 +174,7 @@ class FrameReader {
     }
   }
 
-  #decompressAlone(block: Buffer, header: FrameHeader): Buffer {
+  #decompressIndependent(block: Buffer, header: FrameHeader): Buffer {
     try {
       return this.#blocks.decompress(block, boundOf(block, header))
     } catch (error) {
@@ -184,14 +185,14 @@ class FrameReader {
   /** Matches of the block may reach back up to 64 KiB into the frame's earlier blocks, so it is written behind them. */
   #decompressDependent(block: Buffer, boundBytes: number, frameStart: number): void {
     const output = this.#output
-    const roomBytes = Math.min(boundBytes, output.bytesLeft)
-    output.reserve(roomBytes)
+    const capacityBytes = Math.min(boundBytes, output.bytesLeft)
+    output.reserve(capacityBytes)
     const at = output.length - frameStart
     try {
-      output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + roomBytes)
+      output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + capacityBytes)
     } catch (error) {
-      // Only the caller's limit stood in the way: the rest of what the frame allows is too much.
-      if (error instanceof OutputFull && roomBytes < boundBytes) output.reserve(boundBytes)
+      // The block exceeded the caller's limit, not the frame's, so make `reserve` throw DecompressedTooLarge.
+      if (error instanceof OutputFull && capacityBytes < boundBytes) output.reserve(boundBytes)
       throw error
     }
   }
@@ -200,16 +201,16 @@ class FrameReader {
     return this.#bytes.readUInt32LE(this.#take(4))
   }
 
-  /** Moves on by `count` bytes and returns where they begin. */
+  /** Consumes `count` bytes and returns their start position. */
   #take(count: number): number {
-    const at = this.#at
+    const at = this.#position
     if (at + count > this.#bytes.length) throw corrupt(`truncated at byte ${this.#bytes.length}`)
-    this.#at = at + count
+    this.#position = at + count
     return at
   }
 }
 
-/** What a block can hold at most. */
+/** An upper bound on the block's decompressed size. */
 function boundOf(block: Buffer, { blockBytesMax }: FrameHeader): number {
   return Math.min(blockBytesMax, block.length * RATIO_MAX + RATIO_SLACK_BYTES)
 }

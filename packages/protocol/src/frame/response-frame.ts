@@ -1,17 +1,18 @@
 // Encodes and decodes whole response frames.
+
+import { Errors } from '../errors.ts'
+import { apiVersionsApi } from '../messages/18-api-versions.ts'
 import { WireReader } from '../primitives/wire-reader.ts'
 import { type MessagePart, WireWriter } from '../primitives/wire-writer.ts'
 import type { ApiSchema, Input, MessageCodec } from '../schema/index.ts'
-import { withLength } from './request-frame.ts'
-
-const API_VERSIONS_KEY = 18
+import { type RequestHeader, withLength } from './request-frame.ts'
 
 /**
- * Response header v1 has tagged fields. ApiVersions always answers with v0, in flexible versions too: a client that
- * asks for a version above ours must be able to read the answer (KIP-511).
+ * Response header v1 has tagged fields. ApiVersions always uses header v0, so that a client can read the response to a
+ * version that the broker does not support (KIP-511).
  */
 function hasTaggedHeader(api: ApiSchema<unknown, unknown>, version: number): boolean {
-  return api.key !== API_VERSIONS_KEY && version >= api.response.flexibleFrom
+  return api.key !== apiVersionsApi.key && version >= api.response.flexibleFrom
 }
 
 export interface ResponseFrame<Res> {
@@ -21,14 +22,14 @@ export interface ResponseFrame<Res> {
   readonly body: Input<Res>
 }
 
-/** A whole response, its length in front. Throws EncodeError, or RangeError for a version the API lacks. */
+/** Encodes a length-prefixed response. Throws EncodeError, or RangeError for an unsupported version. */
 export function encodeResponseFrame<Res>(frame: ResponseFrame<Res>): Buffer[] {
   const writer = write(frame)
   const length = writer.byteLength
   return withLength(writer.chunks(), length)
 }
 
-/** The same of a response whose records may come when it is sent. Its length says already how many bytes they are. */
+/** Like `encodeResponseFrame`, but records may be ByteSources that are read while the response is sent. */
 export function encodeResponseParts<Res>(frame: ResponseFrame<Res>): MessagePart[] {
   const writer = write(frame)
   const length = writer.byteLength
@@ -45,7 +46,7 @@ function write<Res>(frame: ResponseFrame<Res>): WireWriter {
   return writer
 }
 
-/** The body of a response in steps, for `encodeResponseAround`. Throws as `encodeResponseFrame` does. */
+/** Encodes a response body incrementally, for `encodeResponseAround`. Throws as `encodeResponseFrame` does. */
 export function* encodeResponseBody<Res>(
   response: MessageCodec<Res>,
   version: number,
@@ -56,7 +57,7 @@ export function* encodeResponseBody<Res>(
   return writer.chunks()
 }
 
-/** A whole response around a body that has been encoded. */
+/** Adds the length prefix and response header to an encoded body. */
 export function encodeResponseAround(
   body: readonly Buffer[],
   { api, version, correlationId }: Omit<ResponseFrame<unknown>, 'body'>
@@ -82,4 +83,26 @@ export function decodeResponse<Res>(
   const body = api.response.decode(reader, version)
   reader.finish()
   return { correlationId, body }
+}
+
+/** Whether this is an ApiVersions request from a newer client, whose body cannot be decoded. */
+export function isApiVersionsAboveMax(header: RequestHeader): boolean {
+  return header.apiKey === apiVersionsApi.key && header.apiVersion > apiVersionsApi.accepted.max
+}
+
+/**
+ * Encodes the response to such a request: v0, UNSUPPORTED_VERSION, and only the version range of ApiVersions itself.
+ * Clients then retry within that range (KIP-511). franz-go rejects any other partial list.
+ */
+export function encodeApiVersionsFallback(correlationId: number): Buffer[] {
+  const { key, versions } = apiVersionsApi
+  return encodeResponseFrame({
+    api: apiVersionsApi,
+    version: 0,
+    correlationId,
+    body: {
+      errorCode: Errors.UNSUPPORTED_VERSION.code,
+      apiKeys: [{ apiKey: key, minVersion: versions.min, maxVersion: versions.max }]
+    }
+  })
 }

@@ -1,7 +1,7 @@
 // Tables of the OffsetCommit request and response.
-import { api, array, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
-/** Offsets of one group. Generation −1 without a member id: not as a member. Names up to version 9, ids from 10. */
+/** A non-member commits with generation −1 and no member id. Topic ids replace names from version 10. */
 export const offsetCommitRequest = message({
   name: 'OffsetCommitRequest',
   versions: '2-10',
@@ -26,25 +26,15 @@ export const offsetCommitRequest = message({
 })
 export type OffsetCommitRequest = Message<typeof offsetCommitRequest>
 
-/** An error for each partition; there is none for the whole. */
-export const offsetCommitResponse = message({
-  name: 'OffsetCommitResponse',
-  versions: '2-10',
-  flexible: '8+',
-  fields: [
-    int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
-    array('topics', [
-      string('name', { until: 9, ignorable: true }),
-      uuid('topicId', { since: 10, ignorable: true }),
-      array('partitions', [int32('partitionIndex'), int16('errorCode')])
-    ])
-  ]
-})
+/** Has an error code per partition, and no top-level error. */
+export const offsetCommitResponse = responseTo(offsetCommitRequest, [
+  int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
+  array('topics', [
+    string('name', { until: 9, ignorable: true }),
+    uuid('topicId', { since: 10, ignorable: true }),
+    array('partitions', [int32('partitionIndex'), int16('errorCode')])
+  ])
+])
 export type OffsetCommitResponse = Message<typeof offsetCommitResponse>
 
-export const offsetCommitApi = api({
-  key: 8,
-  name: 'OffsetCommit',
-  request: offsetCommitRequest,
-  response: offsetCommitResponse
-})
+export const offsetCommitApi = api(8, offsetCommitRequest, offsetCommitResponse)

@@ -1,27 +1,27 @@
-// Reads the primitive values of one frame, and never allocates memory for a length that is only claimed.
+// Reads the primitive values of one frame, and never allocates memory for an unverified length.
 import { DecodeError } from './codec-error.ts'
 import { joinInt64, readClampedInt64, readInt32, readInt64 } from './int64.ts'
 import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
 
 /**
- * Array elements and tagged fields one frame may contain in all, however deep (CVE-2026-111108: counts that each look
- * legal multiply; CVE-2026-111115: 20 million tagged fields in one header). Ten times what all partitions of a full
- * broker come to; each costs some 100 bytes and half a microsecond.
+ * Limits the total array elements and tagged fields of a frame, at any depth (CVE-2026-111108: nested counts multiply;
+ * CVE-2026-111115: 20 million tagged fields in one header). It is ten times what all partitions of a full broker need.
+ * Each object costs about 100 bytes and half a microsecond.
  */
 export const OBJECTS_MAX = 1_000_000
-/** One structure may use up the whole budget of its frame. */
+/** A single structure's tagged fields may use the frame's entire object limit. */
 export const TAGGED_FIELDS_MAX = OBJECTS_MAX
-/** Its tag and its size. */
+/** A tagged field has at least a tag byte and a size byte. */
 const TAGGED_FIELD_BYTES_MIN = 2
-/** Kafka refuses longer strings in either encoding. */
+/** Kafka rejects longer strings in either encoding. */
 export const STRING_BYTES_MAX = 0x7fff
 /** UTF-8 length of U+FFFD, which replaces at least one byte. */
 const REPLACEMENT_BYTES = 3
 
 /**
- * Reads one frame body, and whatever Kafka's own parser reads: padded varints, any negative length for null, tags in
- * any order, broken UTF-8. Nothing is allocated from a declared length or count: both are checked against the bytes
- * that are really there, counts also against a budget for the whole frame. Throws DecodeError and nothing else.
+ * Reads one frame body, and is as lenient as Kafka's parser: padded varints, any negative length for null, tags in any
+ * order, broken UTF-8. Nothing is allocated from a declared length or count: both are checked against the bytes that
+ * are really there, counts also against a budget for the whole frame. Throws DecodeError and nothing else.
  */
 export class WireReader {
   readonly #buffer: Buffer
@@ -62,13 +62,13 @@ export class WireReader {
   }
 
   int16(): number {
-    const at = this.#take(2)
-    return (((this.#buffer[at] as number) << 24) >> 16) | (this.#buffer[at + 1] as number)
+    const position = this.#take(2)
+    return (((this.#buffer[position] as number) << 24) >> 16) | (this.#buffer[position + 1] as number)
   }
 
   uint16(): number {
-    const at = this.#take(2)
-    return ((this.#buffer[at] as number) << 8) | (this.#buffer[at + 1] as number)
+    const position = this.#take(2)
+    return ((this.#buffer[position] as number) << 8) | (this.#buffer[position + 1] as number)
   }
 
   int32(): number {
@@ -79,12 +79,12 @@ export class WireReader {
     return readInt32(this.#buffer, this.#take(4)) >>> 0
   }
 
-  /** A number within ±(2^53 − 1); anything else is refused. */
+  /** A number within ±(2^53 − 1); anything else is rejected. */
   int64(): number {
     return readInt64(this.#buffer, this.#take(8))
   }
 
-  /** What lies outside ±(2^53 − 1) becomes the nearest end of that range. */
+  /** Reads an int64 and clamps it to ±(2^53 − 1). */
   clampedInt64(): number {
     return readClampedInt64(this.#buffer, this.#take(8))
   }
@@ -98,16 +98,16 @@ export class WireReader {
     return this.#buffer[this.#take(1)] !== 0
   }
 
-  /** 22 characters of base64url. */
+  /** Reads a UUID as 22 characters of base64url. */
   uuid(): string {
-    const at = this.#take(UUID_BYTES)
+    const position = this.#take(UUID_BYTES)
     const buffer = this.#buffer
-    let index = at
-    while (index < at + UUID_BYTES && buffer[index] === 0) index++
-    return index === at + UUID_BYTES ? ZERO_UUID : buffer.toString('base64url', at, at + UUID_BYTES)
+    let index = position
+    while (index < position + UUID_BYTES && buffer[index] === 0) index++
+    return index === position + UUID_BYTES ? ZERO_UUID : buffer.toString('base64url', position, position + UUID_BYTES)
   }
 
-  /** 0 … 2^31 − 1: every use in the protocol is a length, a count or a tag. */
+  /** Accepts only 0 … 2^31 − 1, because the protocol uses unsigned varints for lengths, counts and tags. */
   unsignedVarint(): number {
     const start = this.#offset
     const value = this.#varint32()
@@ -115,13 +115,13 @@ export class WireReader {
     return value
   }
 
-  /** Zig-zag, −2^31 … 2^31 − 1. */
+  /** Reads a zig-zag varint, −2^31 … 2^31 − 1. */
   varint(): number {
     const raw = this.#varint32()
     return (raw >>> 1) ^ -(raw & 1)
   }
 
-  /** Zig-zag, at most 10 bytes, within ±(2^53 − 1). */
+  /** Reads a zig-zag varlong of at most 10 bytes, within ±(2^53 − 1). */
   varlong(): number {
     const start = this.#offset
     let low = 0
@@ -142,7 +142,7 @@ export class WireReader {
   }
 
   string(): string {
-    return this.nullableString() ?? this.#refuseNull('string')
+    return this.nullableString() ?? this.#rejectNull('string')
   }
 
   nullableString(): string | null {
@@ -151,7 +151,7 @@ export class WireReader {
   }
 
   compactString(): string {
-    return this.compactNullableString() ?? this.#refuseNull('string')
+    return this.compactNullableString() ?? this.#rejectNull('string')
   }
 
   compactNullableString(): string | null {
@@ -159,9 +159,9 @@ export class WireReader {
     return length === -1 ? null : this.#text(length)
   }
 
-  /** A copy, safe to keep. */
+  /** Returns a copy, which stays valid after the frame's buffer is reused. */
   bytes(): Buffer {
-    return this.nullableBytes() ?? this.#refuseNull('byte array')
+    return this.nullableBytes() ?? this.#rejectNull('byte array')
   }
 
   nullableBytes(): Buffer | null {
@@ -170,7 +170,7 @@ export class WireReader {
   }
 
   compactBytes(): Buffer {
-    return this.compactNullableBytes() ?? this.#refuseNull('byte array')
+    return this.compactNullableBytes() ?? this.#rejectNull('byte array')
   }
 
   compactNullableBytes(): Buffer | null {
@@ -180,7 +180,7 @@ export class WireReader {
 
   /** A view into the frame, not a copy: valid as long as the frame's buffer is. */
   records(): Buffer {
-    return this.nullableRecords() ?? this.#refuseNull('records')
+    return this.nullableRecords() ?? this.#rejectNull('records')
   }
 
   nullableRecords(): Buffer | null {
@@ -189,7 +189,7 @@ export class WireReader {
   }
 
   compactRecords(): Buffer {
-    return this.compactNullableRecords() ?? this.#refuseNull('records')
+    return this.compactNullableRecords() ?? this.#rejectNull('records')
   }
 
   compactNullableRecords(): Buffer | null {
@@ -198,15 +198,15 @@ export class WireReader {
   }
 
   /**
-   * Element count of an array, −1 for null. Refused unless that many elements of at least `elementBytesMin` bytes
-   * can still follow and the frame's object budget has room for them.
+   * Element count of an array, −1 for null. Rejected unless that many elements of at least `elementBytesMin` bytes can
+   * still follow and the frame's object budget allows them.
    */
   arrayCount(elementBytesMin: number): number {
-    return this.#charge(this.int32(), elementBytesMin)
+    return this.#chargeObjects(this.int32(), elementBytesMin)
   }
 
   compactArrayCount(elementBytesMin: number): number {
-    return this.#charge(this.unsignedVarint() - 1, elementBytesMin)
+    return this.#chargeObjects(this.unsignedVarint() - 1, elementBytesMin)
   }
 
   /** The byte in front of a nullable structure: negative for null. Writers put −1 or 1. */
@@ -216,10 +216,10 @@ export class WireReader {
 
   /** Number of tagged fields of a structure. They share the frame's object budget. */
   taggedFieldCount(): number {
-    return this.#charge(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
+    return this.#chargeObjects(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
   }
 
-  /** The next tag. Writers put them in ascending order; readers do not ask what came before. */
+  /** Reads the next tag. Ascending order is not enforced. */
   tag(_previous?: number): number {
     return this.unsignedVarint()
   }
@@ -229,13 +229,13 @@ export class WireReader {
    */
   enterTag(): number {
     const size = this.unsignedVarint()
-    this.#need(size)
+    this.#requireBytes(size)
     const outerEnd = this.#end
     this.#end = this.#offset + size
     return outerEnd
   }
 
-  /** What the value has not used of its size is passed over: a newer writer may have put something there. */
+  /** Skips the unread rest of the tagged field, which a newer version may have extended. */
   leaveTag(outerEnd: number): void {
     this.#offset = this.#end
     this.#end = outerEnd
@@ -254,7 +254,7 @@ export class WireReader {
     }
   }
 
-  /** For who must have read everything. Requests may be followed by bytes that belong to nothing. */
+  /** Throws if bytes remain. Not used for requests, which may have trailing bytes. */
   finish(): void {
     if (this.#offset !== this.#end) {
       throw new DecodeError(`${this.remaining} bytes after the end of the message`, this.#offset)
@@ -288,7 +288,8 @@ export class WireReader {
     while (index < end && (buffer[index] as number) < 0x80) index++
     if (index === end) return buffer.toString('latin1', start, end)
     const text = buffer.toString('utf8', start, end)
-    // What is no UTF-8 becomes U+FFFD, as in Java, and takes more room. It must fit into an answer that repeats it.
+    // Invalid UTF-8 becomes U+FFFD, as in Java, which is longer. The string must still fit in a response that echoes
+    // it.
     if (length > STRING_BYTES_MAX / REPLACEMENT_BYTES && Buffer.byteLength(text) > STRING_BYTES_MAX) {
       throw new DecodeError(
         'string is not valid UTF-8, and would exceed the length limit with replacement characters',
@@ -303,7 +304,7 @@ export class WireReader {
     return this.#buffer.subarray(start, start + length)
   }
 
-  #charge(count: number, elementBytesMin: number): number {
+  #chargeObjects(count: number, elementBytesMin: number): number {
     if (count < 0) return -1
     if (count * elementBytesMin > this.#end - this.#offset) {
       throw new DecodeError(
@@ -321,7 +322,7 @@ export class WireReader {
     return count
   }
 
-  #need(byteCount: number): void {
+  #requireBytes(byteCount: number): void {
     if (byteCount < 0) throw new DecodeError(`length ${byteCount} is negative`, this.#offset)
     if (byteCount > this.#end - this.#offset) {
       throw new DecodeError(`${byteCount} bytes are needed, ${this.remaining} are left`, this.#offset)
@@ -331,12 +332,12 @@ export class WireReader {
   #take(byteCount: number): number {
     const start = this.#offset
     const next = start + byteCount
-    if (byteCount < 0 || next > this.#end) this.#need(byteCount)
+    if (byteCount < 0 || next > this.#end) this.#requireBytes(byteCount)
     this.#offset = next
     return start
   }
 
-  #refuseNull(what: string): never {
-    throw new DecodeError(`${what} is null, but must not be`, this.#offset)
+  #rejectNull(typeName: string): never {
+    throw new DecodeError(`${typeName} is null, but must not be`, this.#offset)
   }
 }

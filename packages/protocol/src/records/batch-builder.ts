@@ -1,16 +1,16 @@
-// Builds a record batch from single records, as a producer does.
+// Builds record batches: from single records as a producer does, as transaction markers, or with another codec.
 import { assert } from '@streambus/base'
-import { compress } from '../compression/codec.ts'
-import { type CodecName, codecId } from '../compression/codec-name.ts'
-import { varintSize } from '../primitives/varint.ts'
+import { type CodecName, codecId, compress } from '../compression/codec.ts'
+import { varintSize } from '../primitives/wire-writer.ts'
 import * as header from './batch-header.ts'
+import { decompressOrReject } from './invalid-record-error.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
 
-/** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
+/** The largest batch to compress with gzip. Every client supports gzip, but larger batches block the event loop. */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
 
-/** Everything a batch says besides its records. The defaults are those of a producer without idempotence. */
+/** The header fields of a batch. The defaults are those of a non-idempotent producer. */
 export interface BatchOptions {
   readonly codec?: CodecName
   readonly producerId?: number
@@ -18,7 +18,7 @@ export interface BatchOptions {
   readonly baseSequence?: number
   readonly isTransactional?: boolean
   readonly isControl?: boolean
-  /** For logs of our own and for tests: a producer must send 0 and −1. */
+  /** For internal logs and tests. A producer must send base offset 0 and leader epoch −1. */
   readonly baseOffset?: number
   readonly leaderEpoch?: number
 }
@@ -50,14 +50,14 @@ export class RecordBatchBuilder {
     return this
   }
 
-  /** By how much `append` would make the batch longer, uncompressed. */
+  /** The number of uncompressed bytes that appending `record` would add to the batch. */
   sizeOf(record: RecordInput): number {
     const timestampDelta = this.#recordCount === 0 ? 0 : record.timestamp - this.#baseTimestamp
     const bodyBytes = recordBodyBytes(record, timestampDelta, this.#recordCount)
     return varintSize(bodyBytes) + bodyBytes
   }
 
-  /** A new buffer each time. Needs at least one record. */
+  /** Encodes the batch into a new buffer. Requires at least one record. */
   build(options: BatchOptions = {}): Buffer {
     assert(this.#recordCount > 0, 'a batch has at least one record')
     const codec = options.codec ?? 'none'
@@ -72,8 +72,8 @@ export class RecordBatchBuilder {
   /** Like `build`, but compresses a batch that exceeds `bytesMax`. The result may still exceed it. */
   buildWithin(bytesMax: number, options: BatchOptions = {}): Buffer {
     if (this.sizeInBytes <= bytesMax) return this.build(options)
-    const gzipped = this.sizeInBytes <= GZIP_BYTES_MAX ? this.build({ ...options, codec: 'gzip' }) : null
-    return gzipped !== null && gzipped.length <= bytesMax ? gzipped : this.build({ ...options, codec: 'zstd' })
+    const gzipBatch = this.sizeInBytes <= GZIP_BYTES_MAX ? this.build({ ...options, codec: 'gzip' }) : null
+    return gzipBatch !== null && gzipBatch.length <= bytesMax ? gzipBatch : this.build({ ...options, codec: 'zstd' })
   }
 
   reset(): void {
@@ -84,14 +84,14 @@ export class RecordBatchBuilder {
   }
 
   #writeHeader(batch: Buffer, options: BatchOptions, codec: CodecName): void {
-    const bits =
+    const attributes =
       codecId(codec) |
       (options.isTransactional === true ? header.TRANSACTIONAL_BIT : 0) |
       (options.isControl === true ? header.CONTROL_BIT : 0)
     header.stampOffsetAndEpoch(batch, 0, options.baseOffset ?? 0, options.leaderEpoch ?? header.NONE)
     batch.writeInt32BE(batch.length - header.PREFIX_BYTES, header.LENGTH_AT)
     batch.writeInt8(header.MAGIC, header.MAGIC_AT)
-    batch.writeInt16BE(bits, header.ATTRIBUTES_AT)
+    batch.writeInt16BE(attributes, header.ATTRIBUTES_AT)
     batch.writeInt32BE(this.#recordCount - 1, header.LAST_OFFSET_DELTA_AT)
     header.writeInt64(batch, header.BASE_TIMESTAMP_AT, this.#baseTimestamp)
     header.writeInt64(batch, header.MAX_TIMESTAMP_AT, this.#maxTimestamp)
@@ -102,7 +102,7 @@ export class RecordBatchBuilder {
   }
 }
 
-/** What validation would say of an uncompressed batch that was built here. */
+/** Summarizes an uncompressed batch from RecordBatchBuilder without validating it. */
 export function summaryOfBuilt(batch: Buffer): BatchSummary {
   return {
     sizeBytes: batch.length,
@@ -125,7 +125,7 @@ export interface EndMarker {
   readonly isCommit: boolean
   readonly coordinatorEpoch: number
   readonly timestamp: number
-  /** The producer's next transaction begins with this epoch (KIP-890). Not written. */
+  /** The producer's next transaction begins with this epoch (KIP-890). This flag is not stored in the marker. */
   readonly endsEpoch?: boolean
 }
 
@@ -136,4 +136,27 @@ export function buildEndMarker({ isCommit, coordinatorEpoch, timestamp, ...produ
   value.writeInt32BE(coordinatorEpoch, 2)
   const builder = new RecordBatchBuilder().append({ key, value, headers: [], timestamp })
   return builder.build({ ...producer, isTransactional: true, isControl: true })
+}
+
+/**
+ * The same batch with its records compressed by `codec`, for topics whose `compression.type` is not the producer's.
+ * `batch` is one whole, validated batch and is not changed. Offsets, timestamps, producer and type stay; validate the
+ * result again, because its size differs. Throws `InvalidRecordError` when the records do not decompress or exceed
+ * `decompressedBytesMax`.
+ */
+export function recompressBatch(batch: Buffer, codec: CodecName, decompressedBytesMax: number): Buffer {
+  const sourceCodec = header.readCodec(batch, 0)
+  if (sourceCodec === codec || sourceCodec === undefined) return batch
+  const records = compress(
+    codec,
+    decompressOrReject(sourceCodec, batch.subarray(header.RECORDS_START), decompressedBytesMax)
+  )
+  const result = Buffer.allocUnsafe(header.HEADER_BYTES + records.length)
+  batch.copy(result, 0, 0, header.HEADER_BYTES)
+  records.copy(result, header.RECORDS_START)
+  result.writeInt32BE(result.length - header.PREFIX_BYTES, header.LENGTH_AT)
+  const attributes = header.readAttributes(batch, 0) & ~header.CODEC_BITS
+  result.writeInt16BE(attributes | codecId(codec), header.ATTRIBUTES_AT)
+  header.recomputeCrc(result, 0, result.length)
+  return result
 }

@@ -1,16 +1,24 @@
-export { compress, decompress } from '../compression/codec.ts'
-export { CODEC_NAMES, type CodecName, codecId, codecName } from '../compression/codec-name.ts'
+export {
+  CODEC_NAMES,
+  type CodecName,
+  codecId,
+  codecName,
+  compress,
+  DECOMPRESSED_BYTES_MAX,
+  decompress
+} from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
+export { BatchRefused, UNPACKED_BYTES_MAX, UnpacksTooLarge } from '../deprecated.ts'
 export { DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
 export {
   type BatchOptions,
   buildEndMarker,
   type EndMarker,
   RecordBatchBuilder,
+  recompressBatch,
   summaryOfBuilt
 } from './batch-builder.ts'
 export * from './batch-header.ts'
-export { BatchRefused, type RecordError, UnpacksTooLarge } from './batch-refused.ts'
 export type { Pause } from './check-parts.ts'
 export {
   type DeadLetterOrigin,
@@ -19,9 +27,8 @@ export {
   withoutDeadLetterHeaders
 } from './dead-letter-headers.ts'
 export { IndexedBatch } from './indexed-batch.ts'
+export { DecompressionLimitError, InvalidRecordError, type RecordError } from './invalid-record-error.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
-export { recompressBatch } from './recompress-batch.ts'
-export { RecordCounter } from './record-counter.ts'
 export { MalformedRecords } from './record-cursor.ts'
 export {
   type BatchRecord,
@@ -32,6 +39,5 @@ export {
   readRecords
 } from './record-iterator.ts'
 export type { RecordInput } from './record-writer.ts'
-export { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
 export { type BatchRules, type BatchSummary, checkLargeBatch, validateBatch } from './validate-batch.ts'
-export { countRecords, walkBatches } from './walk-batches.ts'
+export { countRecords, RecordCounter, walkBatches } from './walk-batches.ts'

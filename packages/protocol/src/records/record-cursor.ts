@@ -1,5 +1,5 @@
 // Reads the variable-length integers inside records, and throws on malformed ones.
-/** Bytes that are not records as the format has them. */
+/** The bytes violate the record format. */
 export class MalformedRecords extends Error {
   override readonly name = 'MalformedRecords'
   /** Position of the record in its batch; −1 when no single record is at fault. */
@@ -11,11 +11,11 @@ export class MalformedRecords extends Error {
   }
 }
 
-const TWO_32 = 2 ** 32
+const TWO_POW_32 = 2 ** 32
 
 /**
- * Reads the variable-length integers of records one after the other. One object per batch; allocates nothing.
- * Padded encodings (a zero in two bytes) are read as Kafka reads them; ones that do not end in time are refused.
+ * Reads the varints of one batch's records without allocating. Padded encodings are accepted, as in Kafka; truncated
+ * and overlong ones are rejected.
  */
 export class RecordCursor {
   readonly bytes: Buffer
@@ -30,9 +30,9 @@ export class RecordCursor {
     this.end = end
   }
 
-  /** A zig-zag coded 32-bit integer. Throws MalformedRecords when it is cut off or longer than 32 bits. */
+  /** Reads a zigzag-encoded 32-bit integer. Throws MalformedRecords when it is truncated or longer than 32 bits. */
   varint(): number {
-    // Small enough for V8 to inline, so that the one byte that most take costs no call.
+    // Small enough for V8 to inline, so the common one-byte case needs no call.
     const byte = this.at < this.end ? (this.bytes[this.at] as number) : 0x80
     if (byte >= 0x80) return this.#longVarint()
     this.at++
@@ -52,17 +52,14 @@ export class RecordCursor {
     return this.bytes[this.at++] as number
   }
 
-  /**
-   * Passes over the key, value or header value of `length` bytes, −1 for null, which must not reach beyond
-   * `recordEnd`.
-   */
+  /** Skips the key, value or header value of `length` bytes, −1 for null, which must not reach beyond `recordEnd`. */
   skip(length: number, recordEnd: number): void {
     if (length < -1 || this.at + length > recordEnd)
       this.fail(`length ${length} is below −1 or beyond the record's end`)
     if (length > 0) this.at += length
   }
 
-  /** Passes over the `count` headers that follow. */
+  /** Skips the `count` headers that follow. */
   skipHeaders(count: number, recordEnd: number): void {
     this.#checkHeaderCount(count, recordEnd)
     for (let header = 0; header < count; header++) {
@@ -87,18 +84,18 @@ export class RecordCursor {
     throw new MalformedRecords(reason, this.index)
   }
 
-  /** A header takes two bytes at least, so a count beyond that is refused before any is read. */
+  /** Rejects a header count that cannot fit in the rest of the record. Each header takes at least two bytes. */
   #checkHeaderCount(count: number, recordEnd: number): void {
     if (count < 0 || count * 2 > recordEnd - this.at) this.fail(`it cannot hold ${count} headers`)
   }
 
   #longVarint(): number {
     const { at, bytes } = this
-    const second = at + 1 < this.end ? (bytes[at + 1] as number) : 0x80
-    if (second < 0x80) {
+    const secondByte = at + 1 < this.end ? (bytes[at + 1] as number) : 0x80
+    if (secondByte < 0x80) {
       this.at = at + 2
-      const unsigned = ((bytes[at] as number) & 0x7f) | (second << 7)
-      return (unsigned >>> 1) ^ -(unsigned & 1)
+      const zigzag = ((bytes[at] as number) & 0x7f) | (secondByte << 7)
+      return (zigzag >>> 1) ^ -(zigzag & 1)
     }
     let unsigned = 0
     for (let shift = 0; shift < 35; shift += 7) {
@@ -121,8 +118,8 @@ export class RecordCursor {
       if (shift > 25) high |= shift < 32 ? bits >>> (32 - shift) : bits << (shift - 32)
       if (byte < 0x80) {
         const sign = -(low & 1)
-        const half = (low >>> 1) | (high << 31)
-        return ((high >>> 1) ^ sign) * TWO_32 + ((half ^ sign) >>> 0)
+        const shiftedLow = (low >>> 1) | (high << 31)
+        return ((high >>> 1) ^ sign) * TWO_POW_32 + ((shiftedLow ^ sign) >>> 0)
       }
     }
     return this.fail('a varlong has more than 64 bits')

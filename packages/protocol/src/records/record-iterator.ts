@@ -1,9 +1,8 @@
 // Iterates over the records of a batch, through one reused view or as separate objects.
-import { decompress } from '../compression/codec.ts'
+import { DECOMPRESSED_BYTES_MAX, decompress } from '../compression/codec.ts'
 import { CorruptCompressedData } from '../compression/compression-error.ts'
 import * as header from './batch-header.ts'
 import { RecordCursor } from './record-cursor.ts'
-import { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
 
 export interface RecordHeader {
   readonly key: string
@@ -12,7 +11,7 @@ export interface RecordHeader {
 
 export interface BatchRecord {
   readonly offset: number
-  /** Milliseconds since 1970; −1: none. */
+  /** Milliseconds since the Unix epoch, or −1 if the record has no timestamp. */
   readonly timestamp: number
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -20,7 +19,7 @@ export interface BatchRecord {
 }
 
 export interface ReadLimits {
-  /** Limit on the records of a compressed batch when decompressed. Default 1 GiB. */
+  /** The maximum decompressed size of a batch's records. Default: 1 GiB. */
   readonly decompressedBytesMax?: number
 }
 
@@ -35,7 +34,7 @@ export class RecordView {
   keyBytes = -1
   valueBytes = -1
   headerCount = 0
-  /** For who fills it. */
+  /** The positions of the fields in the buffer, set by `forEachRecord`. */
   keyAt = 0
   valueAt = 0
   headersAt = 0
@@ -70,7 +69,7 @@ export class RecordView {
     return headers
   }
 
-  /** A record to keep. Its buffers still are views. */
+  /** Returns a record that stays valid after the visit. Its buffers are still views into the batch. */
   toRecord(): BatchRecord {
     const { offset, timestamp, key, value, headers } = this
     return { offset, timestamp, key, value, headers }
@@ -79,12 +78,11 @@ export class RecordView {
 
 /**
  * Calls `visit` for every record of the one batch at the start of `batch`, in order, until it returns false. Control
- * records come like any other; `isControl` tells. Compaction leaves gaps between offsets and may leave no record at
- * all.
+ * records are included (see `isControl`). Compaction leaves gaps between offsets and may leave no record at all.
  * Does not check the CRC. Throws MalformedRecords, CorruptCompressedData or DecompressedTooLarge.
  */
 export function forEachRecord(batch: Buffer, limits: ReadLimits, visit: (record: RecordView) => boolean | void): void {
-  const cursor = openRecords(batch, limits.decompressedBytesMax ?? UNPACKED_BYTES_MAX)
+  const cursor = openRecords(batch, limits.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
   const view = new RecordView(cursor.bytes)
   const count = header.readRecordCount(batch, 0)
   const baseOffset = header.readBaseOffset(batch, 0)
@@ -124,7 +122,7 @@ function openRecords(batch: Buffer, decompressedBytesMax: number): RecordCursor 
   return new RecordCursor(records, 0, records.length)
 }
 
-/** Key, value and headers: where they are, and that they lie within the record. */
+/** Locates the key, value and headers, and checks that they lie within the record. */
 function readFields(cursor: RecordCursor, view: RecordView): void {
   view.keyBytes = cursor.varint()
   view.keyAt = cursor.at

@@ -1,19 +1,19 @@
 // Decides whether a producer's batch may be appended: checks its header, checksum and records.
-import type { CodecName } from '../compression/codec-name.ts'
-import { lz4ProblemForJava } from '../compression/lz4-for-java.ts'
-import { unpackInParts } from '../compression/unpack-in-parts.ts'
+import type { CodecName } from '../compression/codec.ts'
+import { decompressStream } from '../compression/decompress-stream.ts'
+import { lz4ProblemForJava } from '../compression/lz4-format.ts'
 import { Errors } from '../errors.ts'
 import * as header from './batch-header.ts'
-import { asRefusal, BatchRefused, decompressOrRefuse } from './batch-refused.ts'
 import { checkHeader } from './check-header.ts'
 import { checkParts, type Pause } from './check-parts.ts'
 import { RecordCheck } from './check-records.ts'
+import { asInvalidRecordError, decompressOrReject, InvalidRecordError } from './invalid-record-error.ts'
 import { RecordCursor } from './record-cursor.ts'
 
 export interface BatchRules {
   /** `max.message.bytes`: the batch with its header, as sent. */
   readonly maxMessageBytes: number
-  /** Every record needs a key. */
+  /** Whether the topic is compacted, in which case every record needs a key. */
   readonly isCompacted: boolean
   /** `message.timestamp.type` of the topic. */
   readonly timestampType: header.TimestampType
@@ -23,27 +23,27 @@ export interface BatchRules {
   readonly timestampAfterMaxMs: number
   /** Version of the Produce request. */
   readonly apiVersion: number
-  /** False trusts the records and looks at the header only. */
+  /** If false, only the batch header is validated, not the records. */
   readonly checkRecords: boolean
-  /** What `checkLargeBatch` gave for this batch: its records are not looked at again. */
+  /** The result of `checkLargeBatch`. If it is set, the records are not validated again. */
   readonly checkedMaxTimestamp?: number
   /**
    * `compression.type` of the topic. A batch of another codec is checked but not stamped, because it is about to be
    * rebuilt.
    */
   readonly targetCodec: 'producer' | CodecName
-  /** Limit on the records when decompressed. */
+  /** The maximum decompressed size of the batch's records. */
   readonly decompressedBytesMax: number
 }
 
-/** A batch that may be appended. */
+/** The header fields of a batch that passed validation. */
 export interface BatchSummary {
   readonly sizeBytes: number
   readonly recordCount: number
   readonly lastOffsetDelta: number
   readonly baseTimestamp: number
   readonly maxTimestamp: number
-  /** −1: not idempotent; then epoch and sequence mean nothing. */
+  /** −1 for a non-idempotent producer, whose epoch and sequence are ignored. */
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -54,9 +54,9 @@ export interface BatchSummary {
 }
 
 /**
- * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp,
- * timestamp type and CRC are corrected in place where the topic or the records demand it; the records stay as they are.
- * Throws BatchRefused, and then has changed nothing.
+ * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp, timestamp
+ * type and CRC are corrected in place where the topic or the records demand it; the records stay as they are. Throws
+ * `InvalidRecordError`, and then has changed nothing.
  */
 export function validateBatch(buffer: Buffer, start: number, end: number, rules: BatchRules): BatchSummary {
   const codec = checkHeader(buffer, start, end, rules)
@@ -64,8 +64,8 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
   let maxTimestamp = header.readMaxTimestamp(buffer, start)
   if (rules.checkedMaxTimestamp !== undefined) maxTimestamp = rules.checkedMaxTimestamp
   else if (rules.checkRecords) {
-    const records = packedRecords(buffer, { start, end, codec })
-    maxTimestamp = checkRecords(buffer, start, decompressOrRefuse(codec, records, rules.decompressedBytesMax), rules)
+    const records = compressedRecords(buffer, { start, end, codec })
+    maxTimestamp = checkRecords(buffer, start, decompressOrReject(codec, records, rules.decompressedBytesMax), rules)
   } else if (!isAppendTime) checkMaxTimestamp(maxTimestamp, rules)
   if (isAppendTime) maxTimestamp = rules.nowMs
   const willBeRebuilt = rules.targetCodec !== 'producer' && rules.targetCodec !== codec
@@ -89,47 +89,46 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
 }
 
 /**
- * The part of `validateBatch` that takes time, for one batch that is large when decompressed: in parts, without ever
- * holding all of it. Returns the largest timestamp, for `checkedMaxTimestamp`. `batch` must not change meanwhile.
- * Rejects with BatchRefused.
+ * Validates the records of a large batch in chunks, without decompressing all of it into memory. Returns the value for
+ * `checkedMaxTimestamp`. `batch` must not change meanwhile. Rejects with `InvalidRecordError`.
  */
 export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: Pause): Promise<number> {
   const codec = checkHeader(batch, 0, batch.length, rules)
-  const packed = packedRecords(batch, { start: 0, end: batch.length, codec })
-  const check = recordCheckOf(batch, 0, rules)
+  const recordBytes = compressedRecords(batch, { start: 0, end: batch.length, codec })
+  const check = createRecordCheck(batch, 0, rules)
   try {
-    await checkParts(check, unpackInParts(codec, packed, rules.decompressedBytesMax), pause)
+    await checkParts(check, decompressStream(codec, recordBytes, rules.decompressedBytesMax), pause)
   } catch (error) {
-    throw asRefusal(error)
+    throw asInvalidRecordError(error)
   }
-  if (check.errorCount > 0) throw refusedRecords(check)
+  if (check.errorCount > 0) throw invalidRecordsError(check)
   return check.maxTimestamp
 }
 
-/** The records as they were sent, in a form that all clients can read. */
-function packedRecords(
+/** Returns the batch's records, still compressed. Rejects LZ4 frames that Java clients cannot read. */
+function compressedRecords(
   buffer: Buffer,
   { start, end, codec }: { readonly start: number; readonly end: number; readonly codec: CodecName }
 ): Buffer {
   const records = buffer.subarray(start + header.RECORDS_START, end)
   const problem = codec === 'lz4' ? lz4ProblemForJava(records) : null
-  if (problem !== null) throw new BatchRefused(Errors.INVALID_RECORD, problem)
+  if (problem !== null) throw new InvalidRecordError(Errors.INVALID_RECORD, problem)
   return records
 }
 
 /** Returns the real maximum timestamp of `records`, which belong to the header at `start`. */
 function checkRecords(buffer: Buffer, start: number, records: Buffer, rules: BatchRules): number {
-  const check = recordCheckOf(buffer, start, rules)
+  const check = createRecordCheck(buffer, start, rules)
   try {
     check.run(new RecordCursor(records, 0, records.length))
   } catch (error) {
-    throw asRefusal(error)
+    throw asInvalidRecordError(error)
   }
-  if (check.errorCount > 0) throw refusedRecords(check)
+  if (check.errorCount > 0) throw invalidRecordsError(check)
   return check.maxTimestamp
 }
 
-function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): RecordCheck {
+function createRecordCheck(buffer: Buffer, start: number, rules: BatchRules): RecordCheck {
   const isAppendTime = rules.timestampType === 'LogAppendTime'
   return new RecordCheck({
     recordCount: header.readRecordCount(buffer, start),
@@ -140,22 +139,22 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
   })
 }
 
-/** As in Kafka a wrong timestamp outweighs a missing key. */
-function refusedRecords(check: RecordCheck): BatchRefused {
+/** As in Kafka, an invalid timestamp takes precedence over a missing key. */
+function invalidRecordsError(check: RecordCheck): InvalidRecordError {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
-  const first = check.errors[0]
-  const message = `${check.errorCount} record(s) rejected; record ${first?.index}: ${first?.message}`
-  return new BatchRefused(error, message, check.errors)
+  const firstError = check.errors[0]
+  const message = `${check.errorCount} record(s) rejected; record ${firstError?.index}: ${firstError?.message}`
+  return new InvalidRecordError(error, message, check.errors)
 }
 
 function checkMaxTimestamp(maxTimestamp: number, rules: BatchRules): void {
   if (maxTimestamp === header.NONE) return
   if (maxTimestamp >= timestampMin(rules) && maxTimestamp <= timestampMax(rules)) return
   const range = `${timestampMin(rules)} … ${timestampMax(rules)}`
-  throw new BatchRefused(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
+  throw new InvalidRecordError(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
 }
 
-/** The settings go up to 2^63 − 1; a timestamp may not. */
+/** Clamped, because the settings go up to 2^63 − 1 but timestamps must be safe integers. */
 function timestampMin(rules: BatchRules): number {
   return Math.max(rules.nowMs - rules.timestampBeforeMaxMs, Number.MIN_SAFE_INTEGER)
 }

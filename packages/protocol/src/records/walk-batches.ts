@@ -3,27 +3,26 @@ import { HEADER_BYTES, readRecordCount, readSizeInBytes } from './batch-header.t
 
 /**
  * Calls `visit` with the position and size of every whole batch in `buffer`, in order, until it returns false. A batch
- * that is cut off ends the walk, as it may at the end of a fetch answer. Looks at lengths only: it does not verify
- * batches.
- * Returns the position after the last batch visited.
+ * that is truncated ends the walk, as it may at the end of a fetch response. Looks at lengths only: it does not verify
+ * batches. Returns the position after the last batch visited.
  */
 export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: number) => boolean | void): number {
   let at = 0
   while (at + HEADER_BYTES <= buffer.length) {
     const sizeBytes = readSizeInBytes(buffer, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break
-    const goOn = visit(at, sizeBytes)
+    const shouldContinue = visit(at, sizeBytes)
     at += sizeBytes
-    if (goOn === false) break
+    if (shouldContinue === false) break
   }
   return at
 }
 
-/** Records in the whole batches of `buffer`, by their headers. */
+/** Sums the record counts in the headers of the complete batches in `buffer`. */
 export function countRecords(buffer: Buffer): number {
   let count = 0
   let at = 0
-  // Its own loop instead of a visitor: every fetch answer passes here.
+  // Avoids the callback of `walkBatches`, because this runs for every Fetch response.
   while (at + HEADER_BYTES <= buffer.length) {
     const sizeBytes = readSizeInBytes(buffer, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break
@@ -31,4 +30,34 @@ export function countRecords(buffer: Buffer): number {
     at += sizeBytes
   }
   return count
+}
+
+/** Like `countRecords`, for batches that arrive in chunks. A batch is counted when its header is complete. */
+export class RecordCounter {
+  readonly #header = Buffer.allocUnsafe(HEADER_BYTES)
+  #headerBytes = 0
+  /** Remaining bytes of the current batch after its header. */
+  #bytesToSkip = 0
+
+  /** Returns the total record count of the batches whose header ends in `chunk`. */
+  add(chunk: Buffer): number {
+    let count = 0
+    let at = 0
+    while (at < chunk.length) {
+      if (this.#bytesToSkip > 0) {
+        const skippedBytes = Math.min(this.#bytesToSkip, chunk.length - at)
+        this.#bytesToSkip -= skippedBytes
+        at += skippedBytes
+        continue
+      }
+      const copiedBytes = chunk.copy(this.#header, this.#headerBytes, at)
+      this.#headerBytes += copiedBytes
+      at += copiedBytes
+      if (this.#headerBytes < HEADER_BYTES) break
+      this.#headerBytes = 0
+      this.#bytesToSkip = Math.max(0, readSizeInBytes(this.#header, 0) - HEADER_BYTES)
+      count += readRecordCount(this.#header, 0)
+    }
+    return count
+  }
 }

@@ -1,5 +1,5 @@
-// Turns a message table into a codec, and compiles each version when it is first used.
-import { located } from '../primitives/codec-error.ts'
+// Turns message tables into lazily compiled codecs, and pairs a request and a response codec as an API.
+import { withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { WireWriter } from '../primitives/wire-writer.ts'
 import { compileStructDecode, type Decode } from './compile-decode.ts'
@@ -24,7 +24,7 @@ export interface MessageCodec<T> {
    * version lacks, that is not ignorable and differs from its fallback; RangeError for a version outside `versions`.
    */
   encode(writer: WireWriter, value: Input<T>, version: number): void
-  /** The same in steps, none longer than one element of the message's own lists. `value` must not change meanwhile. */
+  /** Like `encode`, but yields after each element of a top-level array. `value` must not change meanwhile. */
   encodeSteps(writer: WireWriter, value: Input<T>, version: number): Generator<void, void>
 }
 
@@ -38,13 +38,17 @@ export interface MessageDefinition<F extends readonly AnyField[]> {
 
 /** A message's codec together with the table it comes from. */
 export interface MessageTable<F extends readonly AnyField[]> extends MessageCodec<OutputOf<F>> {
+  readonly definition: MessageDefinition<F>
   readonly fields: F
 }
 
 /** The decoded type of a message table. */
 export type Message<Table> = Table extends MessageCodec<infer T> ? T : never
 
-/** Makes a codec of a table. Nothing is compiled before the first use of a version, so that start-up stays short. */
+/**
+ * Creates a codec from a message definition. Nothing is compiled before the first use of a version, so that start-up
+ * stays short.
+ */
 export function message<const F extends readonly AnyField[]>(definition: MessageDefinition<F>): MessageTable<F> {
   const { name, fields } = definition
   const versions = parseVersions(definition.versions)
@@ -54,7 +58,7 @@ export function message<const F extends readonly AnyField[]>(definition: Message
   const encoders: (Encode | undefined)[] = []
   const stepEncoders: (EncodeSteps | undefined)[] = []
 
-  function shapeOf(version: number): { version: number; flexible: boolean } {
+  function wireFormatOf(version: number): { version: number; flexible: boolean } {
     if (!Number.isInteger(version) || !includesVersion(versions, version)) {
       throw new RangeError(`${name} has versions ${definition.versions}, not ${version}`)
     }
@@ -62,33 +66,72 @@ export function message<const F extends readonly AnyField[]>(definition: Message
   }
 
   return {
+    definition,
     name,
     fields,
     versions,
     flexibleFrom,
     decode(reader, version) {
-      const decode = (decoders[version] ??= compileStructDecode(fields, shapeOf(version)))
+      const decode = (decoders[version] ??= compileStructDecode(fields, wireFormatOf(version)))
       try {
         return decode(reader) as OutputOf<F>
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     },
     *encodeSteps(writer, value, version) {
-      const encode = (stepEncoders[version] ??= compileEncodeSteps(fields, shapeOf(version)))
+      const encode = (stepEncoders[version] ??= compileEncodeSteps(fields, wireFormatOf(version)))
       try {
         yield* encode(writer, value)
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     },
     encode(writer, value, version) {
-      const encode = (encoders[version] ??= compileStructEncode(fields, shapeOf(version)))
+      const encode = (encoders[version] ??= compileStructEncode(fields, wireFormatOf(version)))
       try {
         encode(writer, value)
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     }
   }
+}
+
+/** Makes the codec of a response, which has the same versions as its request and is named after it. */
+export function responseTo<const F extends readonly AnyField[]>(
+  { definition }: { readonly definition: MessageDefinition<readonly AnyField[]> },
+  fields: F
+): MessageTable<F> {
+  return message({ ...definition, name: definition.name.replace(/Request$/, 'Response'), fields })
+}
+
+/** A Kafka API: its key, its name, and its request and response codecs. */
+export interface ApiSchema<Req, Res> {
+  readonly key: number
+  readonly name: string
+  /** The versions that ApiVersions advertises. */
+  readonly versions: VersionRange
+  /** The versions that can be decoded. They differ from `versions` only for Produce. */
+  readonly accepted: VersionRange
+  /** The last version with topic names instead of ids. StreamBus's client uses it by default. */
+  readonly namesUntil?: number
+  readonly request: MessageCodec<Req>
+  readonly response: MessageCodec<Res>
+}
+
+/** Pairs the two tables of an API, which must cover the same versions. The API is named after its request. */
+export function api<Req, Res>(
+  key: number,
+  request: MessageCodec<Req>,
+  response: MessageCodec<Res>,
+  { advertised, namesUntil }: { readonly advertised?: VersionRange; readonly namesUntil?: number } = {}
+): ApiSchema<Req, Res> {
+  const name = request.name.replace(/Request$/, '')
+  const accepted = request.versions
+  if (accepted.min !== response.versions.min || accepted.max !== response.versions.max) {
+    throw new TypeError(`${name}: request and response cover different versions`)
+  }
+  const schema = { key, name, versions: advertised ?? accepted, accepted, request, response }
+  return namesUntil === undefined ? schema : { ...schema, namesUntil }
 }

@@ -3,9 +3,9 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CorruptCompressedData } from '../../src/compression/compression-error.ts'
 import {
+  javascriptSnappy,
   nativeSnappy,
   type SnappyBlocks,
-  scriptSnappy,
   snappyCompress,
   snappyDecompress
 } from '../../src/compression/snappy.ts'
@@ -13,10 +13,10 @@ import { anyInput, largeInput, outcome } from './inputs.ts'
 
 const LIMIT = 8 * 1024 * 1024
 const native = nativeSnappy()
-const script = scriptSnappy()
+const script = javascriptSnappy()
 const XERIAL = Buffer.from('82534e41505059000000000100000001', 'hex')
 
-describe('the native package and the scripts', () => {
+describe('the native package and the JavaScript fallback', () => {
   const pairs: readonly (readonly [string, SnappyBlocks, SnappyBlocks])[] = [
     ['native → script', native, script],
     ['script → native', script, native],
@@ -34,12 +34,12 @@ describe('the native package and the scripts', () => {
     expect(snappyDecompress(writer.compress(large), LIMIT, reader).equals(large)).toBe(true)
   })
 
-  test('come to the same result over damaged blocks', () => {
+  test('agree on corrupt blocks', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
-    const packed = native.compress(largeInput(1500))
+    const compressed = native.compress(largeInput(1500))
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(packed)
+        const damaged = Buffer.from(compressed)
         for (const { at, value } of bytes) damaged[at % damaged.length] = value
         const [one, other] = [native, script].map(blocks => outcome(() => snappyDecompress(damaged, LIMIT, blocks)))
         expect(one).toBe(other)
@@ -51,13 +51,13 @@ describe('the native package and the scripts', () => {
 
 describe('framing', () => {
   test('ours is snappy-java’s: header, then blocks of 32 KiB with their lengths', () => {
-    const packed = snappyCompress(largeInput(70_000))
-    expect(packed.subarray(0, 16)).toEqual(XERIAL)
+    const compressed = snappyCompress(largeInput(70_000))
+    expect(compressed.subarray(0, 16)).toEqual(XERIAL)
     let at = 16
     const sizes: number[] = []
-    while (at < packed.length) {
-      const length = packed.readInt32BE(at)
-      sizes.push(native.decompress(packed.subarray(at + 4, at + 4 + length)).length)
+    while (at < compressed.length) {
+      const length = compressed.readInt32BE(at)
+      sizes.push(native.decompress(compressed.subarray(at + 4, at + 4 + length)).length)
       at += 4 + length
     }
     expect(sizes).toEqual([32_768, 32_768, 70_000 - 65_536])
@@ -75,14 +75,14 @@ describe('framing', () => {
     expect(() => snappyDecompress(bytes, LIMIT)).toThrow(CorruptCompressedData)
   })
 
-  test('a block that is snappyjs’s is read, too', () => {
+  test('a block from snappyjs is decompressed', () => {
     const snappyjs = createRequire(import.meta.url)('snappyjs') as { compress(bytes: Buffer): Buffer }
     expect(snappyDecompress(snappyjs.compress(largeInput(5000)), LIMIT).equals(largeInput(5000))).toBe(true)
   })
 })
 
 describe('declared lengths', () => {
-  test('are refused before anything is allocated for them', () => {
+  test('are rejected before anything is allocated for them', () => {
     for (const length of ['ffffffff0f', 'ffffff7f', '80808001']) {
       const block = Buffer.concat([Buffer.from(length, 'hex'), Buffer.alloc(20)])
       expect(() => snappyDecompress(block, 2 ** 40)).toThrow('cannot hold')
@@ -91,7 +91,7 @@ describe('declared lengths', () => {
     expect(() => snappyDecompress(Buffer.alloc(0), LIMIT)).toThrow('no length')
   })
 
-  test('the densest block there is, is read', () => {
+  test('a block with the maximum compression ratio is decompressed', () => {
     // One literal, then copies of 64 from one back.
     const copies = Buffer.from('fe0100'.repeat(1000), 'hex')
     const total = 64_001

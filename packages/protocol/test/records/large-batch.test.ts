@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkParts } from '../../src/records/check-parts.ts'
 import { RecordCheck } from '../../src/records/check-records.ts'
-import { BatchRefused, checkLargeBatch, RECORDS_START } from '../../src/records/index.ts'
+import { checkLargeBatch, InvalidRecordError, RECORDS_START } from '../../src/records/index.ts'
 import { RecordCursor } from '../../src/records/record-cursor.ts'
 import { anyRecords, batchOf, CODECS, NOW_MS, RULES, record, validate } from './batches.ts'
 
@@ -22,7 +22,7 @@ async function* cut(bytes: Buffer, sizes: readonly number[]): AsyncGenerator<Buf
   }
 }
 
-/** What came of it: the errors and the largest timestamp, or that these are no records. */
+/** The validation result: the errors and the largest timestamp, or that the records are malformed. */
 async function verdict(check: RecordCheck, run: () => unknown): Promise<unknown> {
   try {
     await run()
@@ -32,7 +32,7 @@ async function verdict(check: RecordCheck, run: () => unknown): Promise<unknown>
   return [check.errors, check.errorCount, check.hasTimestampError, check.maxTimestamp]
 }
 
-test('wherever the parts are cut, and whatever is wrong', async () => {
+test('streaming validation gives the same result for any chunk boundaries and any corruption', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1, maxLength: 6 })
   const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { maxLength: 2 })
   const seen = new Set<string>()
@@ -59,8 +59,8 @@ test.each(CODECS)('a batch of %s that is large when decompressed', async codec =
   expect(checkedMaxTimestamp).toBe(NOW_MS + 29)
   // Nothing is decompressed again: the limit would not allow it.
   expect(validate(batch, { ...rules, checkedMaxTimestamp, decompressedBytesMax: 1 }).recordCount).toBe(30)
-  const refusal = checkLargeBatch(batch, { ...rules, isCompacted: true, decompressedBytesMax: 5_000_000 }, never)
-  if (codec === 'none') return expect(await refusal).toBe(NOW_MS + 29)
-  await expect(refusal).rejects.toThrow(BatchRefused)
-  await expect(refusal).rejects.toMatchObject({ error: { name: 'MESSAGE_TOO_LARGE' } })
+  const rejection = checkLargeBatch(batch, { ...rules, isCompacted: true, decompressedBytesMax: 5_000_000 }, never)
+  if (codec === 'none') return expect(await rejection).toBe(NOW_MS + 29)
+  await expect(rejection).rejects.toThrow(InvalidRecordError)
+  await expect(rejection).rejects.toMatchObject({ error: { name: 'MESSAGE_TOO_LARGE' } })
 })

@@ -1,156 +1,158 @@
 // Leader election: campaigning and granting votes.
 import type { Prng } from '@streambus/base'
-import { isAtLeast, type NodeId, type Position } from './entry.ts'
-import { isVoter } from './membership.ts'
-import type { Message, PreVote, PreVoteResult, Vote, VoteResult } from './messages.ts'
-import { majorityOf } from './quorum.ts'
+import { isUpToDate, type NodeId, type Position } from './entry.ts'
+import { isVoter, majorityOf } from './membership.ts'
+import type { Message, PreVoteRequest, PreVoteResponse, RequestVote, RequestVoteResponse } from './messages.ts'
 import type { State } from './state.ts'
 
 /**
- *   follower       → pre-candidate  no word from a leader for too long, or its process is gone
- *   pre-candidate  → candidate      a majority would vote for it; only now the term rises
- *   candidate      → (leader)       a majority has voted for it
- *   both           → follower       a leader or a higher term was heard of, or somebody else has the better claim
+ * The role transitions of an election:
+ * - follower → pre-candidate: the election timeout elapsed, or the leader's process exited.
+ * - pre-candidate → candidate: a majority granted the pre-vote. Only now is the term incremented.
+ * - candidate → leader: a majority granted the vote.
+ * - (pre-)candidate → follower: the node discovered a leader, a higher term, or a pre-candidate with priority.
  */
 export class Election {
   readonly #state: State
   readonly #prng: Prng
   role: 'follower' | 'pre-candidate' | 'candidate' = 'follower'
-  #quietTicks = 0
+  #elapsedTicks = 0
   #timeoutTicks = 0
-  #granted = new Set<NodeId>()
-  #refused = new Set<NodeId>()
-  /** Those who were asked a second time in this round. */
-  #askedAgain = new Set<NodeId>()
+  #grantedVotes = new Set<NodeId>()
+  #rejectedVotes = new Set<NodeId>()
+  /** The voters that were sent a second pre-vote request in this round. */
+  #retriedVoters = new Set<NodeId>()
   #isTransfer = false
 
   constructor(state: State, prng: Prng) {
     this.#state = state
     this.#prng = prng
-    this.rest()
-    // Whoever follows a leader refuses, and is not disturbed: when all have started anew, nobody waits for a timeout.
-    this.#quietTicks = this.#timeoutTicks - 1
+    this.resetToFollower()
+    // Campaign at the first tick, so that a restarted cluster does not wait for an election timeout. This cannot
+    // disrupt a leader, because its followers reject the pre-vote.
+    this.#elapsedTicks = this.#timeoutTicks - 1
   }
 
-  /** Whether a leader is known and was heard of a moment ago: then nobody needs another one. */
+  /** Whether the leader has contacted this node within the minimum election timeout. */
   get hasLeader(): boolean {
-    return this.#state.leader !== null && this.#quietTicks < this.#state.limits.electionTicks
+    return this.#state.leader !== null && this.#elapsedTicks < this.#state.limits.electionTicks
   }
 
-  /** A follower again, with a full timeout before it stands. */
-  rest(): void {
+  /** Becomes a follower and resets the election timer to a new random timeout. */
+  resetToFollower(): void {
     this.role = 'follower'
-    this.#quietTicks = 0
+    this.#elapsedTicks = 0
     const { electionTicks } = this.#state.limits
     this.#timeoutTicks = electionTicks + (this.#prng.u32() % electionTicks)
   }
 
-  heardLeader(): void {
+  recordLeaderContact(): void {
     this.role = 'follower'
-    this.#quietTicks = 0
+    this.#elapsedTicks = 0
   }
 
-  /** True: it is time to stand for election. */
+  /** Returns true if the election timeout has elapsed and this node should campaign. */
   tick(): boolean {
-    this.#quietTicks++
-    if (this.#quietTicks < this.#timeoutTicks) return false
-    // Whoever may not stand asks nobody, and would take a leader that has given up for one for ever.
-    if (!this.mayStand) this.#state.leader = null
-    return this.mayStand
+    this.#elapsedTicks++
+    if (this.#elapsedTicks < this.#timeoutTicks) return false
+    // Campaigning clears the leader. A node that cannot campaign would otherwise keep a stale leader forever.
+    if (!this.canCampaign) this.#state.leader = null
+    return this.canCampaign
   }
 
-  get mayStand(): boolean {
+  get canCampaign(): boolean {
     return this.#state.isElectable && this.#state.recoverTo === null
   }
 
-  /** Asks whether an election would be won. True: there is nobody to ask. */
+  /** Sends pre-vote requests. Returns true if this node's own vote is already a majority. */
   beginPreVote(): boolean {
-    this.#begin('pre-candidate')
+    this.#beginCampaign('pre-candidate')
     this.#state.leader = null
-    this.#granted.add(this.#state.id)
-    for (const id of this.#others()) this.#askForPreVote(id)
+    this.#grantedVotes.add(this.#state.id)
+    for (const id of this.#otherVoters()) this.#requestPreVote(id)
     return this.#isWon
   }
 
-  /** Raises the term and asks for votes. Its own vote counts when it is durable: see `ownVoteDurable`. */
+  /** Increments the term and requests votes. The node's own vote counts only once durable: see `ownVoteDurable`. */
   beginVote(isTransfer: boolean): void {
-    this.#state.adoptTerm(this.#state.term + 1)
-    this.#begin('candidate')
+    this.#state.advanceTerm(this.#state.term + 1)
+    this.#beginCampaign('candidate')
     this.#state.leader = null
     this.#state.voteFor(this.#state.id)
     this.#isTransfer = isTransfer
-    for (const id of this.#others()) this.#askForVote(id)
+    for (const id of this.#otherVoters()) this.#requestVote(id)
   }
 
-  /** True: the election is won. */
+  /** Counts the candidate's own vote. Returns true if that wins the election. */
   ownVoteDurable(): boolean {
     if (this.role !== 'candidate') return false
-    this.#granted.add(this.#state.id)
+    this.#grantedVotes.add(this.#state.id)
     return this.#isWon
   }
 
   /**
-   * `isLed`: this node leads, or hears from a leader. True: it is to stand itself, because neither of the two has a
-   * leader, and the other one's log is too short.
+   * Responds to a pre-vote request. `hasLeader` is true if this node is the leader or in contact with it. Returns true
+   * if this node should campaign itself, because it has no leader and the sender's log is less up-to-date.
    */
-  preVoteAsked({ from, term, body }: Message<PreVote>, isLed: boolean): boolean {
-    const isWorthy = isAtLeast(body.last, this.#state.log.last) && term >= this.#state.term
-    const isBetter = this.role === 'pre-candidate' && term === this.#state.term && this.#hasBetterClaim(from, body.last)
-    const isGranted = isWorthy && !isLed && !isBetter && this.#state.recoverTo === null
+  handlePreVoteRequest({ from, term, body }: Message<PreVoteRequest>, hasLeader: boolean): boolean {
+    const isEligible = isUpToDate(body.last, this.#state.log.last) && term >= this.#state.term
+    const hasPriority =
+      this.role === 'pre-candidate' && term === this.#state.term && this.#hasPriorityOver(from, body.last)
+    const isGranted = isEligible && !hasLeader && !hasPriority && this.#state.recoverTo === null
     const result = { kind: 'pre-vote-result', askedInTerm: term, isGranted } as const
     this.#state.send(from, result)
-    // Two that stand at the same moment would split the votes: the one with the weaker claim leaves it to the other.
-    if (isGranted && this.role === 'pre-candidate') this.rest()
-    // It no longer hears a leader either, which it may not have known when it was asked.
-    if (isBetter && !this.#askedAgain.has(from)) {
-      this.#askedAgain.add(from)
-      this.#askForPreVote(from)
+    // Two simultaneous candidates would split the vote, so the one without priority withdraws.
+    if (isGranted && this.role === 'pre-candidate') this.resetToFollower()
+    // The sender may have rejected this node's first request while it still had a leader, so request again.
+    if (hasPriority && !this.#retriedVoters.has(from)) {
+      this.#retriedVoters.add(from)
+      this.#requestPreVote(from)
     }
-    const isTooShort = !isAtLeast(body.last, this.#state.log.last)
-    return isTooShort && !isLed && this.role === 'follower' && this.mayStand
+    const isSenderBehind = !isUpToDate(body.last, this.#state.log.last)
+    return isSenderBehind && !hasLeader && this.role === 'follower' && this.canCampaign
   }
 
-  /** What was asked of `id` may be lost. */
+  /** Resends the vote or pre-vote request to `id`, because it may have been lost with the old connection. */
   reconnected(id: NodeId): void {
     if (!isVoter(this.#state.log.membership, id)) return
-    if (this.role === 'pre-candidate') this.#askForPreVote(id)
-    else if (this.role === 'candidate') this.#askForVote(id)
+    if (this.role === 'pre-candidate') this.#requestPreVote(id)
+    else if (this.role === 'candidate') this.#requestVote(id)
   }
 
-  /** True: an election would be won. */
-  preVoteAnswered({ from, body }: Message<PreVoteResult>): boolean {
+  /** Returns true if a majority has granted the pre-vote. */
+  handlePreVoteResponse({ from, body }: Message<PreVoteResponse>): boolean {
     if (this.role !== 'pre-candidate' || body.askedInTerm !== this.#state.term) return false
-    return this.#count(from, body.isGranted)
+    return this.#countVote(from, body.isGranted)
   }
 
-  voteAsked({ from, body }: Message<Vote>): void {
+  handleVoteRequest({ from, body }: Message<RequestVote>): void {
     const { vote, log, recoverTo } = this.#state
-    const isFree = vote.vote === null || vote.vote === from
-    const isGranted = isFree && isAtLeast(body.last, log.last) && recoverTo === null
+    const canVote = vote.vote === null || vote.vote === from
+    const isGranted = canVote && isUpToDate(body.last, log.last) && recoverTo === null
     if (isGranted) {
       this.#state.voteFor(from)
-      this.rest()
+      this.resetToFollower()
     }
     this.#state.send(from, { kind: 'vote-result', isGranted })
   }
 
-  /** True: the election is won. */
-  voteAnswered({ from, body }: Message<VoteResult>): boolean {
-    return this.role === 'candidate' && this.#count(from, body.isGranted)
+  /** Returns true if a majority has granted the vote. */
+  handleVoteResponse({ from, body }: Message<RequestVoteResponse>): boolean {
+    return this.role === 'candidate' && this.#countVote(from, body.isGranted)
   }
 
-  #begin(role: 'pre-candidate' | 'candidate'): void {
-    this.rest()
+  #beginCampaign(role: 'pre-candidate' | 'candidate'): void {
+    this.resetToFollower()
     this.role = role
-    this.#granted = new Set()
-    this.#refused = new Set()
-    this.#askedAgain = new Set()
+    this.#grantedVotes = new Set()
+    this.#rejectedVotes = new Set()
+    this.#retriedVoters = new Set()
   }
 
-  #count(from: NodeId, isGranted: boolean): boolean {
-    const set = isGranted ? this.#granted : this.#refused
-    set.add(from)
-    if (this.#votersIn(this.#refused) >= majorityOf(this.#voterIds.length)) this.rest()
+  #countVote(from: NodeId, isGranted: boolean): boolean {
+    const votes = isGranted ? this.#grantedVotes : this.#rejectedVotes
+    votes.add(from)
+    if (this.#countVoters(this.#rejectedVotes) >= majorityOf(this.#voterIds.length)) this.resetToFollower()
     return isGranted && this.#isWon
   }
 
@@ -159,30 +161,30 @@ export class Election {
   }
 
   get #isWon(): boolean {
-    return this.#votersIn(this.#granted) >= majorityOf(this.#voterIds.length)
+    return this.#countVoters(this.#grantedVotes) >= majorityOf(this.#voterIds.length)
   }
 
-  #votersIn(ids: ReadonlySet<NodeId>): number {
+  #countVoters(ids: ReadonlySet<NodeId>): number {
     return this.#voterIds.filter(id => ids.has(id)).length
   }
 
-  #others(): NodeId[] {
+  #otherVoters(): NodeId[] {
     return this.#voterIds.filter(id => id !== this.#state.id)
   }
 
-  #askForPreVote(id: NodeId): void {
+  #requestPreVote(id: NodeId): void {
     this.#state.send(id, { kind: 'pre-vote', last: positionOf(this.#state.log.last) })
   }
 
-  #askForVote(id: NodeId): void {
+  #requestVote(id: NodeId): void {
     const last = positionOf(this.#state.log.last)
     this.#state.send(id, { kind: 'vote', last, isTransfer: this.#isTransfer })
   }
 
-  /** Than `other`, whose log ends at `last`. Any two nodes agree on which of them has it. */
-  #hasBetterClaim(other: NodeId, last: Position): boolean {
-    const own = this.#state.log.last
-    if (own.term !== last.term || own.index !== last.index) return isAtLeast(own, last)
+  /** Whether this node has priority over pre-candidate `other`, whose log ends at `last`. Both nodes agree on this. */
+  #hasPriorityOver(other: NodeId, last: Position): boolean {
+    const lastLocal = this.#state.log.last
+    if (lastLocal.term !== last.term || lastLocal.index !== last.index) return isUpToDate(lastLocal, last)
     return this.#state.id < other
   }
 }

@@ -1,56 +1,56 @@
 // The follower role: handles messages from the leader.
 import { assert } from '@streambus/base'
-import { type Entry, isAtLeast, type NodeId, type Position, type SnapshotInfo } from './entry.ts'
-import type { Append, Commit, Heartbeat, Message, SnapshotOffer } from './messages.ts'
+import { type Entry, isUpToDate, type NodeId, type Position, type SnapshotInfo } from './entry.ts'
+import type { AppendEntries, Commit, Heartbeat, Message, SnapshotOffer } from './messages.ts'
 import type { State } from './state.ts'
 
 export class Follower {
   readonly #state: State
-  /** Up to here the log is that of the leader of this term. */
+  /** The last index at which this log is known to match the current leader's. */
   #matchedIndex = 0
-  /** Up to here the leader knows what is durable, or need not know it yet. */
-  #confirmedIndex = 0
-  #owesAnswer = false
+  /** The last durable index that was acknowledged to the leader, or that needs no acknowledgement yet. */
+  #acknowledgedIndex = 0
+  #isResponseDue = false
 
   constructor(state: State) {
     this.#state = state
   }
 
-  /** Another leader, or another term: nothing is known to match but what is committed. */
+  /** Called when the leader or term changes. Only committed entries are then known to match the leader's log. */
   termChanged(): void {
     this.#matchedIndex = this.#state.commitIndex
-    this.#confirmedIndex = this.#state.commitIndex
-    this.#owesAnswer = false
+    this.#acknowledgedIndex = this.#state.commitIndex
+    this.#isResponseDue = false
   }
 
-  appendReceived({ from, body }: Message<Append>): void {
+  handleAppendEntries({ from, body }: Message<AppendEntries>): void {
     const { log, commitIndex } = this.#state
     const { previous, entries } = body
-    // Committed entries are the same everywhere, so that `previous` need not be in the log any more.
+    // Committed entries are identical on all nodes, so a committed `previous` matches even if it was compacted.
     if (previous.index > commitIndex && !log.matches(previous)) {
-      return this.#refuse(from, previous.index, log.lastInCommonWith(previous))
+      return this.#reject(from, previous.index, log.lastPossibleMatch(previous))
     }
-    this.#adopt(entries)
+    this.#appendEntries(entries)
     const lastIndex = previous.index + entries.length
     this.#matchedIndex = Math.max(this.#matchedIndex, lastIndex, commitIndex)
     this.#state.commitTo(Math.min(body.commitIndex, this.#matchedIndex))
-    this.#owesAnswer = true
-    // Entries on their way to the disk are worth waiting for: until then there is no news in what was durable before.
+    this.#isResponseDue = true
+    // Delay the acknowledgement until more entries are durable: the old durable index is of no use to the leader.
     const { durableIndex } = this.#state.durability
-    if (durableIndex < this.#matchedIndex) this.#confirmedIndex = Math.max(this.#confirmedIndex, durableIndex)
+    if (durableIndex < this.#matchedIndex) this.#acknowledgedIndex = Math.max(this.#acknowledgedIndex, durableIndex)
   }
 
-  commitReceived({ body }: Message<Commit>): void {
+  handleCommit({ body }: Message<Commit>): void {
     this.#state.commitTo(Math.min(body.commitIndex, this.#matchedIndex))
   }
 
-  /** Its commit index is never above what this node has confirmed, so that the log is the leader's up to there. */
-  heartbeatReceived({ from, body }: Message<Heartbeat>): void {
+  /** A heartbeat's commit index never exceeds this follower's match index, so the logs match up to it. */
+  handleHeartbeat({ from, body }: Message<Heartbeat>): void {
     const { log } = this.#state
     const { commitIndex, round } = body
-    // A disk that said that it had synced: caught here, before this node's vote can do harm.
+    // The disk has lost entries that it reported as fsynced. Stop voting until the leader has resent them.
     if (commitIndex > log.lastIndex) this.#state.recoverTo ??= { index: commitIndex, term: this.#state.term }
-    if (this.#state.recoverTo !== null && commitIndex > this.#matchedIndex) this.#refuse(from, commitIndex, log.last)
+    if (this.#state.recoverTo !== null && commitIndex > this.#matchedIndex) this.#reject(from, commitIndex, log.last)
     else {
       this.#matchedIndex = Math.max(this.#matchedIndex, commitIndex)
       this.#state.commitTo(commitIndex)
@@ -58,34 +58,34 @@ export class Follower {
     this.#state.send(from, { kind: 'heartbeat-result', round })
   }
 
-  /** The snapshot that has to be fetched, or null when this log has all that it stands for. */
-  snapshotOffered({ body }: Message<SnapshotOffer>): SnapshotInfo | null {
+  /** Returns the snapshot to fetch, or null if this log already has all entries that the snapshot covers. */
+  handleSnapshotOffer({ body }: Message<SnapshotOffer>): SnapshotInfo | null {
     const { snapshot } = body
     const isKnown = snapshot.index <= this.#state.commitIndex || this.#state.log.matches(snapshot)
     if (!isKnown) return snapshot
     this.#matchedIndex = Math.max(this.#matchedIndex, snapshot.index)
     this.#state.commitTo(snapshot.index)
-    this.#owesAnswer = true
+    this.#isResponseDue = true
     return null
   }
 
-  /** The state begins anew from a snapshot. */
+  /** Called after the log was replaced by an installed snapshot. */
   restarted(snapshot: SnapshotInfo): void {
     this.#matchedIndex = Math.max(this.#matchedIndex, snapshot.index)
-    this.#owesAnswer = true
+    this.#isResponseDue = true
   }
 
-  /** Tells the leader how much of its log is durable here, when that is news or was asked for. */
-  confirm(): void {
+  /** Acknowledges the last durable matching entry to the leader, if it has advanced or a response is due. */
+  acknowledge(): void {
     const { leader, durability, log } = this.#state
     const index = Math.min(this.#matchedIndex, durability.durableIndex)
     const isAllDurable = index === this.#matchedIndex
-    if (leader === null || (index <= this.#confirmedIndex && !(this.#owesAnswer && isAllDurable))) return
+    if (leader === null || (index <= this.#acknowledgedIndex && !(this.#isResponseDue && isAllDurable))) return
     const term = log.termAt(index) ?? 0
     const { recoverTo } = this.#state
-    if (recoverTo !== null && isAtLeast({ index, term }, recoverTo)) this.#state.recoverTo = null
-    this.#owesAnswer = !isAllDurable
-    this.#confirmedIndex = index
+    if (recoverTo !== null && isUpToDate({ index, term }, recoverTo)) this.#state.recoverTo = null
+    this.#isResponseDue = !isAllDurable
+    this.#acknowledgedIndex = index
     this.#state.send(leader, {
       kind: 'append-result',
       outcome: 'accepted',
@@ -95,20 +95,20 @@ export class Follower {
     })
   }
 
-  #refuse(leader: NodeId, previousIndex: number, { index, term }: Position): void {
+  #reject(leader: NodeId, previousIndex: number, { index, term }: Position): void {
     const isRecovering = this.#state.recoverTo !== null
     const at = { index, term }
     this.#state.send(leader, { kind: 'append-result', outcome: 'refused', at, previousIndex, isRecovering })
   }
 
-  #adopt(entries: readonly Entry[]): void {
+  #appendEntries(entries: readonly Entry[]): void {
     const { log, commitIndex, durability } = this.#state
     for (const entry of entries) {
       if (entry.index <= commitIndex || log.matches(entry)) continue
       if (entry.index <= log.lastIndex) {
         assert(entry.index > commitIndex, 'committed entries are never cut')
-        log.cutFrom(entry.index)
-        durability.cutFrom(entry.index)
+        log.truncateFrom(entry.index)
+        durability.truncateFrom(entry.index)
       }
       log.append(entry)
     }

@@ -1,47 +1,48 @@
-// The leader role: replicates the log to followers, and commits entries stored on a majority.
+// The leader role: replicates the log, commits entries stored on a majority, and confirms reads (ReadIndex).
 import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type NodeId } from './entry.ts'
-import { isVoter } from './membership.ts'
-import type { AppendResult, HeartbeatResult, Message } from './messages.ts'
+import { isVoter, quorumValue } from './membership.ts'
+import type { AppendEntriesResponse, HeartbeatResponse, Message } from './messages.ts'
 import { Progress } from './progress.ts'
-import { reachedByMajority } from './quorum.ts'
-import { PendingReads, type ReadAnswer } from './reads.ts'
 import type { State } from './state.ts'
 
-/** Kafka's factor: a leader gives up before its followers, on average, have elected another one. */
-const QUORUM_LOST_FACTOR = 1.5
+/**
+ * The CheckQuorum timeout, in election timeouts, as in KRaft. On average, an isolated leader then steps down before its
+ * followers have elected a new one.
+ */
+const CHECK_QUORUM_FACTOR = 1.5
 
 export class Leader {
   readonly #state: State
   readonly #followers = new Map<NodeId, Progress>()
   readonly #reads = new PendingReads()
-  /** Its first entry: when that is committed, all before it is. */
-  readonly #firstIndex: number
+  /** The index of this leader's no-op entry. Committing it commits all earlier entries. */
+  readonly #noOpIndex: number
   #tick = 0
   #round = 0
   #uncommittedBytes = 0
-  #successor: { readonly id: NodeId; readonly untilTick: number } | null = null
+  #transferTarget: { readonly id: NodeId; readonly untilTick: number } | null = null
 
   /** Appends the first entry of the term. */
   constructor(state: State) {
     this.#state = state
     const { log, commitIndex, term } = state
     for (const entry of log.slice(commitIndex + 1, log.lastIndex + 1)) this.#uncommittedBytes += entryBytes(entry)
-    this.#firstIndex = log.lastIndex + 1
-    this.#followMembership()
-    this.append({ kind: 'leader', index: this.#firstIndex, term })
+    this.#noOpIndex = log.lastIndex + 1
+    this.#syncFollowers()
+    this.append({ kind: 'leader', index: this.#noOpIndex, term })
   }
 
   get hasCommittedInTerm(): boolean {
-    return this.#state.commitIndex >= this.#firstIndex
+    return this.#state.commitIndex >= this.#noOpIndex
   }
 
   get uncommittedBytes(): number {
     return this.#uncommittedBytes
   }
 
-  get isHandingOver(): boolean {
-    return this.#successor !== null
+  get isTransferringLeadership(): boolean {
+    return this.#transferTarget !== null
   }
 
   get readCount(): number {
@@ -52,65 +53,65 @@ export class Leader {
     return this.#followers.get(id)
   }
 
-  /** Whether `id` could vote without anybody having to wait for it. */
+  /** Whether learner `id` is live and close enough to the log end to become a voter without delaying commits. */
   isCaughtUp(id: NodeId): boolean {
     const follower = this.#followers.get(id)
     if (follower === undefined || follower.state !== 'replicating') return false
     const { log, limits } = this.#state
-    const isAlive = this.#tick - follower.heardTick <= limits.electionTicks
+    const isAlive = this.#tick - follower.lastContactTick <= limits.electionTicks
     return isAlive && log.lastIndex - follower.matchIndex <= limits.promotionLagMax
   }
 
   append(entry: Entry): void {
     this.#state.log.append(entry)
     this.#uncommittedBytes += entryBytes(entry)
-    if (entry.kind === 'membership') this.#followMembership()
+    if (entry.kind === 'membership') this.#syncFollowers()
   }
 
-  /** False: a majority has been silent for too long, somebody else may lead by now. */
+  /** Returns false if the leader must step down, because no majority has responded in time (CheckQuorum). */
   tick(): boolean {
     this.#tick++
     const { heartbeatTicks, electionTicks } = this.#state.limits
-    if (this.#successor !== null && this.#tick >= this.#successor.untilTick) this.#successor = null
+    if (this.#transferTarget !== null && this.#tick >= this.#transferTarget.untilTick) this.#transferTarget = null
     if (this.#tick % heartbeatTicks === 0) this.#heartbeat()
-    const heardTick = this.#ofVoters(this.#tick, follower => follower.heardTick)
-    return this.#tick - heardTick <= electionTicks * QUORUM_LOST_FACTOR
+    const lastContactTick = this.#quorumValue(this.#tick, follower => follower.lastContactTick)
+    return this.#tick - lastContactTick <= electionTicks * CHECK_QUORUM_FACTOR
   }
 
-  heard(from: NodeId): void {
+  recordContact(from: NodeId): void {
     const follower = this.#followers.get(from)
-    if (follower !== undefined) follower.heardTick = this.#tick
+    if (follower !== undefined) follower.lastContactTick = this.#tick
   }
 
-  appendAnswered({ from, body }: Message<AppendResult>): void {
+  handleAppendResponse({ from, body }: Message<AppendEntriesResponse>): void {
     const follower = this.#followers.get(from)
     if (follower === undefined) return
     if (body.outcome === 'refused') {
-      const { index } = this.#state.log.lastInCommonWith(body.at)
-      if (body.isRecovering) follower.forget(index)
-      else follower.refused(body.previousIndex, index)
+      const { index } = this.#state.log.lastPossibleMatch(body.at)
+      if (body.isRecovering) follower.resetMatchIndex(index)
+      else follower.rejected(body.previousIndex, index)
       return
     }
     assert(body.at.index <= this.#state.log.lastIndex, 'a follower has only what its leader sent')
     follower.accepted(body.at.index)
     const isWithinLog = follower.matchIndex + 1 >= this.#state.log.firstIndex
     if (follower.state !== 'replicating' && isWithinLog) follower.replicate()
-    this.#nudgeSuccessor(follower)
+    this.#maybeSendTimeoutNow(follower)
   }
 
-  heartbeatAnswered({ from, body }: Message<HeartbeatResult>): void {
+  handleHeartbeatResponse({ from, body }: Message<HeartbeatResponse>): void {
     const follower = this.#followers.get(from)
     if (follower === undefined) return
     follower.ackedRound = Math.max(follower.ackedRound, body.round)
     if (follower.state === 'probing') follower.retryProbe()
-    // Messages that were lost leave no trace but this: an append without entries finds out.
+    // A lagging match index may mean that messages were lost. An empty AppendEntries request detects that.
     else if (follower.state === 'replicating' && follower.matchIndex < this.#state.log.lastIndex) {
       this.#send(follower, 0)
     }
-    this.#nudgeSuccessor(follower)
+    this.#maybeSendTimeoutNow(follower)
   }
 
-  /** What was on its way to `id` may be lost. */
+  /** Probes follower `id` again, because messages may have been lost with the old connection. */
   reconnected(id: NodeId): void {
     const follower = this.#followers.get(id)
     if (follower !== undefined && follower.state !== 'snapshot') follower.probe()
@@ -120,61 +121,64 @@ export class Leader {
     this.#reads.add(id)
   }
 
-  refuseReads(): ReadAnswer[] {
-    return this.#reads.refuseAll()
+  rejectReads(): ReadState[] {
+    return this.#reads.rejectAll()
   }
 
-  /** Commits what can be, and says which reads are confirmed. */
-  decide(): ReadAnswer[] {
+  /** Advances the commit index, and returns the reads for which a majority has confirmed the leadership. */
+  advanceCommitIndex(): ReadState[] {
     const { log, durability, commitIndex, term } = this.#state
-    const index = this.#ofVoters(durability.durableIndex, follower => follower.matchIndex)
-    // Entries of earlier terms are never committed by counting: a later leader could still replace them.
+    const index = this.#quorumValue(durability.durableIndex, follower => follower.matchIndex)
+    // Entries of earlier terms are never committed by counting replicas: a later leader could still replace them.
     if (index > commitIndex && log.termAt(index) === term) {
       for (const entry of log.slice(commitIndex + 1, index + 1)) this.#uncommittedBytes -= entryBytes(entry)
       this.#state.commitTo(index)
     }
-    if (this.#reads.isRoundWanted && this.hasCommittedInTerm) {
+    if (this.#reads.needsRound && this.hasCommittedInTerm) {
       this.#round++
       this.#reads.begin(this.#round, this.#state.commitIndex)
       this.#heartbeat()
     }
-    return this.#reads.confirmed(this.#ofVoters(this.#round, follower => follower.ackedRound))
+    return this.#reads.confirmed(this.#quorumValue(this.#round, follower => follower.ackedRound))
   }
 
-  /** Sends to each follower what it lacks, as far as its window allows. */
+  /** Sends each follower its missing entries, within the in-flight limits. */
   replicate(): void {
     const { log, commitIndex, limits } = this.#state
     for (const follower of this.#followers.values()) {
       while (follower.maySend && follower.nextIndex <= log.lastIndex) this.#send(follower, limits.messageBytesMax)
-      if (follower.toldCommitIndex >= commitIndex) continue
-      if (follower.state === 'replicating') this.#tellCommit(follower)
+      if (follower.sentCommitIndex >= commitIndex) continue
+      if (follower.state === 'replicating') this.#sendCommitIndex(follower)
       else if (follower.maySend) this.#send(follower, 0)
     }
   }
 
-  /** Stops proposals and lets `id` lead as soon as it has everything. Null: whoever has most. False: it cannot be. */
-  handOver(id: NodeId | null): boolean {
+  /**
+   * Starts a leadership transfer: rejects proposals, and sends TimeoutNow to `id` once it has caught up. With null,
+   * picks the voter with the latest contact, then the highest match index. Returns false if there is no such voter.
+   */
+  transferLeadership(id: NodeId | null): boolean {
     const { membership } = this.#state.log
     const voters = [...this.#followers.values()].filter(follower => isVoter(membership, follower.id))
     const candidates = id === null ? voters : voters.filter(follower => follower.id === id)
-    const successor = candidates.sort((a, b) => b.heardTick - a.heardTick || b.matchIndex - a.matchIndex)[0]
+    const successor = candidates.sort((a, b) => b.lastContactTick - a.lastContactTick || b.matchIndex - a.matchIndex)[0]
     if (successor === undefined) return false
-    this.#successor = { id: successor.id, untilTick: this.#tick + this.#state.limits.electionTicks }
-    this.#nudgeSuccessor(successor)
+    this.#transferTarget = { id: successor.id, untilTick: this.#tick + this.#state.limits.electionTicks }
+    this.#maybeSendTimeoutNow(successor)
     return true
   }
 
-  /** This leader was removed and steps back: the follower that has most is to stand at once. */
-  leaveToOthers(): void {
+  /** Sends TimeoutNow to the voter with the highest match index, before a removed leader steps down. */
+  startSuccessorElection(): void {
     const { voters } = this.#state.log.membership
-    const best = voters
+    const successor = voters
       .map(({ id }) => this.#followers.get(id))
       .sort((a, b) => (b?.matchIndex ?? 0) - (a?.matchIndex ?? 0))[0]
-    if (best !== undefined) this.#state.send(best.id, { kind: 'timeout-now' })
+    if (successor !== undefined) this.#state.send(successor.id, { kind: 'timeout-now' })
   }
 
-  #nudgeSuccessor(follower: Progress): void {
-    if (this.#successor?.id !== follower.id || follower.matchIndex < this.#state.log.lastIndex) return
+  #maybeSendTimeoutNow(follower: Progress): void {
+    if (this.#transferTarget?.id !== follower.id || follower.matchIndex < this.#state.log.lastIndex) return
     this.#state.send(follower.id, { kind: 'timeout-now' })
   }
 
@@ -191,13 +195,13 @@ export class Leader {
     this.#state.send(follower.id, { kind: 'snapshot-offer', snapshot: this.#state.snapshot })
   }
 
-  #tellCommit(follower: Progress): void {
+  #sendCommitIndex(follower: Progress): void {
     const { commitIndex } = this.#state
-    follower.toldCommitIndex = commitIndex
+    follower.sentCommitIndex = commitIndex
     this.#state.send(follower.id, { kind: 'commit', commitIndex })
   }
 
-  /** The next entries, up to `bytesMax`; 0: none, only to hear whether the one before them has arrived. */
+  /** Sends AppendEntries with up to `bytesMax` of entries. With 0, the request only runs the consistency check. */
   #send(follower: Progress, bytesMax: number): void {
     const { log, commitIndex } = this.#state
     const { nextIndex } = follower
@@ -211,16 +215,16 @@ export class Leader {
     follower.sent(nextIndex + entries.length, bytes, commitIndex)
   }
 
-  /** The largest value that a majority of the voters has reached; `own` counts if this node is one of them. */
-  #ofVoters(own: number, valueOf: (follower: Progress) => number): number {
+  /** The largest value that a majority of voters has reached. `leaderValue` counts only if this node is a voter. */
+  #quorumValue(leaderValue: number, valueOf: (follower: Progress) => number): number {
     const values = this.#state.log.membership.voters.map(({ id }) => {
       const follower = this.#followers.get(id)
-      return follower === undefined ? own : valueOf(follower)
+      return follower === undefined ? leaderValue : valueOf(follower)
     })
-    return reachedByMajority(values)
+    return quorumValue(values)
   }
 
-  #followMembership(): void {
+  #syncFollowers(): void {
     const { membership, lastIndex } = this.#state.log
     const ids = [...membership.voters, ...membership.learners].map(({ id }) => id)
     for (const id of this.#followers.keys()) if (!ids.includes(id)) this.#followers.delete(id)
@@ -229,5 +233,50 @@ export class Leader {
       const start = { nextIndex: lastIndex + 1, tick: this.#tick }
       this.#followers.set(id, new Progress(id, this.#state.limits, start))
     }
+  }
+}
+
+export interface ReadState {
+  readonly id: number
+  /** The read may be served once this index is applied. Null if this node lost leadership; the caller must retry. */
+  readonly index: number | null
+}
+
+/** Batches reads: one heartbeat round confirms all reads queued before it began. Later reads share the next round. */
+class PendingReads {
+  #queuedReadIds: number[] = []
+  #inFlightRound: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
+
+  get count(): number {
+    return this.#queuedReadIds.length + (this.#inFlightRound?.ids.length ?? 0)
+  }
+
+  get needsRound(): boolean {
+    return this.#inFlightRound === null && this.#queuedReadIds.length > 0
+  }
+
+  add(id: number): void {
+    this.#queuedReadIds.push(id)
+  }
+
+  /** Starts a round. `index` is the commit index before the round's first heartbeat is sent. */
+  begin(round: number, index: number): void {
+    this.#inFlightRound = { ids: this.#queuedReadIds, round, index }
+    this.#queuedReadIds = []
+  }
+
+  /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
+  confirmed(round: number): ReadState[] {
+    if (this.#inFlightRound === null || this.#inFlightRound.round > round) return []
+    const { ids, index } = this.#inFlightRound
+    this.#inFlightRound = null
+    return ids.map(id => ({ id, index }))
+  }
+
+  rejectAll(): ReadState[] {
+    const ids = [...(this.#inFlightRound?.ids ?? []), ...this.#queuedReadIds]
+    this.#inFlightRound = null
+    this.#queuedReadIds = []
+    return ids.map(id => ({ id, index: null }))
   }
 }

@@ -1,5 +1,6 @@
 // The Raft algorithm of one node: messages, ticks and proposals in, a Ready out. No clock, no I/O.
 import { assert, type Prng } from '@streambus/base'
+import type { Write } from './durability.ts'
 import { Election } from './election.ts'
 import {
   type Entry,
@@ -11,23 +12,21 @@ import {
   type VoteState
 } from './entry.ts'
 import { Follower } from './follower.ts'
-import { Leader } from './leader.ts'
+import { Leader, type ReadState } from './leader.ts'
 import { RaftLog } from './log.ts'
-import { changed, type MembershipChange } from './membership.ts'
-import { isFromLeader, type Message, type PreVoteResult, type SnapshotOffer } from './messages.ts'
+import { applyChange, type MembershipChange } from './membership.ts'
+import { isFromLeader, type Message, type PreVoteResponse, type SnapshotOffer } from './messages.ts'
 import { checkLimits, RAFT_LIMITS, type RaftLimits } from './options.ts'
 import type { Progress } from './progress.ts'
-import type { ReadAnswer } from './reads.ts'
-import type { Ready } from './ready.ts'
 import { State } from './state.ts'
 
-/** What a node finds on its disk when it starts. */
+/** The persistent state that a node loads at startup. */
 export interface StoredState {
   readonly vote: VoteState
   readonly snapshot: SnapshotInfo
-  /** They follow the snapshot or overlap with it. */
+  /** The log entries, which follow the snapshot or overlap with it. */
   readonly entries: readonly Entry[]
-  /** How far the log reached before a part of it was lost; null when nothing was. */
+  /** The last position of the log before durable entries were lost, or null if none were lost. */
   readonly recoverTo: Position | null
 }
 
@@ -39,11 +38,15 @@ export interface RaftOptions {
 }
 
 /**
- * Why something is not done. `not-leader`: ask the leader. `handing-over`, `busy`, `not-ready`: try again soon.
- * `no-room`: the disk of the leader is full. `change-pending`: the last membership change is not committed.
- * `not-caught-up`: the learner lacks too much to vote.
+ * Why a request was rejected:
+ * - `not-leader`: send it to the leader.
+ * - `handing-over` (a leadership transfer is in progress), `busy`, `not-ready`: retry soon.
+ * - `no-room`: the leader's disk is full.
+ * - `change-pending`: the previous membership change is not committed.
+ * - `not-caught-up`: the learner lags too far to become a voter.
+ * - `senseless`: the membership change or transfer target is invalid, or the change has no effect.
  */
-export type Refusal =
+export type Rejection =
   | 'not-leader'
   | 'handing-over'
   | 'busy'
@@ -56,6 +59,22 @@ export type Refusal =
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
+/**
+ * The actions that the driver must execute. The only ordering rule is that writes reach the disk in order, and that
+ * `persisted` is called after an fsync that began after the write. Messages may be sent before the write, because the
+ * core withholds those that depend on it. The next Ready may be taken while this one's fsync is in flight.
+ */
+export interface Ready {
+  readonly write: Write | null
+  /** The messages to send. Raft tolerates their loss, duplication and reordering. */
+  readonly messages: readonly Message[]
+  /** The entries to apply, in order. They are committed, and durable on this node. */
+  readonly committed: readonly Entry[]
+  readonly reads: readonly ReadState[]
+  /** A snapshot to fetch, store and pass to `snapshotInstalled`. It is repeated until it is no longer needed. */
+  readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
+}
+
 export class Raft {
   readonly #state: State
   readonly #election: Election
@@ -63,8 +82,8 @@ export class Raft {
   #leader: Leader | null = null
   #appliedIndex: number
   /** Bytes of retained entries, including those that the snapshot covers. */
-  #keptBytes = 0
-  #reads: ReadAnswer[] = []
+  #retainedBytes = 0
+  #reads: ReadState[] = []
   #wantedSnapshot: Ready['wantedSnapshot'] = null
 
   constructor(options: RaftOptions) {
@@ -77,8 +96,8 @@ export class Raft {
     this.#election = new Election(this.#state, options.prng)
     this.#follower = new Follower(this.#state)
     this.#appliedIndex = stored.snapshot.index
-    // Nobody else can lead: there is nothing to wait for.
-    if (this.#state.isVoter && log.membership.voters.length === 1 && this.#election.mayStand) this.#stand()
+    // The only voter need not wait for an election timeout.
+    if (this.#state.isVoter && log.membership.voters.length === 1 && this.#election.canCampaign) this.#campaign()
   }
 
   get id(): NodeId {
@@ -93,9 +112,9 @@ export class Raft {
     return this.#state.term
   }
 
-  /** It leads, takes no proposals, and waits for its successor. */
-  get isHandingOver(): boolean {
-    return this.#leader?.isHandingOver === true
+  /** Whether this leader is transferring its leadership, during which it rejects proposals. */
+  get isTransferringLeadership(): boolean {
+    return this.#leader?.isTransferringLeadership === true
   }
 
   /** The leader of this term, as far as it is known. */
@@ -107,7 +126,7 @@ export class Raft {
     return this.#state.commitIndex
   }
 
-  /** The last entry that a Ready has handed out as committed. */
+  /** The index of the last committed entry returned in a Ready. */
   get appliedIndex(): number {
     return this.#appliedIndex
   }
@@ -120,111 +139,116 @@ export class Raft {
     return this.#state.log.membership
   }
 
-  /** For reading only. */
+  /** A read-only view of the log. */
   get log(): Pick<RaftLog, 'firstIndex' | 'lastIndex' | 'last' | 'sizeBytes' | 'termAt' | 'slice'> {
     return this.#state.log
   }
 
-  /** The latest one that is stored here. */
+  /** This node's latest durable snapshot. */
   get snapshot(): SnapshotInfo {
     return this.#state.snapshot
   }
 
   /** Bytes of log entries after the snapshot. */
   get bytesSinceSnapshot(): number {
-    return this.#state.log.sizeBytes - this.#keptBytes
+    return this.#state.log.sizeBytes - this.#retainedBytes
   }
 
-  /** It has lost entries that were durable, and does not vote before a leader has sent them again. */
+  /** Whether this node has lost durable entries. It does not vote until a leader has resent them. */
   get isRecovering(): boolean {
     return this.#state.recoverTo !== null
   }
 
-  /** What a leader knows of a follower. */
+  /** The replication progress of follower `id`. Undefined unless this node is the leader. */
   progressOf(id: NodeId): Readonly<Pick<Progress, 'state' | 'matchIndex' | 'nextIndex'>> | undefined {
     return this.#leader?.progressOf(id)
   }
 
-  /** Everything that depends on time happens here. */
+  /** Advances the logical clock, which drives all timeouts and heartbeats. */
   tick(): void {
     if (this.#leader === null) {
-      if (this.#election.tick()) this.#stand()
-    } else if (!this.#leader.tick()) this.#follow(this.term, null)
+      if (this.#election.tick()) this.#campaign()
+    } else if (!this.#leader.tick()) this.#becomeFollower(this.term, null)
   }
 
   step(message: Message): void {
     const { from, to, term, body } = message
     if (to !== this.id) return
     if (body.kind === 'pre-vote') {
-      if (this.#election.preVoteAsked({ ...message, body }, this.#isLed)) this.#stand()
+      if (this.#election.handlePreVoteRequest({ ...message, body }, this.#hasLeader)) this.#campaign()
       return
     }
-    if (body.kind === 'pre-vote-result') return this.#preVoteAnswered({ ...message, body })
+    if (body.kind === 'pre-vote-result') return this.#handlePreVoteResponse({ ...message, body })
     if (term > this.term) {
-      if (body.kind === 'vote' && !body.isTransfer && this.#isLed) return
-      this.#follow(term, null)
+      if (body.kind === 'vote' && !body.isTransfer && this.#hasLeader) return
+      this.#becomeFollower(term, null)
     }
-    if (term < this.term) return this.#tellTerm(message)
-    this.#leader?.heard(from)
-    if (isFromLeader(body.kind)) this.#heardLeader(from)
+    if (term < this.term) return this.#respondToStaleTerm(message)
+    this.#leader?.recordContact(from)
+    if (isFromLeader(body.kind)) this.#recordLeaderContact(from)
     this.#dispatch(message)
   }
 
-  /** The word of the transport that the process of `id` has ended: if it led, nobody waits for a timeout. */
+  /** Reports that the process of `id` has exited. If it was the leader, an election starts immediately. */
   peerGone(id: NodeId): void {
     if (id !== this.#state.leader || id === this.id) return
     this.#state.leader = null
-    if (this.#election.mayStand) this.#stand()
+    if (this.#election.canCampaign) this.#campaign()
   }
 
-  /** The transport has a new connection to `id`; what it was given before may be lost. */
+  /** Reports a new connection to `id`. Messages sent to it earlier may have been lost. */
   peerConnected(id: NodeId): void {
     if (this.#leader === null) this.#election.reconnected(id)
     else this.#leader.reconnected(id)
   }
 
-  /** Where the command will be, if this node still leads when a majority has it. */
-  propose(command: Uint8Array): Position | Refusal {
-    const refusal = this.#refusalOf(command.length)
-    if (refusal !== null) return refusal
+  /**
+   * Appends a command and returns its position. The entry may still be lost if the leader changes before the commit.
+   */
+  propose(command: Uint8Array): Position | Rejection {
+    const rejection = this.#checkProposal(command.length)
+    if (rejection !== null) return rejection
     return this.#append({ kind: 'command', command, ...this.#nextPosition() })
   }
 
-  /** One step at a time: the next one is possible when this one is committed. */
-  changeMembership(change: MembershipChange): Position | Refusal {
-    const refusal = this.#refusalOf(0)
-    if (refusal !== null) return refusal
+  /** Appends a membership change. The next change is accepted only after this one is committed. */
+  changeMembership(change: MembershipChange): Position | Rejection {
+    const rejection = this.#checkProposal(0)
+    if (rejection !== null) return rejection
     const { log, commitIndex } = this.#state
     if (log.membershipIndex > commitIndex) return 'change-pending'
-    // Without a commit in this term, two changes of two leaders could each have a majority that misses the other.
+    // Without a commit in this term, the changes of two successive leaders could have disjoint majorities.
     if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'
-    const membership = changed(log.membership, change)
+    const membership = applyChange(log.membership, change)
     if (membership === null) return 'senseless'
     if (change.kind === 'promote' && !this.#leader.isCaughtUp(change.id)) return 'not-caught-up'
     return this.#append({ kind: 'membership', membership, ...this.#nextPosition() })
   }
 
-  /** The answer comes in a Ready, with the same id. Null: it will. */
-  read(id: number): Refusal | null {
+  /** Requests a read index. Returns null if accepted; a later Ready then has the result under the same id. */
+  read(id: number): Rejection | null {
     if (this.#leader === null) return 'not-leader'
     if (this.#leader.readCount >= this.#state.limits.readsMax) return 'busy'
     this.#leader.read(id)
     return null
   }
 
-  /** Lets another voter lead, the given one or the one that has most. Null: it is tried for an election timeout. */
-  handOver(to: NodeId | null = null): Refusal | null {
+  /**
+   * Transfers leadership to voter `to`, or to one that the leader picks. Returns null if the transfer has started. It
+   * is aborted after one election timeout.
+   */
+  transferLeadership(to: NodeId | null = null): Rejection | null {
     if (this.#leader === null) return 'not-leader'
-    return this.#leader.handOver(to) ? null : 'senseless'
+    return this.#leader.transferLeadership(to) ? null : 'senseless'
   }
 
   /** The write with this sequence, and all before it, are durable. */
   persisted(sequence: number): void {
     this.#state.durability.persisted(sequence)
-    if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#lead()
+    if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#becomeLeader()
   }
 
-  /** What a snapshot of the state as applied now stands for. */
+  /** Returns the index, term and membership for a snapshot of the currently applied state. */
   describeSnapshot(): SnapshotInfo {
     const { log, snapshot } = this.#state
     const index = this.#appliedIndex
@@ -234,18 +258,21 @@ export class Raft {
     return { index, term, membership: log.membershipAt(index) }
   }
 
-  /** A snapshot is durable: the log is forgotten up to it, but for the last `keepEntries`, for followers that lag. */
+  /** Compacts the log up to a durable snapshot, but keeps the last `keepEntries` entries for lagging followers. */
   snapshotTaken(snapshot: SnapshotInfo, keepEntries = 0): void {
     assert(snapshot.index <= this.#appliedIndex, 'a snapshot has only what was applied')
     if (snapshot.index <= this.#state.snapshot.index) return
     this.#state.snapshot = snapshot
     const { log } = this.#state
     log.compactTo(snapshot.index - keepEntries)
-    this.#keptBytes = 0
-    for (const entry of log.slice(log.firstIndex, snapshot.index + 1)) this.#keptBytes += entryBytes(entry)
+    this.#retainedBytes = 0
+    for (const entry of log.slice(log.firstIndex, snapshot.index + 1)) this.#retainedBytes += entryBytes(entry)
   }
 
-  /** A fetched snapshot is durable. True: the state machine begins anew from it; false: it came too late. */
+  /**
+   * Installs a fetched, durable snapshot. Returns true if the state machine must be restored from it, and false if the
+   * log already covers it.
+   */
   snapshotInstalled(snapshot: SnapshotInfo): boolean {
     const { log, commitIndex, durability } = this.#state
     if (snapshot.index <= commitIndex) return false
@@ -254,7 +281,7 @@ export class Raft {
       return false
     }
     log.restartAt(snapshot)
-    this.#keptBytes = 0
+    this.#retainedBytes = 0
     durability.restartAt(snapshot)
     this.#state.snapshot = snapshot
     this.#state.commitTo(snapshot.index)
@@ -263,9 +290,9 @@ export class Raft {
     return true
   }
 
-  /** To be asked after every call, until there is nothing more to do: null. */
+  /** Returns the pending actions. After any other call, the driver must call this method until it returns null. */
   takeReady(): Ready | null {
-    if (this.#leader === null) this.#follower.confirm()
+    if (this.#leader === null) this.#follower.acknowledge()
     else this.#advance(this.#leader)
     const { log, durability, vote, commitIndex } = this.#state
     const write = durability.take(log, vote)
@@ -281,17 +308,17 @@ export class Raft {
     return { write, messages, committed, reads, wantedSnapshot }
   }
 
-  get #isLed(): boolean {
+  get #hasLeader(): boolean {
     return this.#leader !== null || this.#election.hasLeader
   }
 
   #advance(leader: Leader): void {
-    this.#reads.push(...leader.decide())
+    this.#reads.push(...leader.advanceCommitIndex())
     const { log, commitIndex } = this.#state
     if (!this.#state.isVoter && log.membershipIndex <= commitIndex) {
-      // A leader that was removed leads until that is committed.
-      leader.leaveToOthers()
-      return this.#follow(this.term, null)
+      // A removed leader steps down only once its removal is committed.
+      leader.startSuccessorElection()
+      return this.#becomeFollower(this.term, null)
     }
     leader.replicate()
   }
@@ -300,9 +327,9 @@ export class Raft {
     return { index: this.#state.log.lastIndex + 1, term: this.term }
   }
 
-  #refusalOf(commandBytes: number): Refusal | null {
+  #checkProposal(commandBytes: number): Rejection | null {
     if (this.#leader === null) return 'not-leader'
-    if (this.#leader.isHandingOver) return 'handing-over'
+    if (this.#leader.isTransferringLeadership) return 'handing-over'
     const { commandBytesMax, uncommittedBytesMax } = this.#state.limits
     if (commandBytes > commandBytesMax) return 'too-large'
     return this.#leader.uncommittedBytes + commandBytes > uncommittedBytesMax ? 'busy' : null
@@ -313,42 +340,42 @@ export class Raft {
     return { index: entry.index, term: entry.term }
   }
 
-  #stand(isTransfer = false): void {
+  #campaign(isTransfer = false): void {
     if (isTransfer || this.#election.beginPreVote()) this.#election.beginVote(isTransfer)
   }
 
-  #lead(): void {
-    this.#election.rest()
+  #becomeLeader(): void {
+    this.#election.resetToFollower()
     this.#state.leader = this.id
     this.#leader = new Leader(this.#state)
   }
 
-  /** `term`: this one or a later one. */
-  #follow(term: number, leader: NodeId | null): void {
-    if (this.#leader !== null) this.#reads.push(...this.#leader.refuseReads())
+  /** `term` must be the current term or a later one. */
+  #becomeFollower(term: number, leader: NodeId | null): void {
+    if (this.#leader !== null) this.#reads.push(...this.#leader.rejectReads())
     this.#leader = null
-    if (term > this.term) this.#state.adoptTerm(term)
+    if (term > this.term) this.#state.advanceTerm(term)
     this.#state.leader = leader
     this.#follower.termChanged()
-    this.#election.rest()
+    this.#election.resetToFollower()
   }
 
-  /** Those who would vote may be in an earlier term. */
-  #preVoteAnswered(message: Message<PreVoteResult>): void {
-    // A late answer with a higher term must not end a leadership that everybody is content with.
+  /** Unlike other messages, a pre-vote response from an earlier term counts. */
+  #handlePreVoteResponse(message: Message<PreVoteResponse>): void {
+    // A delayed response with a higher term must not disrupt an established leader.
     if (this.role !== 'pre-candidate') return
-    if (message.term > this.term) return this.#follow(message.term, null)
-    if (this.#election.preVoteAnswered(message)) this.#election.beginVote(false)
+    if (message.term > this.term) return this.#becomeFollower(message.term, null)
+    if (this.#election.handlePreVoteResponse(message)) this.#election.beginVote(false)
   }
 
-  #heardLeader(from: NodeId): void {
+  #recordLeaderContact(from: NodeId): void {
     assert(this.#leader === null, 'one leader for each term')
-    if (this.#state.leader !== from) this.#follow(this.term, from)
-    this.#election.heardLeader()
+    if (this.#state.leader !== from) this.#becomeFollower(this.term, from)
+    this.#election.recordLeaderContact()
   }
 
-  /** The sender lives in the past: any answer shows it the term. */
-  #tellTerm({ from, body }: Message): void {
+  /** Responds to a message with a stale term, so that its sender learns the current term. */
+  #respondToStaleTerm({ from, body }: Message): void {
     if (isFromLeader(body.kind)) this.#state.send(from, { kind: 'heartbeat-result', round: 0 })
     else if (body.kind === 'vote') this.#state.send(from, { kind: 'vote-result', isGranted: false })
   }
@@ -360,30 +387,40 @@ export class Raft {
       case 'pre-vote-result':
         return
       case 'vote':
-        return this.#election.voteAsked({ ...message, body })
+        return this.#election.handleVoteRequest({ ...message, body })
       case 'vote-result':
-        if (this.#election.voteAnswered({ ...message, body })) this.#lead()
+        if (this.#election.handleVoteResponse({ ...message, body })) this.#becomeLeader()
         return
       case 'append':
-        return this.#follower.appendReceived({ ...message, body })
+        return this.#follower.handleAppendEntries({ ...message, body })
       case 'commit':
-        return this.#follower.commitReceived({ ...message, body })
+        return this.#follower.handleCommit({ ...message, body })
       case 'append-result':
-        return this.#leader?.appendAnswered({ ...message, body })
+        return this.#leader?.handleAppendResponse({ ...message, body })
       case 'heartbeat':
-        return this.#follower.heartbeatReceived({ ...message, body })
+        return this.#follower.handleHeartbeat({ ...message, body })
       case 'heartbeat-result':
-        return this.#leader?.heartbeatAnswered({ ...message, body })
+        return this.#leader?.handleHeartbeatResponse({ ...message, body })
       case 'snapshot-offer':
-        return this.#snapshotOffered({ ...message, body })
+        return this.#handleSnapshotOffer({ ...message, body })
       case 'timeout-now':
-        if (this.#election.mayStand) this.#stand(true)
+        if (this.#election.canCampaign) this.#campaign(true)
         return
     }
   }
 
-  #snapshotOffered(message: Message<SnapshotOffer>): void {
-    const snapshot = this.#follower.snapshotOffered(message)
+  #handleSnapshotOffer(message: Message<SnapshotOffer>): void {
+    const snapshot = this.#follower.handleSnapshotOffer(message)
     if (snapshot !== null) this.#wantedSnapshot = { from: message.from, snapshot }
+  }
+
+  /** @deprecated Use `isTransferringLeadership`. */
+  get isHandingOver(): boolean {
+    return this.isTransferringLeadership
+  }
+
+  /** @deprecated Use `transferLeadership`. */
+  handOver(to: NodeId | null = null): Rejection | null {
+    return this.transferLeadership(to)
   }
 }

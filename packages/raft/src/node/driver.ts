@@ -1,9 +1,9 @@
-// Executes the core's Ready actions in the order that safety requires; synchronous, without a clock.
-import type { Prng } from '@streambus/base'
+// Executes the core's Ready actions synchronously and in a safe order, and retries membership changes.
+import type { Clock, Prng } from '@streambus/base'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
+import type { MembershipChange } from '../core/membership.ts'
 import type { RaftLimits } from '../core/options.ts'
-import { Raft, type Role, type StoredState } from '../core/raft.ts'
-import type { Ready } from '../core/ready.ts'
+import { Raft, type Ready, type Rejection, type Role, type StoredState } from '../core/raft.ts'
 import {
   isTransfer,
   type NodeMessage,
@@ -12,12 +12,11 @@ import {
   type SnapshotRequest,
   type StateMachine
 } from './interfaces.ts'
-import type { Outcome } from './outcome.ts'
+import { type Outcome, PendingRequests } from './pending-requests.ts'
 import { SnapshotFetch } from './snapshot-fetch.ts'
-import { Waiting } from './waiting.ts'
 
-/** What a member is, and whom it takes for the leader. */
-export interface Standing {
+/** A node's role, its term, and the leader that it knows. */
+export interface RoleState {
   readonly role: Role
   readonly term: number
   readonly leader: NodeId | null
@@ -30,30 +29,30 @@ export interface DriverOptions<Result> {
   readonly machine: StateMachine<Result>
   readonly prng: Prng
   readonly limits?: Partial<RaftLimits>
-  /** A snapshot is taken when the log behind the last one is larger. */
+  /** A snapshot is taken when the entries after the last snapshot exceed this size. */
   readonly snapshotAfterBytes: number
-  /** Entries that stay in memory behind a snapshot, so that a follower that lags a little needs no snapshot. */
+  /** How many entries covered by a snapshot stay in memory, so that a slightly lagging follower needs no snapshot. */
   readonly keepEntries: number
   send(message: NodeMessage): void
-  /** This node leads, and has applied all that was committed before: from now on it may decide. */
+  /** Called when this node is leader and has applied all entries of earlier terms, so that its state is current. */
   readonly onLeading?: (term: number) => void
-  /** It does not lead any more; another node may have decided something since. */
+  /** Called when this node loses leadership. A new leader may already have committed entries. */
   readonly onDeposed?: () => void
-  /** Another set of members is in force. */
+  /** Called when the membership changes. */
   readonly onMembership?: (membership: Membership) => void
-  /** Its role, its term or its leader is another one. */
-  readonly onStanding?: (standing: Standing) => void
-  /** A follower that lacks what only the snapshot has was sent a piece of it; it asks for one after the other. */
+  /** Called when the role, term or leader changes. */
+  readonly onStanding?: (state: RoleState) => void
+  /** Called for each snapshot piece sent to a follower. */
   readonly onPieceSent?: (to: NodeId, piece: SnapshotPiece) => void
-  /** For the first call of a turn: what several events of one turn want is then done at once. Default: at once. */
+  /** Schedules the processing of Readys, to batch the events of one event loop turn. Default: run immediately. */
   readonly defer?: (run: () => void) => void
 }
 
 export class Driver<Result> {
   readonly raft: Raft
   readonly #options: DriverOptions<Result>
-  readonly #fetch: SnapshotFetch
-  readonly #waiting = new Waiting<Result>()
+  readonly #snapshotFetch: SnapshotFetch
+  readonly #pendingRequests = new PendingRequests<Result>()
   #isScheduled = false
   #isStopped = false
   #isSaving = false
@@ -63,25 +62,25 @@ export class Driver<Result> {
   #wasLeader = false
   #isLeading = false
   #membership: Membership | null = null
-  #standing: Standing = { role: 'follower', term: -1, leader: null }
+  #roleState: RoleState = { role: 'follower', term: -1, leader: null }
 
-  /** The state machine has the state of `stored.snapshot`. */
+  /** The state machine must already be restored from `stored.snapshot`. */
   constructor(options: DriverOptions<Result>) {
     this.#options = options
     this.raft = new Raft(options)
     this.#wasRecovering = this.raft.isRecovering
-    this.#fetch = new SnapshotFetch({
+    this.#snapshotFetch = new SnapshotFetch({
       storage: options.storage,
       send: (to, body) => options.send({ from: options.id, to, body }),
-      installed: (snapshot, pieces) => this.#installed(snapshot, pieces)
+      installed: (snapshot, pieces) => this.#onSnapshotInstalled(snapshot, pieces)
     })
     this.work()
   }
 
-  /** Nothing leaves or is applied any more. */
+  /** Stops sending messages and applying entries, and fails all pending requests. */
   stop(): void {
     this.#isStopped = true
-    this.#waiting.failAll()
+    this.#pendingRequests.failAll()
   }
 
   tick(): void {
@@ -92,24 +91,24 @@ export class Driver<Result> {
   receive(message: NodeMessage): void {
     if (!isTransfer(message)) this.raft.step(message)
     else if (message.body.kind === 'snapshot-request') this.#sendPiece(message.from, message.body)
-    else this.#fetch.pieceReceived(message.body)
+    else this.#snapshotFetch.pieceReceived(message.body)
     this.work()
   }
 
   propose(command: Uint8Array, done: (outcome: Outcome<Result>) => void): void {
-    const hasRoom = this.raft.role !== 'leader' || (this.#options.storage.reserve?.(command.length) ?? true)
-    const position = hasRoom ? this.raft.propose(command) : 'no-room'
+    const hasSpace = this.raft.role !== 'leader' || (this.#options.storage.reserve?.(command.length) ?? true)
+    const position = hasSpace ? this.raft.propose(command) : 'no-room'
     if (typeof position === 'string') return done({ isDone: false, why: position })
-    this.#waiting.addProposal(position, done)
+    this.#pendingRequests.addProposal(position, done)
     this.work()
   }
 
   /** `done` is called when everything that was committed before this call has been applied here. */
   read(done: (outcome: Outcome<null>) => void): void {
-    const id = this.#waiting.nextReadId()
-    const refusal = this.raft.read(id)
-    if (refusal !== null) return done({ isDone: false, why: refusal })
-    this.#waiting.addRead(id, done)
+    const id = this.#pendingRequests.nextReadId()
+    const rejection = this.raft.read(id)
+    if (rejection !== null) return done({ isDone: false, why: rejection })
+    this.#pendingRequests.addRead(id, done)
     this.work()
   }
 
@@ -123,13 +122,13 @@ export class Driver<Result> {
     this.work()
   }
 
-  /** To be called after any use of `raft`. */
+  /** Schedules the processing of pending Readys. Call it after any direct use of `raft`. */
   work(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
     const run = (): void => {
       try {
-        for (let ready = this.#next(); ready !== null; ready = this.#next()) this.#carryOut(ready)
+        for (let ready = this.#nextReady(); ready !== null; ready = this.#nextReady()) this.#execute(ready)
       } finally {
         this.#isScheduled = false
       }
@@ -138,60 +137,60 @@ export class Driver<Result> {
     else this.#options.defer(run)
   }
 
-  #next(): Ready | null {
+  #nextReady(): Ready | null {
     if (this.#isStopped) return null
     const ready = this.raft.takeReady()
     if (ready !== null) return ready
-    // Also when there is nothing to do: a node that has just started has members to connect to. Whoever hears of a
-    // change may propose something.
-    this.#noticeChanges()
+    // Notify listeners even without a Ready, because a node that has just started must connect to the members. A
+    // listener may propose a command, so check for a Ready again.
+    this.#notifyChanges()
     return this.#isStopped ? null : this.raft.takeReady()
   }
 
-  #carryOut({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
+  #execute({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
     const { storage } = this.#options
-    // In the order of the Readys, and only a finished sync is reported: all else that needs durability waits for that.
-    if (write !== null) storage.write(write, () => this.#persisted(write.sequence))
+    // Writes are issued in Ready order, and reported only after their fsync. The core relies on both.
+    if (write !== null) storage.write(write, () => this.#onPersisted(write.sequence))
     for (const message of messages) this.#options.send(message)
-    this.#noticeChanges()
+    this.#notifyChanges()
     for (const entry of committed) this.#apply(entry)
-    for (const read of reads) this.#waiting.readAnswered(read)
-    if (committed.length + reads.length > 0) this.#waiting.applied(this.raft.appliedIndex)
-    if (wantedSnapshot !== null) this.#fetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
+    for (const read of reads) this.#pendingRequests.handleReadState(read)
+    if (committed.length + reads.length > 0) this.#pendingRequests.applied(this.raft.appliedIndex)
+    if (wantedSnapshot !== null) this.#snapshotFetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
     if (committed.length > 0) this.#snapshotIfDue()
   }
 
-  #persisted(sequence: number): void {
+  #onPersisted(sequence: number): void {
     if (this.#isStopped) return
     this.raft.persisted(sequence)
     this.work()
   }
 
-  #noticeChanges(): void {
+  #notifyChanges(): void {
     const isLeader = this.raft.role === 'leader'
-    if (this.#wasLeader && !isLeader) this.#deposed()
+    if (this.#wasLeader && !isLeader) this.#handleStepDown()
     this.#wasLeader = isLeader
     if (this.#wasRecovering && !this.raft.isRecovering) this.#options.storage.recovered()
     this.#wasRecovering = this.raft.isRecovering
     const { membership, role, term, leader } = this.raft
-    const { role: oldRole, term: oldTerm, leader: oldLeader } = this.#standing
+    const { role: oldRole, term: oldTerm, leader: oldLeader } = this.#roleState
     if (role !== oldRole || term !== oldTerm || leader !== oldLeader) {
-      this.#standing = { role, term, leader }
-      this.#options.onStanding?.(this.#standing)
+      this.#roleState = { role, term, leader }
+      this.#options.onStanding?.(this.#roleState)
     }
     if (membership !== this.#membership) this.#options.onMembership?.(membership)
     this.#membership = membership
   }
 
-  #deposed(): void {
-    this.#waiting.failProposals()
+  #handleStepDown(): void {
+    this.#pendingRequests.failProposals()
     if (this.#isLeading) this.#options.onDeposed?.()
     this.#isLeading = false
   }
 
   #apply(entry: Entry): void {
     const result = entry.kind === 'command' ? this.#options.machine.apply(entry.command, entry) : null
-    this.#waiting.entryApplied(entry, result as Result)
+    this.#pendingRequests.entryApplied(entry, result as Result)
     if (entry.kind === 'leader' && entry.term === this.raft.term && this.raft.role === 'leader') {
       this.#isLeading = true
       this.#options.onLeading?.(entry.term)
@@ -200,12 +199,12 @@ export class Driver<Result> {
 
   #snapshotIfDue(): void {
     const { snapshotAfterBytes, storage } = this.#options
-    const isWanted = storage.lacksSnapshot === true && this.#bytesAtFailure === 0
-    const isLong = this.raft.bytesSinceSnapshot - this.#bytesAtFailure > snapshotAfterBytes
-    if (!this.#isSaving && (isWanted || isLong)) this.takeSnapshot()
+    const isRequired = storage.lacksSnapshot === true && this.#bytesAtFailure === 0
+    const exceedsThreshold = this.raft.bytesSinceSnapshot - this.#bytesAtFailure > snapshotAfterBytes
+    if (!this.#isSaving && (isRequired || exceedsThreshold)) this.takeSnapshot()
   }
 
-  /** Nothing when one is being taken. */
+  /** Takes a snapshot, unless one is in progress or nothing was applied since the last one. */
   takeSnapshot(): void {
     if (this.#isSaving) return
     const { storage, machine, keepEntries } = this.#options
@@ -216,29 +215,66 @@ export class Driver<Result> {
       this.#isSaving = false
       this.#bytesAtFailure = isSaved ? 0 : this.raft.bytesSinceSnapshot
       if (!isSaved || this.#isStopped) return
-      // Only now: until the snapshot can be read back, the log is the only copy.
+      // Compact only now: until the snapshot was read back, the log was the only copy.
       this.raft.snapshotTaken(snapshot, keepEntries)
       storage.dropPrefix(Math.min(snapshot.index, this.raft.log.firstIndex - 1))
       this.work()
     })
   }
 
-  #installed(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void {
+  #onSnapshotInstalled(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void {
     if (this.#isStopped) return
     if (this.raft.snapshotInstalled(snapshot)) {
       this.#options.machine.restore(pieces)
-      this.#waiting.failProposals()
+      this.#pendingRequests.failProposals()
     }
     this.work()
   }
 
   #sendPiece(to: NodeId, { snapshot, piece }: SnapshotRequest): void {
-    this.#options.storage.readPiece(snapshot, piece, found => {
-      // An offer of the snapshot that is there now follows.
-      if (found === null || this.#isStopped) return
-      const body = { kind: 'snapshot-piece', snapshot, piece, ...found } as const
+    this.#options.storage.readPiece(snapshot, piece, storedPiece => {
+      // If the snapshot no longer exists, the next heartbeat offers the current one.
+      if (storedPiece === null || this.#isStopped) return
+      const body = { kind: 'snapshot-piece', snapshot, piece, ...storedPiece } as const
       this.#options.send({ from: this.#options.id, to, body })
       this.#options.onPieceSent?.(to, body)
     })
+  }
+}
+
+const RETRY_MS_MAX = 50
+/** Rejections that clear quickly on a leader. Excludes `not-caught-up`, because a learner may lag indefinitely. */
+const TRANSIENT_REJECTIONS: ReadonlySet<Rejection> = new Set(['change-pending', 'not-ready', 'busy'])
+
+/**
+ * Resolves with null once the change is committed, or with the reason for its rejection. `unknown` means that this node
+ * lost leadership or stopped, and the change may still be committed.
+ */
+export async function changeMembers(
+  driver: Pick<Driver<unknown>, 'raft' | 'work'>,
+  change: MembershipChange,
+  clock: Clock,
+  isStopped: () => boolean = () => false
+): Promise<Rejection | 'unknown' | null> {
+  const { raft } = driver
+  let delayMs = 1
+  // A change usually commits within one round trip, so the first pauses are short.
+  const pause = (): Promise<void> => {
+    delayMs = Math.min(delayMs * 2, RETRY_MS_MAX)
+    return new Promise(resolve => void clock.after(delayMs, resolve))
+  }
+  for (;;) {
+    const outcome = raft.changeMembership(change)
+    driver.work()
+    if (typeof outcome !== 'string') {
+      const isPending = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
+      while (isPending() && raft.role === 'leader' && !isStopped()) await pause()
+      // A later leader may have committed another entry at that index.
+      const isInLog = raft.term === outcome.term || raft.log.termAt(outcome.index) === outcome.term
+      return isInLog && raft.commitIndex >= outcome.index ? null : 'unknown'
+    }
+    if (!TRANSIENT_REJECTIONS.has(outcome)) return outcome
+    await pause()
+    if (isStopped()) return 'not-leader'
   }
 }

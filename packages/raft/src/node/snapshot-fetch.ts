@@ -1,73 +1,69 @@
 // Fetches a snapshot from the leader in pieces, and resumes after an interruption.
-import type { NodeId, Position, SnapshotInfo } from '../core/entry.ts'
+import { isSamePosition, type NodeId, type SnapshotInfo } from '../core/entry.ts'
 import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.ts'
 
-interface Fetch {
+interface FetchState {
   readonly snapshot: SnapshotInfo
   from: NodeId
-  /** Any other piece is an answer that came twice. */
-  asked: number
-  /** Since the last offer: without one, a request or its answer was lost. */
-  hasMoved: boolean
+  /** The number of the requested piece. A response with any other piece is a duplicate. */
+  requestedPiece: number
+  /** Whether a piece has arrived since the last offer. If not, a request or its response was lost. */
+  hasProgressed: boolean
   isCompleting: boolean
 }
 
 export interface SnapshotFetchOptions {
   readonly storage: RaftStorage
   send(to: NodeId, body: TransferMessage['body']): void
-  /** The snapshot is durable here. */
+  /** Called when the snapshot is durable on this node. */
   installed(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void
 }
 
 export class SnapshotFetch {
   readonly #options: SnapshotFetchOptions
-  #fetch: Fetch | null = null
+  #fetch: FetchState | null = null
 
   constructor(options: SnapshotFetchOptions) {
     this.#options = options
   }
 
-  /** The leader repeats its offer as long as the follower needs it, so that nothing here has a timer. */
+  /** Starts or retries a fetch. The leader repeats its offer with each heartbeat, so retries need no timer. */
   offered(from: NodeId, snapshot: SnapshotInfo): void {
     const fetch = this.#fetch
-    if (fetch === null || !isSame(fetch.snapshot, snapshot)) {
+    if (fetch === null || !isSamePosition(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
-      // The last piece that is here comes once more: it may have been the last of all, and says so.
-      const asked = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
-      this.#fetch = { snapshot, from, asked, hasMoved: false, isCompleting: false }
-      this.#ask(this.#fetch)
+      // Request the last stored piece again: it may be the final one, and only a response has the piece count.
+      const requestedPiece = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
+      this.#fetch = { snapshot, from, requestedPiece, hasProgressed: false, isCompleting: false }
+      this.#requestPiece(this.#fetch)
       return
     }
-    const isStuck = !fetch.hasMoved || fetch.from !== from
+    const isStuck = !fetch.hasProgressed || fetch.from !== from
     fetch.from = from
-    fetch.hasMoved = false
-    if (isStuck && !fetch.isCompleting) this.#ask(fetch)
+    fetch.hasProgressed = false
+    if (isStuck && !fetch.isCompleting) this.#requestPiece(fetch)
   }
 
   pieceReceived({ snapshot, piece, pieceCount, bytes }: SnapshotPiece): void {
     const fetch = this.#fetch
     const { storage } = this.#options
-    if (fetch === null || fetch.isCompleting || !isSame(fetch.snapshot, snapshot)) return
-    if (piece !== fetch.asked) return
-    // The snapshot of an empty state has none.
+    if (fetch === null || fetch.isCompleting || !isSamePosition(fetch.snapshot, snapshot)) return
+    if (piece !== fetch.requestedPiece) return
+    // The snapshot of an empty state has no pieces.
     if (pieceCount > 0 && piece === storage.receivedCount(snapshot)) storage.receivePiece(snapshot, piece, bytes)
-    fetch.hasMoved = true
-    fetch.asked = piece + 1
-    if (fetch.asked < pieceCount) return this.#ask(fetch)
+    fetch.hasProgressed = true
+    fetch.requestedPiece = piece + 1
+    if (fetch.requestedPiece < pieceCount) return this.#requestPiece(fetch)
     fetch.isCompleting = true
     storage.completeReceived(fetch.snapshot, pieceCount, pieces => {
       this.#fetch = null
-      // What was damaged on the way is fetched again at the next offer.
+      // A corrupt snapshot is fetched again at the next offer.
       if (pieces !== null) this.#options.installed(fetch.snapshot, pieces)
     })
   }
 
-  #ask({ from, snapshot, asked }: Fetch): void {
+  #requestPiece({ from, snapshot, requestedPiece }: FetchState): void {
     const { index, term } = snapshot
-    this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: asked })
+    this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: requestedPiece })
   }
-}
-
-function isSame(a: Position, b: Position): boolean {
-  return a.index === b.index && a.term === b.term
 }

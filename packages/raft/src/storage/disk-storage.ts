@@ -1,15 +1,15 @@
 // A node's disk storage: vote, log and snapshots, and their recovery at startup.
 import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streambus/base'
-import { AppendRefused, type IndexFiles, isShortage, type LogProbe } from '@streambus/storage-log'
+import { AppendError, isResourceExhausted, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
-import { isVoter, NOBODY } from '../core/membership.ts'
+import { EMPTY_MEMBERSHIP, isVoter, membershipIn } from '../core/membership.ts'
 import type { StoredState } from '../core/raft.ts'
 import type { FoundPiece, RaftStorage } from '../node/interfaces.ts'
 import type { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { FOUNDING_TERM, type OpenedLog, Opening } from './opening.ts'
+import { BOOTSTRAP_TERM, LogRecovery, type OpenedLog } from './log-recovery.ts'
 import { type SnapshotDatabase, SnapshotStore } from './snapshot-store.ts'
 import { type Identity, type StoredVote, VoteFile, VoteUnreadable } from './vote-file.ts'
 
@@ -17,38 +17,38 @@ export interface DiskStorageOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly directory: string
-  /** A database for snapshots that nobody else uses. Default: files in `directory`. */
+  /** A dedicated database for snapshots. Default: files in `directory`. */
   readonly snapshots?: SnapshotDatabase | undefined
-  /** For the first start. */
+  /** The identity to use if none is stored yet. */
   readonly identity: Identity
   /**
-   * For the first start of a cluster of one, whose `identity` is the same at each start: its state, before anything
-   * else is written. A start after a crash finds all of it, or asks again.
+   * Provides the initial state of a single-node cluster, whose `identity` must be the same at every startup. The state
+   * is written first. After a crash it is either complete, or this function is called again.
    */
-  readonly founding?: (() => Founding) | undefined
-  /** A disk that fails may have lost anything that was not synced: the process has to end. */
+  readonly founding?: (() => BootstrapState) | undefined
+  /** Called after a disk failure. Any unsynced write may be lost, so the process must exit. */
   readonly onFatal: (error: Error) => void
-  /** The disk is full: gives up room that was kept for this log. False when there is none. Default: there is none. */
+  /** Frees reserved space when the disk is full. Returns false if none is left. Default: no reserve. */
   readonly makeRoom?: () => boolean
-  /** Something that was durable is damaged; the node fetches it again, and does not vote until then. */
+  /** Called when durable data is corrupt. The node fetches lost entries again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
   /** The files are from a backup, which has no durable mark. The caller must not run a node on them. */
   readonly isBackup?: boolean
-  /** The probe for the entry log. */
+  /** Receives the entry log's events, for metrics and logging. */
   readonly probe?: LogProbe
   readonly snapshotProbe?: SnapshotProbe
 }
 
-export interface Founding {
-  /** They lead from nothing to the first state. */
+export interface BootstrapState {
+  /** The commands that build the initial state from an empty state machine. */
   readonly commands: readonly Uint8Array[]
-  /** Where the log begins. Later terms are higher. */
+  /** The index of the first entry, and the initial term. Leaders are elected in higher terms. */
   readonly at: Position
 }
 
 export interface SnapshotProbe {
   saved(bytes: number, durationMs: number): void
-  /** There was no room. The log stays as long as it is, and another snapshot is tried later. */
+  /** Called when a snapshot fails for lack of space. The log is not compacted, and the snapshot is retried later. */
   failed(error: Error): void
 }
 
@@ -56,12 +56,12 @@ export interface OpenedStorage {
   readonly storage: DiskStorage
   readonly identity: Identity
   readonly stored: StoredState
-  /** The state machine's, as of `stored.snapshot`. */
+  /** The state machine's contents as of `stored.snapshot`. */
   readonly pieces: readonly Uint8Array[]
 }
 
-const FIRST: Position = { index: 1, term: 1 }
-/** After which a full disk may have room again. */
+const FIRST_POSITION: Position = { index: 1, term: 1 }
+/** The delay before a write is retried on a full disk. */
 const RETRY_MS = 1_000
 
 export class DiskStorage implements RaftStorage {
@@ -69,17 +69,17 @@ export class DiskStorage implements RaftStorage {
   readonly #voteFile: VoteFile
   readonly #log: EntryLog
   readonly #snapshots: SnapshotStore
-  readonly #copy: LogCopy
+  readonly #logCopy: LogCopy
   #vote: StoredVote
-  /** A single voter needs no file for its term: see `#keepVote`. */
+  /** Whether the term is stored only in the log, which suffices for a single voter: see `#persistVote`. */
   #isTermInLog: boolean
   #hasFailed = false
-  /** Writes that are to follow when there is room. */
-  readonly #held: { readonly write: Write; readonly durable: () => void }[] = []
+  /** Writes that wait for free disk space. */
+  readonly #queuedWrites: { readonly write: Write; readonly durable: () => void }[] = []
   /** Index of the older of the two snapshots; 0 until there are two. */
-  #oldestIndex = 0
-  /** One after the other: a snapshot is complete when all of its pieces are there. */
-  #queue: Promise<unknown> = Promise.resolve()
+  #oldestSnapshotIndex = 0
+  /** Serializes snapshot operations, so that a snapshot is completed only after all its pieces are written. */
+  #snapshotQueue: Promise<unknown> = Promise.resolve()
 
   private constructor(
     options: DiskStorageOptions,
@@ -90,13 +90,13 @@ export class DiskStorage implements RaftStorage {
     this.#vote = parts.vote
     this.#log = parts.log
     this.#snapshots = parts.snapshots
-    this.#copy = parts.copy
+    this.#logCopy = parts.copy
     this.#isTermInLog = parts.vote.isAlone
   }
 
   /**
-   * Throws VoteUnreadable; LogCorrupt when this node is the only voter, because nobody else has what is damaged;
-   * DiskError.
+   * Opens and recovers the storage. Throws VoteUnreadable or DiskError. Throws LogCorrupt if this node is the only
+   * voter, because no peer can replace its corrupt data.
    */
   static async open(options: DiskStorageOptions): Promise<OpenedStorage> {
     const { disk, clock, directory, identity } = options
@@ -104,116 +104,116 @@ export class DiskStorage implements RaftStorage {
     const voteFile = new VoteFile(disk, `${directory}/vote`)
     const snapshots = new SnapshotStore(options.snapshots ?? new FileDatabase(disk, `${directory}/snapshots`))
     const copy = new LogCopy(disk, clock, `${directory}/log.copy`)
-    const { latest, isDamaged: isSnapshotDamaged } = await snapshots.open()
+    const { latest, isCorrupt: isSnapshotCorrupt } = await snapshots.open()
     const found = voteFile.tryRead()
-    // Without a vote, what is there must be that of a single voter, or it could vote twice.
-    const unknown = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
-    const vote = found === null || found instanceof VoteUnreadable ? unknown : found
-    const isBegun = found === vote || isSnapshotDamaged
-    const known = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotDamaged, isBegun, copy }
-    const opened = new Opening(options, known).open()
+    // Without a vote file, only a single voter may start. Any other node could vote twice in a term.
+    const blankVote = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
+    const vote = found === null || found instanceof VoteUnreadable ? blankVote : found
+    const hasRunBefore = found === vote || isSnapshotCorrupt
+    const input = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotCorrupt, hasRunBefore, copy }
+    const openedLog = new LogRecovery(options, input).open()
     try {
-      const hasNothing = found === null && latest === null && !isSnapshotDamaged
-      const isNew = hasNothing && opened.entries.every(({ term }) => term === FOUNDING_TERM)
-      const begun = isNew ? begin(options, opened) : { ...opened, term: 0 }
-      const kept = keptVote(vote, begun)
-      saveKept(voteFile, { found, kept, isNew })
+      const isEmpty = found === null && latest === null && !isSnapshotCorrupt
+      const isNew = isEmpty && openedLog.entries.every(({ term }) => term === BOOTSTRAP_TERM)
+      const initialState = isNew ? bootstrapLog(options, openedLog) : { ...openedLog, term: 0 }
+      const recovered = recoveredVote(vote, initialState)
+      saveRecoveredVote(voteFile, { found, recovered, isNew })
       if (found instanceof VoteUnreadable) options.onDamage?.(`${directory}/vote was corrupt and has been rewritten`)
-      if (kept.isAlone) copy.follow(begun.entries)
+      if (recovered.isAlone) copy.mirror(initialState.entries)
       else copy.remove()
-      const storage = new DiskStorage(options, { voteFile, vote: kept, log: opened.log, snapshots, copy })
-      storage.#oldestIndex = await snapshots.oldestIndex()
-      const stored = { ...begun, vote: { term: kept.term, vote: kept.vote } }
+      const storage = new DiskStorage(options, { voteFile, vote: recovered, log: openedLog.log, snapshots, copy })
+      storage.#oldestSnapshotIndex = await snapshots.oldestIndex()
+      const stored = { ...initialState, vote: { term: recovered.term, vote: recovered.vote } }
       return { storage, identity: { cluster: vote.cluster, id: vote.id }, stored, pieces: latest?.pieces ?? [] }
     } catch (error) {
-      opened.log.closeUnclean()
+      openedLog.log.closeUnclean()
       throw error
     }
   }
 
   /**
-   * The first state of a new cluster, as a snapshot: whoever else belongs to it fetches it from here. The cluster is
-   * there as soon as the snapshot is; a start after an earlier crash finds a new node.
+   * Stores the initial state of a new cluster as a snapshot, which the other members then fetch. The snapshot is the
+   * commit point: after an earlier crash, the node starts as a new one.
    */
-  async found(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
-    const snapshot = { ...FIRST, membership }
-    const vote = { term: FIRST.term, vote: null }
+  async bootstrap(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
+    const snapshot = { ...FIRST_POSITION, membership }
+    const vote = { term: FIRST_POSITION.term, vote: null }
     this.#saveVote({ ...this.#vote, ...vote })
     if ((await this.#snapshots.save(snapshot, pieces)) === null) {
       throw new Error('the first snapshot cannot be read back')
     }
     this.#log.restartAfter(snapshot)
-    this.#saveVote({ ...this.#vote, isAlone: isAlone(this.#vote.id, membership) })
-    if (this.#vote.isAlone) this.#copy.begin([])
+    this.#saveVote({ ...this.#vote, isAlone: isSoleVoter(this.#vote.id, membership) })
+    if (this.#vote.isAlone) this.#logCopy.begin([])
     return { vote, snapshot, entries: [], recoverTo: null }
   }
 
-  /** A log on the disk like others, to be looked at. */
-  get log(): { readonly sizeBytes: number; readonly indexFiles: IndexFiles; syncRunningMs(nowMs: number): number } {
-    return this.#log
+  /** The statistics of the entry log, for monitoring. */
+  get log(): EntryLog['stats'] {
+    return this.#log.stats
   }
 
   async close(): Promise<void> {
-    this.#noteTerm()
+    this.#saveTermForDowngrade()
     this.#log.close()
-    this.#copy.close()
-    await this.#queue
+    this.#logCopy.close()
+    await this.#snapshotQueue
     await this.#snapshots.close()
   }
 
-  /** The release before clusters wants a term as high as the log's in the file that it has made. */
-  #noteTerm(): void {
+  /** Supports a downgrade: the release before clustering requires the vote file's term to be at least the log's. */
+  #saveTermForDowngrade(): void {
     if (this.#hasFailed || !this.#isTermInLog || !this.#voteFile.exists) return
     try {
       this.#voteFile.write(this.#vote)
     } catch (error) {
-      if (!isNoRoom(error)) throw error
+      if (!isOutOfResources(error)) throw error
     }
   }
 
-  /** As after a crash: nothing is written any more, and what was not synced may be lost. */
+  /** Closes the files without an fsync, as a crash would. Unsynced writes may be lost. */
   closeUnclean(): void {
     this.#hasFailed = true
     this.#log.closeUnclean()
-    this.#copy.close()
+    this.#logCopy.close()
   }
 
   reserve(commandBytes: number): boolean {
-    return !this.#hasFailed && this.#held.length === 0 && this.#log.reserve(commandBytes)
+    return !this.#hasFailed && this.#queuedWrites.length === 0 && this.#log.reserve(commandBytes)
   }
 
-  /** A write has found the disk full, and waits for its retry. */
+  /** Whether a write failed on a full disk and is waiting to be retried. */
   get isOutOfSpace(): boolean {
-    return this.#held.length > 0
+    return this.#queuedWrites.length > 0
   }
 
   write(write: Write, durable: () => void): void {
-    this.#held.push({ write, durable })
-    if (this.#held.length === 1) this.#writeHeld()
+    this.#queuedWrites.push({ write, durable })
+    if (this.#queuedWrites.length === 1) this.#writeQueued()
   }
 
   recovered(): void {
-    this.#orEnd(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
+    this.#runOrFail(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
   }
 
   /** Whether a single voter's trimmed entries exist only in its one snapshot. */
   get lacksSnapshot(): boolean {
-    return this.#vote.isAlone && this.#oldestIndex === 0 && this.#log.firstIndex > FIRST.index
+    return this.#vote.isAlone && this.#oldestSnapshotIndex === 0 && this.#log.firstIndex > FIRST_POSITION.index
   }
 
   saveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void {
-    this.#enqueue(() => this.#saveIfThereIsRoom(info, pieces), done)
+    this.#enqueue(() => this.#trySaveSnapshot(info, pieces), done)
   }
 
-  /** The log behind the snapshot before the last stays, or all of it: with it, a snapshot that rots costs nothing. */
+  /** Trims the log only up to the second-latest snapshot, if any, so that a corrupt latest snapshot loses no data. */
   dropPrefix(index: number): void {
-    this.#orEnd(() => {
-      this.#log.dropPrefix(Math.min(index, this.#oldestIndex))
-      if (this.#vote.isAlone) this.#copy.dropPrefix(index)
+    this.#runOrFail(() => {
+      this.#log.dropPrefix(Math.min(index, this.#oldestSnapshotIndex))
+      if (this.#vote.isAlone) this.#logCopy.dropPrefix(index)
     })
   }
 
-  readPiece(snapshot: Position, piece: number, done: (found: FoundPiece | null) => void): void {
+  readPiece(snapshot: Position, piece: number, done: (storedPiece: FoundPiece | null) => void): void {
     this.#enqueue(() => this.#snapshots.readPiece(snapshot, piece), done)
   }
 
@@ -233,65 +233,67 @@ export class DiskStorage implements RaftStorage {
     this.#enqueue(() => this.#snapshots.complete(info, pieceCount), done)
   }
 
-  /** Where there is no room, it is tried again: until then nothing is confirmed, and nothing later is written. */
-  #writeHeld(): void {
-    this.#orEnd(() => {
+  /** Writes the queue in order. On a full disk it retries later, and no later write is issued or confirmed before. */
+  #writeQueued(): void {
+    this.#runOrFail(() => {
       try {
-        for (let next = this.#held[0]; next !== undefined; next = this.#held[0]) {
+        for (let next = this.#queuedWrites[0]; next !== undefined; next = this.#queuedWrites[0]) {
           this.#writeNow(next.write, next.durable)
-          this.#held.shift()
+          this.#queuedWrites.shift()
         }
       } catch (error) {
-        if (!isNoRoom(error)) throw error
-        this.#options.clock.after(RETRY_MS, () => this.#writeHeld())
+        if (!isOutOfResources(error)) throw error
+        this.#options.clock.after(RETRY_MS, () => this.#writeQueued())
       }
     })
   }
 
-  #writeNow({ vote, restart, entries }: Write, durable: () => void): void {
-    // The term goes first: an entry of a term that this node has forgotten would be an entry of nobody.
-    this.#keepVote(vote, restart, entries)
+  #writeNow({ vote, restart, entries }: Write, onDurable: () => void): void {
+    // Persist the term first: after a crash, the log must not have entries of a term above the stored one.
+    this.#persistVote(vote, restart, entries)
     if (restart !== null) this.#log.restartAfter(restart)
-    this.#log.append(entries, durable)
+    this.#log.append(entries, onDurable)
   }
 
-  async #saveIfThereIsRoom(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
+  async #trySaveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
     const { clock, snapshotProbe } = this.#options
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     try {
       const bytes = await this.#snapshots.save(info, pieces)
-      this.#oldestIndex = await this.#snapshots.oldestIndex()
-      if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - beganMs)
+      this.#oldestSnapshotIndex = await this.#snapshots.oldestIndex()
+      if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - startMs)
       return bytes !== null
     } catch (error) {
-      if (!isNoRoom(error)) throw error
+      if (!isOutOfResources(error)) throw error
       snapshotProbe?.failed(error)
       return false
     }
   }
 
   /**
-   * Nobody asks a single voter for its vote, and its term is that of its last entry: it saves two syncs at each start.
-   * Before there is anybody else, the file has both.
+   * Persists the term and vote. A single voter skips the vote file, which saves two fsyncs per startup: it receives no
+   * vote requests, and its term is that of its last entry. The file is written before a second voter is added.
    */
-  #keepVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
-    const known = this.#vote
+  #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
+    const currentVote = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
-    // A founder that fetches its log again passes through the time when it was the only voter.
-    const isStillAlone =
-      membership === undefined ? known.isAlone : known.recoverTo === null && isAlone(known.id, membership)
-    const next = { ...known, ...vote, isAlone: isStillAlone }
-    this.#isTermInLog &&= isStillAlone && next.vote === known.id
-    if (this.#isTermInLog) this.#vote = next
-    else if (vote !== null || isStillAlone !== known.isAlone) this.#saveVote(next)
-    if (!isStillAlone) this.#copy.remove()
+    // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
+    const isStillSoleVoter =
+      membership === undefined
+        ? currentVote.isAlone
+        : currentVote.recoverTo === null && isSoleVoter(currentVote.id, membership)
+    const nextVote = { ...currentVote, ...vote, isAlone: isStillSoleVoter }
+    this.#isTermInLog &&= isStillSoleVoter && nextVote.vote === currentVote.id
+    if (this.#isTermInLog) this.#vote = nextVote
+    else if (vote !== null || isStillSoleVoter !== currentVote.isAlone) this.#saveVote(nextVote)
+    if (!isStillSoleVoter) this.#logCopy.remove()
   }
 
   /**
-   * Whatever a disk refuses, nothing is written or confirmed any more, also when the process takes a moment to end: the
-   * entries of a term must not follow when the term itself could not be written.
+   * Runs a disk operation. After any error, nothing more is written or confirmed while the process exits: the entries
+   * of a term must not be stored if the term itself could not be.
    */
-  #orEnd(run: () => void): void {
+  #runOrFail(run: () => void): void {
     if (this.#hasFailed) return
     try {
       run()
@@ -307,29 +309,34 @@ export class DiskStorage implements RaftStorage {
   }
 
   #enqueue<T>(run: () => Promise<T>, done: (value: T) => void): void {
-    this.#queue = this.#queue.then(run).then(done, error => this.#options.onFatal(error as Error))
+    this.#snapshotQueue = this.#snapshotQueue.then(run).then(done, error => this.#options.onFatal(error as Error))
+  }
+
+  /** @deprecated Use `bootstrap`. */
+  found(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
+    return this.bootstrap(membership, pieces)
   }
 }
 
-interface Begun extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
-  /** At least. */
+interface InitialState extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
+  /** A lower bound of the current term. */
   readonly term: number
 }
 
 /**
- * The first state of a cluster of one is the beginning of its log, durable with the first entry of its leader: until
- * then, a start begins again.
+ * Writes the initial state of a single-node cluster as the first log entries. They become durable with the first
+ * leader's no-op entry. Until then, a restart repeats the bootstrap.
  */
-function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): Begun {
-  const before = { index: 0, term: FOUNDING_TERM, membership: NOBODY }
-  if (founding === undefined) return { snapshot: before, entries: [], recoverTo, term: 0 }
+function bootstrapLog({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): InitialState {
+  const emptySnapshot = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
+  if (founding === undefined) return { snapshot: emptySnapshot, entries: [], recoverTo, term: 0 }
   const { commands, at } = founding()
-  const snapshot = { ...before, index: at.index - 1 }
+  const snapshot = { ...emptySnapshot, index: at.index - 1 }
   const membership = { voters: [{ id: identity.id, address: '' }], learners: [] }
   const entries: Entry[] = [
-    { kind: 'membership', membership, index: at.index, term: FOUNDING_TERM },
+    { kind: 'membership', membership, index: at.index, term: BOOTSTRAP_TERM },
     ...commands.map((command, i) => {
-      return { kind: 'command', command, index: at.index + 1 + i, term: FOUNDING_TERM } as const
+      return { kind: 'command', command, index: at.index + 1 + i, term: BOOTSTRAP_TERM } as const
     })
   ]
   if (log.firstIndex !== at.index || log.lastIndex !== snapshot.index) log.restartAfter(snapshot)
@@ -337,43 +344,40 @@ function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: O
   return { snapshot, entries, recoverTo, term: at.term }
 }
 
-function keptVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: Begun): StoredVote {
+function recoveredVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: InitialState): StoredVote {
   const last = entries.at(-1) ?? snapshot
-  const isSingle = recoverTo === null && isAlone(vote.id, membershipIn(entries) ?? snapshot.membership)
-  // The file of a single voter does not have each of its terms, nor has that of a new member with an old log.
+  const isSingle = recoverTo === null && isSoleVoter(vote.id, membershipIn(entries) ?? snapshot.membership)
+  // The log's term may exceed the vote file's on a single voter, and on a new member that kept its old log.
   return { ...vote, recoverTo, isAlone: isSingle, term: Math.max(vote.term, last.term, term) }
 }
 
-interface Kept {
+interface VoteRecovery {
   readonly found: StoredVote | VoteUnreadable | null
-  readonly kept: StoredVote
+  readonly recovered: StoredVote
   readonly isNew: boolean
 }
 
-/** Throws VoteUnreadable when a vote is lost that somebody may have counted. */
-function saveKept(voteFile: VoteFile, { found, kept, isNew }: Kept): void {
+/** Writes the recovered vote if it changed. Throws VoteUnreadable if a candidate may have counted a lost vote. */
+function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: VoteRecovery): void {
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)
-  if (isLost && !kept.isAlone) throw isUnreadable ? found : voteFile.unreadable()
-  const isChanged = found === null || isUnreadable ? isUnreadable || !kept.isAlone : differs(found, kept)
-  if (isChanged) voteFile.write(kept)
+  if (isLost && !recovered.isAlone) throw isUnreadable ? found : voteFile.unreadable()
+  const isChanged =
+    found === null || isUnreadable ? isUnreadable || !recovered.isAlone : hasVoteChanged(found, recovered)
+  if (isChanged) voteFile.write(recovered)
 }
 
-function differs(found: StoredVote, kept: StoredVote): boolean {
+function hasVoteChanged(oldVote: StoredVote, newVote: StoredVote): boolean {
   // Earlier releases take the term from the log only for a single voter.
-  const isTermBehind = !kept.isAlone && found.term < kept.term
-  return found.recoverTo !== kept.recoverTo || found.isAlone !== kept.isAlone || isTermBehind
+  const isTermBehind = !newVote.isAlone && oldVote.term < newVote.term
+  return oldVote.recoverTo !== newVote.recoverTo || oldVote.isAlone !== newVote.isAlone || isTermBehind
 }
 
-function isNoRoom(error: unknown): error is Error {
-  const cause = error instanceof AppendRefused ? error.cause : error
-  return cause instanceof DiskError && isShortage(cause)
+function isOutOfResources(error: unknown): error is Error {
+  const cause = error instanceof AppendError ? error.cause : error
+  return cause instanceof DiskError && isResourceExhausted(cause)
 }
 
-function membershipIn(entries: readonly Entry[]): Membership | undefined {
-  return entries.findLast(entry => entry.kind === 'membership')?.membership
-}
-
-function isAlone(id: NodeId, membership: Membership): boolean {
+function isSoleVoter(id: NodeId, membership: Membership): boolean {
   return membership.voters.length === 1 && isVoter(membership, id)
 }

@@ -1,4 +1,4 @@
-// Entries as record batches, one each: the base offset is the index, leader epoch and base sequence are the term.
+// Stores each Raft entry as a record batch: base offset is the index; leader epoch and base sequence are the term.
 import type { Clock } from '@streambus/base'
 import {
   computeCrc,
@@ -13,8 +13,18 @@ import {
   readMagic,
   readSizeInBytes
 } from '@streambus/protocol/records'
-import type { Entry, Position } from '../core/entry.ts'
-import { EntryCodec } from './entry-codec.ts'
+import { Packr } from 'msgpackr/pack'
+import { Unpackr } from 'msgpackr/unpack'
+import type { Entry, Membership, Position } from '../core/entry.ts'
+
+/** The record keys of no-op and membership entries. A command has a null key. */
+const NO_OP_KEY = Buffer.from('leader')
+const MEMBERSHIP_KEY = Buffer.from('membership')
+
+interface EntryRecord {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+}
 
 /** An entry's position, and the location of its batch. */
 export interface BatchPosition extends Position {
@@ -23,7 +33,8 @@ export interface BatchPosition extends Position {
 }
 
 export class EntryBatches {
-  readonly #codec = new EntryCodec()
+  readonly #packr = new Packr({ useRecords: false, moreTypes: false })
+  readonly #unpackr = new Unpackr({ useRecords: false, moreTypes: false })
   readonly #builder = new RecordBatchBuilder()
   readonly #clock: Clock
 
@@ -33,16 +44,16 @@ export class EntryBatches {
 
   encode(entry: Entry): Buffer {
     this.#builder.reset()
-    this.#builder.append({ ...this.#codec.toRecord(entry), headers: [], timestamp: this.#clock.wallMs() })
-    // The checksum of a batch leaves out its leader epoch, and the sequence of a producer is free here.
+    this.#builder.append({ ...this.#toRecord(entry), headers: [], timestamp: this.#clock.wallMs() })
+    // The batch CRC does not cover the leader epoch, so the otherwise unused base sequence repeats the term.
     return this.#builder.build({ baseOffset: entry.index, leaderEpoch: entry.term, baseSequence: entry.term })
   }
 
   /**
-   * The batch that begins at `at`; null when there is none, or not as it was written. Its index is the only thing that
+   * Validates the batch that begins at `at`. Returns null if it is missing or corrupt. The index is the only field that
    * no checksum covers.
    */
-  lookAt(bytes: Buffer, at: number): BatchPosition | null {
+  validateAt(bytes: Buffer, at: number): BatchPosition | null {
     if (at + HEADER_BYTES > bytes.length || readMagic(bytes, at) !== MAGIC) return null
     const sizeBytes = readSizeInBytes(bytes, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > bytes.length) return null
@@ -52,13 +63,29 @@ export class EntryBatches {
     return { index: readBaseOffset(bytes, at), term, at, sizeBytes }
   }
 
-  /** Throws on an entry that no version has written. */
+  /** Decodes a batch. Throws if it does not hold a known kind of entry. */
   entryOf(bytes: Buffer, { at, sizeBytes, index, term }: BatchPosition): Entry {
-    let found: Entry | null = null
+    let entry: Entry | null = null
     forEachRecord(bytes.subarray(at, at + sizeBytes), {}, ({ key, value }) => {
-      found = this.#codec.fromRecord({ key, value }, { index, term })
+      entry = this.#fromRecord({ key, value }, { index, term })
     })
-    if (found === null) throw new Error(`entry ${index} has no record`)
-    return found
+    if (entry === null) throw new Error(`entry ${index} has no record`)
+    return entry
+  }
+
+  #toRecord(entry: Entry): EntryRecord {
+    if (entry.kind === 'command') return { key: null, value: entry.command }
+    if (entry.kind === 'leader') return { key: NO_OP_KEY, value: null }
+    return { key: MEMBERSHIP_KEY, value: Buffer.from(this.#packr.pack(entry.membership)) }
+  }
+
+  /** Throws if the record is not a known kind of entry. */
+  #fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
+    // Copy the command, because the record is a view of a reused buffer.
+    if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
+    if (NO_OP_KEY.equals(key)) return { kind: 'leader', index, term }
+    if (!MEMBERSHIP_KEY.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
+    const membership = this.#unpackr.unpack(Buffer.from(value ?? [])) as Membership
+    return { kind: 'membership', membership, index, term }
   }
 }

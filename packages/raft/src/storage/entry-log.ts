@@ -1,27 +1,26 @@
-// The entries on disk, in a storage-log.
-import { assert, type Clock, type Disk, type DiskError, microtask } from '@streambus/base'
-import { summaryOfBuilt } from '@streambus/protocol/records'
+// Stores the Raft log in a storage-log `Log`, and distinguishes lost entries from a torn last write.
+import { assert, type Disk, microtask, readWhole } from '@streambus/base'
+import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
-  type IndexFiles,
-  type KeptTail,
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
   LogCorrupt,
+  type LogOptions,
   type LogProbe,
-  SILENT_LOG_PROBE
+  SILENT_LOG_PROBE,
+  type TornTail
 } from '@streambus/storage-log'
 import type { Entry, Position } from '../core/entry.ts'
-import { isCorruptTail } from './corrupt-tail.ts'
 import { DurableMark } from './durable-mark.ts'
 import { EntryBatches } from './entry-batches.ts'
 import type { LogCopy } from './log-copy.ts'
 
 const READ_BYTES = 1024 * 1024
-/** What a batch of one entry has beside its command. */
+/** The space reserved for a single-entry batch in addition to its command. */
 const BATCH_OVERHEAD_BYTES = 128
 
-/** Entries are never refused for their size or thrown away for their age; small segments go soon after a snapshot. */
+/** Size limits and retention must not affect entries. Segments are small, so that a snapshot soon frees space. */
 const CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
   maxMessageBytes: 64 * 1024 * 1024,
@@ -31,43 +30,38 @@ const CONFIG: LogConfig = {
   retentionBytes: -1
 }
 
-export interface EntryLogOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly directory: string
-  readonly onFatal: (error: DiskError) => void
-  readonly makeRoom?: () => boolean
+export interface EntryLogOptions extends Pick<LogOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'makeRoom'> {
   readonly probe?: LogProbe
-  /** The first index of a log that is not there yet. */
+  /** The first index, if the log has to be created. */
   readonly beginsAt: number
-  /** Gets each entry, too, once it has begun. */
+  /** The log copy. While it is active, it also receives every entry. */
   readonly copy: LogCopy
 }
 
-interface Waiting {
+interface SyncWaiter {
   endOffset: number
   readonly durable: () => void
 }
 
 export class EntryLog {
   readonly #options: EntryLogOptions
-  readonly #mark: DurableMark
+  readonly #durableMark: DurableMark
   readonly #log: Log
   readonly #batches: EntryBatches
-  #waiting: Waiting[] = []
-  /** How far the log must reach when it is opened. */
+  #syncWaiters: SyncWaiter[] = []
+  /** The minimum end offset at open. A shorter log has lost durable entries. */
   #expectedEndOffset: number
-  #promisedBytes = 0
+  #reservedBytes = 0
   #isClosed = false
 
-  /** Throws LogCorrupt when entries that were durable are damaged; nothing is cut or deleted then. */
+  /** Throws LogCorrupt if durable entries are corrupt. Nothing is truncated or deleted in that case. */
   constructor(options: EntryLogOptions) {
     this.#options = options
     this.#batches = new EntryBatches(options.clock)
     const isNew = !options.disk.exists(options.directory)
     let isOpen = false
-    this.#mark = new DurableMark(options.disk, markPath(options.directory))
-    this.#expectedEndOffset = this.#mark.offset
+    this.#durableMark = new DurableMark(options.disk, markPath(options.directory))
+    this.#expectedEndOffset = this.#durableMark.offset
     try {
       this.#log = Log.open({
         ...options,
@@ -76,32 +70,32 @@ export class EntryLog {
         cleanStart: false,
         storesLostRanges: false,
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
-        recoveryPoint: this.#mark.offset,
+        recoveryPoint: this.#durableMark.offset,
         lowerRecoveryPoint: offset => {
-          // Not for a damaged segment that a start sets aside: whoever fills the log again must know how far it went.
-          if (isOpen) this.#mark.reset(offset)
+          // Keep the mark when recovery quarantines a segment: the repair must know where the log ended.
+          if (isOpen) this.#durableMark.reset(offset)
         }
       })
       isOpen = true
-      this.#checkReach()
-      // What recovery accepts it has synced. A new mark is fsynced, so that a blank one always means corruption.
-      if (this.#mark.isBlank) this.#mark.reset(this.#log.logEndOffset)
-      else this.#mark.write(this.#log.logEndOffset)
+      this.#checkEndOffset()
+      // Recovery has fsynced the entries it accepted. A new mark is fsynced, so a blank one always means corruption.
+      if (this.#durableMark.isBlank) this.#durableMark.reset(this.#log.logEndOffset)
+      else this.#durableMark.write(this.#log.logEndOffset)
     } catch (error) {
-      this.#mark.close()
+      this.#durableMark.close()
       throw error
     }
-    this.#log.onDurable(() => this.#durable())
+    this.#log.onDurable(() => this.#onDurable())
   }
 
-  /** The last entry that was durable, as far as it is known without the log itself. */
-  static reachOf(disk: Disk, directory: string): number {
+  /** The index of the last durable entry according to the durable mark. Does not open the log. */
+  static lastDurableIndex(disk: Disk, directory: string): number {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
   }
 
-  /** Nothing shows whether the log has lost entries. */
+  /** Whether the durable mark is missing or corrupt, so that lost entries cannot be detected. */
   static lacksMark(disk: Disk, directory: string): boolean {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
@@ -109,18 +103,18 @@ export class EntryLog {
   }
 
   /** Whether the log or its durable mark exists. */
-  static hasTraces(disk: Disk, directory: string): boolean {
+  static exists(disk: Disk, directory: string): boolean {
     return disk.exists(directory) || disk.exists(markPath(directory))
   }
 
-  /** The log is not there any more, and nothing is expected of the next one. */
-  static forget(disk: Disk, directory: string): void {
+  /** Resets the durable mark after the log was quarantined, so that an empty log can be opened in its place. */
+  static resetMark(disk: Disk, directory: string): void {
     const mark = new DurableMark(disk, markPath(directory))
     mark.reset(0)
     mark.close()
   }
 
-  /** With all that is remembered of it. */
+  /** Deletes the log and its durable mark. */
   static remove(disk: Disk, directory: string): void {
     disk.removeDirectory(directory)
     if (disk.exists(markPath(directory))) disk.unlink(markPath(directory))
@@ -134,33 +128,25 @@ export class EntryLog {
     return this.#log.logEndOffset - 1
   }
 
-  get sizeBytes(): number {
-    return this.#log.sizeBytes
-  }
-
-  get indexFiles(): IndexFiles {
-    return this.#log.indexFiles
-  }
-
-  /** How long the sync under way has taken so far; 0 when none is. */
-  syncRunningMs(nowMonotonicMs: number): number {
-    return this.#log.syncRunningMs(nowMonotonicMs)
+  /** The statistics of the underlying log, for monitoring. */
+  get stats(): Pick<Log, 'sizeBytes' | 'indexFiles' | 'syncRunningMs'> {
+    return this.#log
   }
 
   /** Entries from `index` on, with their checksums verified. Throws LogCorrupt, DiskError. */
   readFrom(index: number): Entry[] {
     const entries: Entry[] = []
     const untilOffset = this.#log.logEndOffset
-    for (let next = Math.max(index, this.#log.logStartOffset); next < untilOffset; ) {
-      const read = this.#log.read({ fromOffset: next, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    for (let nextIndex = Math.max(index, this.#log.logStartOffset); nextIndex < untilOffset; ) {
+      const read = this.#log.read({ fromOffset: nextIndex, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
       try {
         const bytes = read.buffer ?? Buffer.alloc(0)
         for (let at = 0; at < bytes.length || at === 0; ) {
-          const batch = this.#batches.lookAt(bytes, at)
-          if (batch?.index !== next) throw this.#corrupt(`entry ${next} is missing or corrupt`)
+          const batch = this.#batches.validateAt(bytes, at)
+          if (batch?.index !== nextIndex) throw this.#corruptionError(`entry ${nextIndex} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))
           at += batch.sizeBytes
-          next++
+          nextIndex++
         }
       } finally {
         read.release()
@@ -169,46 +155,46 @@ export class EntryLog {
     return entries
   }
 
-  /** The next entry will be the one after `position`. Durable when it returns. */
+  /** Discards all entries, so that the next one has `index + 1`. Durable when it returns. */
   restartAfter({ index }: Position): void {
     this.#log.restartAt(index + 1)
-    this.#options.copy.cutFrom(0)
-    this.#clampWaiting()
+    this.#options.copy.truncateFrom(0)
+    this.#clampSyncWaiters()
   }
 
-  /** Room for one more entry, besides those that have theirs and are not written yet. False: there is none. */
+  /** Preallocates space for one entry, in addition to earlier reservations. Returns false if the disk is full. */
   reserve(commandBytes: number): boolean {
     const bytes = commandBytes + BATCH_OVERHEAD_BYTES
-    if (!this.#log.reserve(this.#promisedBytes + bytes)) return false
-    this.#promisedBytes += bytes
+    if (!this.#log.reserve(this.#reservedBytes + bytes)) return false
+    this.#reservedBytes += bytes
     return true
   }
 
-  /** What is behind the first of them is cut; `durable` is called when all that was written so far is. */
+  /** Truncates any conflicting suffix and appends `entries`. Calls `durable` once the write is fsynced. */
   append(entries: readonly Entry[], durable: () => void): void {
     const first = entries[0]
     if (first !== undefined && first.index < this.#log.logEndOffset) {
       this.#log.truncateTo(first.index)
-      this.#options.copy.cutFrom(first.index)
-      this.#clampWaiting()
+      this.#options.copy.truncateFrom(first.index)
+      this.#clampSyncWaiters()
     }
     this.add(entries)
-    // Nobody waits for what was added: it becomes durable with the next entries.
-    const isNothingNew = entries.length === 0 && this.#waiting.length === 0
+    // Entries written by `add` need no fsync of their own: they become durable with the next entries.
+    const isNothingNew = entries.length === 0 && this.#syncWaiters.length === 0
     const endOffset = isNothingNew ? this.#log.durableEndOffset : this.#log.logEndOffset
-    this.#waiting.push({ endOffset, durable })
-    // Never called back before this has returned.
-    if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#durable())
+    this.#syncWaiters.push({ endOffset, durable })
+    // The callback must be asynchronous.
+    if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#onDurable())
     else this.#log.requestSync()
   }
 
-  /** Durable with the next `append` that has entries. */
+  /** Writes entries without an fsync. They become durable with the next non-empty `append`. */
   add(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.#log.logEndOffset, 'the stored log has no holes')
-      this.#appendOne(entry)
+      this.#appendEntry(entry)
     }
-    this.#promisedBytes = 0
+    this.#reservedBytes = 0
   }
 
   dropPrefix(index: number): void {
@@ -220,82 +206,116 @@ export class EntryLog {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#waiting = []
+    this.#syncWaiters = []
     if (!this.#log.isFailed) this.#log.closeClean()
-    this.#mark.close()
+    this.#durableMark.close()
   }
 
   closeUnclean(): void {
     this.#isClosed = true
     this.#log.closeUnclean()
-    this.#mark.close()
+    this.#durableMark.close()
   }
 
-  #appendOne(entry: Entry): void {
+  #appendEntry(entry: Entry): void {
     const batch = this.#batches.encode(entry)
     const options = { leaderEpoch: entry.term, origin: 'raft' as const }
     this.#log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
     this.#options.copy.append(batch)
   }
 
-  #durable(): void {
+  #onDurable(): void {
     if (this.#isClosed) return
     const { durableEndOffset } = this.#log
-    // Before anybody is told: what was confirmed must not look like a torn tail after a crash.
-    this.#mark.write(durableEndOffset)
-    // A single voter has the log's copy as a second record of its end.
-    if (!this.#options.copy.isActive) this.#mark.syncSoon(this.#options.clock, this.#options.onFatal)
-    while (this.#waiting[0] !== undefined && this.#waiting[0].endOffset <= durableEndOffset) {
-      this.#waiting.shift()?.durable()
+    // Write the mark before acknowledging: an acknowledged entry must not look like a torn tail after a crash.
+    this.#durableMark.write(durableEndOffset)
+    // A single voter skips this fsync, because its log copy also shows where the log ended.
+    if (!this.#options.copy.isActive) this.#durableMark.syncSoon(this.#options.clock, this.#options.onFatal)
+    while (this.#syncWaiters[0] !== undefined && this.#syncWaiters[0].endOffset <= durableEndOffset) {
+      this.#syncWaiters.shift()?.durable()
     }
   }
 
-  #clampWaiting(): void {
+  #clampSyncWaiters(): void {
     const { logEndOffset } = this.#log
-    for (const waiting of this.#waiting) waiting.endOffset = Math.min(waiting.endOffset, logEndOffset)
+    for (const waiter of this.#syncWaiters) waiter.endOffset = Math.min(waiter.endOffset, logEndOffset)
   }
 
   /** Runs before recovery truncates the tail, so that the evidence of a lost entry survives another crash. */
-  #markIfCorrupt(tail: KeptTail): void {
+  #markIfCorrupt(tail: TornTail): void {
     if (!isCorruptTail(this.#options.disk, tail)) return
     this.#expectedEndOffset = tail.fromOffset + 1
-    this.#mark.reset(this.#expectedEndOffset)
+    this.#durableMark.reset(this.#expectedEndOffset)
   }
 
-  /** A log that ends before what was durable has lost something, however whole it looks. */
-  #checkReach(): void {
+  /** Throws LogCorrupt if the log ends before the durable mark, even if all its batches are valid. */
+  #checkEndOffset(): void {
     if (this.#log.logEndOffset >= this.#expectedEndOffset) return
     const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
     this.#log.closeUnclean()
-    throw this.#corrupt(problem)
+    throw this.#corruptionError(problem)
   }
 
-  #corrupt(reason: string): LogCorrupt {
+  #corruptionError(reason: string): LogCorrupt {
     return new LogCorrupt({ path: this.#options.directory, position: 0, reason, quarantined: null })
   }
 }
 
 /**
- * Zeros that were reserved are no torn end: only what was set aside is. And a log begins behind its first snapshot, not
- * at 0: whether it reaches back to the snapshot, its storage checks.
+ * Filters two false alarms from a probe. Preallocated zeros are not a torn tail, so only saved tail bytes are reported.
+ * A gap from offset 0 is normal, because the log starts after a snapshot; `LogRecovery` checks that the two connect.
  */
-function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): LogProbe {
-  let setAsideBytes = 0
+function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
+  let savedTailBytes = 0
   return {
     ...probe,
     tailSetAside(tail) {
-      setAsideBytes = tail.bytes
+      savedTailBytes = tail.bytes
       onTail(tail)
       probe.tailSetAside(tail)
     },
-    recovered: (scannedBytes, cutBytes) => probe.recovered(scannedBytes, Math.min(cutBytes, setAsideBytes)),
+    recovered: (scannedBytes, truncatedBytes) =>
+      probe.recovered(scannedBytes, Math.min(truncatedBytes, savedTailBytes)),
     holeFound(hole) {
       if (hole.fromOffset > 0) probe.holeFound(hole)
     }
   }
 }
 
-/** Beside the log, so that it outlives a log that is set aside. */
+/** The mark is outside the log's directory, so that it stays when the log is quarantined. */
 function markPath(directory: string): string {
   return `${directory}.durable`
+}
+
+/** The unit that a disk writes atomically. */
+const SECTOR_BYTES = 512
+/** The maximum number of trailing zero bytes to try as part of a batch whose length field may be corrupt. */
+const TRAILING_ZEROS_MAX = 16
+
+/**
+ * Whether the first batch of a tail that recovery is about to truncate had reached the disk completely. A sector that
+ * a power loss dropped reads as zeros, so an invalid batch without such a sector was corrupted later. Throws DiskError.
+ */
+function isCorruptTail(disk: Disk, { path, hasBatches }: TornTail): boolean {
+  if (hasBatches) return false
+  const bytes = readWhole(disk, path)
+  // The file's name has the tail's position in its segment.
+  const firstSectorEnd = SECTOR_BYTES - (Number(/(\d+)\.torn$/.exec(path)?.[1]) % SECTOR_BYTES)
+  const isZero = (from: number, until: number): boolean => bytes.subarray(from, until).every(byte => byte === 0)
+  if (bytes.length < HEADER_BYTES || isZero(0, firstSectorEnd)) return false
+  if (hasValidChecksum(bytes)) return true
+  const sizeBytes = Math.max(readSizeInBytes(bytes, 0), HEADER_BYTES)
+  for (let from = firstSectorEnd; from < sizeBytes; from += SECTOR_BYTES) {
+    if (isZero(from, from + SECTOR_BYTES)) return false
+  }
+  return sizeBytes <= bytes.length
+}
+
+/** Ignores the length field, which the checksum does not cover and which may be the corrupt part. */
+function hasValidChecksum(bytes: Buffer): boolean {
+  const dataEnd = Math.max(bytes.findLastIndex(byte => byte !== 0) + 1, HEADER_BYTES)
+  for (let end = dataEnd; end <= Math.min(dataEnd + TRAILING_ZEROS_MAX, bytes.length); end++) {
+    if (computeCrc(bytes, 0, end) === readCrc(bytes, 0)) return true
+  }
+  return false
 }

@@ -1,11 +1,10 @@
 // Stores snapshots as plain files, when the `level` database is not wanted or cannot be installed.
-import type { Disk, DiskError, DiskFile } from '@streambus/base'
-import { makeDurableDirectory, readWhole } from '@streambus/base'
+import { type Disk, makeDurableDirectory, readWhole, synced } from '@streambus/base'
 import type { SnapshotDatabase } from './snapshot-store.ts'
 
-const TEMPORARY = '.tmp'
+const TEMPORARY_SUFFIX = '.tmp'
 
-/** One file for each key; a slash in a key is a dot in its name. */
+/** Stores each key in its own file. Slashes in the key become dots in the file name. */
 export class FileDatabase implements SnapshotDatabase {
   readonly #disk: Disk
   readonly #directory: string
@@ -18,8 +17,8 @@ export class FileDatabase implements SnapshotDatabase {
   async open(): Promise<void> {
     if (!this.#disk.exists(this.#directory)) return
     for (const { name } of this.#disk.list(this.#directory)) {
-      // A write that a crash has interrupted.
-      if (name.endsWith(TEMPORARY)) this.#disk.unlink(`${this.#directory}/${name}`)
+      // A temporary file is left over from a write that a crash interrupted.
+      if (name.endsWith(TEMPORARY_SUFFIX)) this.#disk.unlink(`${this.#directory}/${name}`)
     }
   }
 
@@ -55,25 +54,19 @@ export class FileDatabase implements SnapshotDatabase {
   }
 
   async #write(path: string, bytes: Buffer): Promise<void> {
-    const temporary = `${path}${TEMPORARY}`
-    if (this.#disk.exists(temporary)) this.#disk.unlink(temporary)
-    const file = this.#disk.open(temporary, { create: true })
+    const temporaryPath = `${path}${TEMPORARY_SUFFIX}`
+    if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
+    const file = this.#disk.open(temporaryPath, { create: true })
     try {
       file.write([bytes], 0)
       await synced(file)
     } catch (error) {
-      // Of no use, and in the way on a full disk.
-      this.#disk.unlink(temporary)
+      // Delete the partial file, which would waste space on a full disk.
+      this.#disk.unlink(temporaryPath)
       throw error
     } finally {
       file.close()
     }
-    this.#disk.rename(temporary, path)
+    this.#disk.rename(temporaryPath, path)
   }
-}
-
-function synced(file: DiskFile): Promise<void> {
-  return new Promise((resolve, reject) => {
-    file.sync((error: DiskError | null) => (error === null ? resolve() : reject(error)))
-  })
 }

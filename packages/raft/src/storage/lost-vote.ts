@@ -1,22 +1,23 @@
 // Detects a node that no longer knows its term and vote, and lets it continue as a new member.
 import { LogCorrupt, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import type { Entry, Membership, SnapshotInfo } from '../core/entry.ts'
-import { isVoter } from '../core/membership.ts'
+import type { Membership } from '../core/entry.ts'
+import { isVoter, membershipIn } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { Opening, type OpeningOptions } from './opening.ts'
+import { LogRecovery, type LogRecoveryOptions } from './log-recovery.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { type Identity, VoteFile, VoteUnreadable } from './vote-file.ts'
 
-export interface LostVoteOptions extends Pick<OpeningOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'onDamage'> {
+export interface LostVoteOptions
+  extends Pick<LogRecoveryOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'onDamage'> {
   readonly identity: Identity
 }
 
 /**
- * `kept`: `DiskStorage.open` decides; that includes a single voter, which needs no vote. `lost`: the node is one of
- * several members and must not use its id again. `empty`: nothing readable is stored: the node is new or has lost both
- * its vote and its log.
+ * - `kept`: `DiskStorage.open` decides whether the node starts. This includes a single voter, which needs no vote.
+ * - `lost`: the node is one of several members, and must not use its id again.
+ * - `empty`: nothing readable is stored. The node is new, or has lost both its vote and its log.
  */
 export type VoteStatus = 'kept' | 'lost' | 'empty'
 
@@ -27,23 +28,28 @@ export function hasVote(disk: LostVoteOptions['disk'], directory: string): boole
 
 /** The identity in the vote file; null if that is missing or corrupt. Throws DiskError. */
 export function storedIdentity(disk: LostVoteOptions['disk'], directory: string): Identity | null {
-  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
-  return found === null || found instanceof VoteUnreadable ? null : { cluster: found.cluster, id: found.id }
+  const storedVote = new VoteFile(disk, `${directory}/vote`).tryRead()
+  return storedVote === null || storedVote instanceof VoteUnreadable
+    ? null
+    : { cluster: storedVote.cluster, id: storedVote.id }
 }
 
-/** For snapshots in files. Costs one small read unless the vote or the log is missing. Throws DiskError. */
+/**
+ * Checks whether the node has lost its vote. Requires snapshots stored as files. Costs one small read unless the vote
+ * or the log is missing. Throws DiskError.
+ */
 export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
   const { disk, directory, identity } = options
-  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
-  const hasLog = EntryLog.hasTraces(disk, `${directory}/log`)
-  if (found !== null && !(found instanceof VoteUnreadable)) {
-    if (found.isAlone || found.cluster !== identity.cluster) return 'kept'
-    // Without the log and its durable mark, nothing says which entries the node has acknowledged.
-    return hasLog && found.id === identity.id ? 'kept' : 'lost'
+  const storedVote = new VoteFile(disk, `${directory}/vote`).tryRead()
+  const hasLog = EntryLog.exists(disk, `${directory}/log`)
+  if (storedVote !== null && !(storedVote instanceof VoteUnreadable)) {
+    if (storedVote.isAlone || storedVote.cluster !== identity.cluster) return 'kept'
+    // Without the log and its durable mark, there is no record of which entries the node has acknowledged.
+    return hasLog && storedVote.id === identity.id ? 'kept' : 'lost'
   }
   // Only a single voter has a copy of its log.
-  if (found === null && disk.exists(`${directory}/log.copy`)) return 'kept'
-  if (found === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
+  if (storedVote === null && disk.exists(`${directory}/log.copy`)) return 'kept'
+  if (storedVote === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
   try {
     const { voters } = await storedMembership(options)
     if (voters.length === 0) return 'empty'
@@ -57,7 +63,7 @@ export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> 
 /**
  * A node that forgot its vote could vote twice in a term, or acknowledge a deposed leader's entries. Under an id that
  * was never used it has promised nothing, and the leader adds it like any new member. Its log and snapshots stay: they
- * are valid whoever holds them. Durable when it returns. Throws DiskError.
+ * are valid under any id. Durable when it returns. Throws DiskError.
  */
 export function becomeNewMember({
   disk,
@@ -70,20 +76,16 @@ export function becomeNewMember({
 /** Opens the log as a single voter would, which never writes the vote. Throws LogCorrupt, DiskError. */
 async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   const { disk, clock, directory, identity } = options
-  const { latest, isDamaged } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
-  const known = {
+  const { latest, isCorrupt } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
+  const input = {
     voteFile: new VoteFile(disk, `${directory}/vote`),
     vote: { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true },
     snapshot: latest?.info ?? null,
-    isSnapshotDamaged: isDamaged,
-    isBegun: isDamaged,
+    isSnapshotCorrupt: isCorrupt,
+    hasRunBefore: isCorrupt,
     copy: new LogCopy(disk, clock, `${directory}/log.copy`)
   }
-  const { log, entries, snapshot } = new Opening({ ...options, probe: SILENT_LOG_PROBE }, known).open()
+  const { log, entries, snapshot } = new LogRecovery({ ...options, probe: SILENT_LOG_PROBE }, input).open()
   log.closeUnclean()
-  return latestMembership(entries, snapshot)
-}
-
-function latestMembership(entries: readonly Entry[], snapshot: SnapshotInfo): Membership {
-  return entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
+  return membershipIn(entries) ?? snapshot.membership
 }

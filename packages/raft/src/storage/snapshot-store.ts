@@ -1,9 +1,9 @@
-// Snapshots in an ordered key-value store such as `level`: a checksum for each piece, the manifest last.
+// Stores snapshots in an ordered key-value store such as `level`, as checksummed chunks (pieces) and a manifest.
 import { crc32c } from '@streambus/base'
-import type { Position, SnapshotInfo } from '../core/entry.ts'
+import { isSamePosition, type Position, type SnapshotInfo } from '../core/entry.ts'
 import type { FoundPiece } from '../node/interfaces.ts'
 
-/** What is used of `level`; any `abstract-level` database has it. Only this module may use the database. */
+/** The subset of the `abstract-level` API that the store uses. No other module may use the same database. */
 export interface SnapshotDatabase {
   open(): Promise<void>
   close(): Promise<void>
@@ -15,7 +15,7 @@ export interface SnapshotDatabase {
   keys(range: { readonly gt: string; readonly lt: string }): { all(): Promise<string[]> }
 }
 
-export interface FoundSnapshot {
+export interface StoredSnapshot {
   readonly info: SnapshotInfo
   readonly pieces: readonly Buffer[]
 }
@@ -25,33 +25,35 @@ interface Manifest extends SnapshotInfo {
 }
 
 const CRC_BYTES = 4
-const KEPT = 2
+const RETAINED_SNAPSHOTS = 2
 
 /**
- * Each write is synced: LevelDB may lose an older file of its own log and keep a newer one. So a manifest that is there
- * means that its pieces are, and they are still checked whenever they are read.
+ * Every write is fsynced, because LevelDB may lose an older file of its own log and keep a newer one. A manifest
+ * therefore implies that its pieces exist. Their checksums are still verified at every read.
  */
 export class SnapshotStore {
   readonly #database: SnapshotDatabase
-  /** Pieces of a snapshot that is on its way here, from the first one on. */
-  #received: { readonly snapshot: Position; count: number } | null = null
+  /** The snapshot being received, and the number of its consecutive pieces so far. */
+  #incomingSnapshot: { readonly snapshot: Position; count: number } | null = null
   /** Manifests of snapshots that could not be read at the start. */
-  readonly #damaged = new Set<string>()
+  readonly #corruptManifests = new Set<string>()
 
   constructor(database: SnapshotDatabase) {
     this.#database = database
   }
 
-  /** The latest snapshot that can be read. `isDamaged`: there is a later one that cannot; it stays where it is. */
-  async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isDamaged: boolean }> {
+  /**
+   * Returns the latest readable snapshot. `isCorrupt` is true if a later one is unreadable; that one is not deleted.
+   */
+  async open(): Promise<{ readonly latest: StoredSnapshot | null; readonly isCorrupt: boolean }> {
     await this.#database.open()
-    await this.#findReceived()
+    await this.#findPartialTransfer()
     for (const key of (await this.#keys('manifest/')).toReversed()) {
       const latest = await this.#read(key)
-      if (latest !== null) return { latest, isDamaged: this.#damaged.size > 0 }
-      this.#damaged.add(key)
+      if (latest !== null) return { latest, isCorrupt: this.#corruptManifests.size > 0 }
+      this.#corruptManifests.add(key)
     }
-    return { latest: null, isDamaged: this.#damaged.size > 0 }
+    return { latest: null, isCorrupt: this.#corruptManifests.size > 0 }
   }
 
   close(): Promise<void> {
@@ -59,8 +61,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Its size when it is durable and has been read back, else null; the one before it stays, older ones go. When a write
-   * fails, nothing of it stays.
+   * Stores a snapshot durably and returns its size, or null if it cannot be read back. Keeps the previous snapshot and
+   * deletes older ones. If a write fails, the partial snapshot is deleted.
    */
   async save(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<number | null> {
     const keys: string[] = []
@@ -71,9 +73,9 @@ export class SnapshotStore {
         bytes += piece.length
         await this.#put(keys.at(-1) as string, piece)
       }
-      return (await this.#finish(info, keys.length)) === null ? null : bytes
+      return (await this.#commit(info, keys.length)) === null ? null : bytes
     } catch (error) {
-      await this.#drop([manifestKey(info), ...keys]).catch(() => {})
+      await this.#deleteKeys([manifestKey(info), ...keys]).catch(() => {})
       throw error
     }
   }
@@ -83,55 +85,59 @@ export class SnapshotStore {
    * replace a corrupt newer one.
    */
   async oldestIndex(): Promise<number> {
-    const oldest = (await this.#keys('manifest/')).filter(key => !this.#damaged.has(key)).at(-KEPT)
-    return oldest === undefined ? 0 : Number(oldest.split('/')[1])
+    const oldestKey = (await this.#keys('manifest/'))
+      .filter(key => !this.#corruptManifests.has(key))
+      .at(-RETAINED_SNAPSHOTS)
+    return oldestKey === undefined ? 0 : Number(oldestKey.split('/')[1])
   }
 
   async readPiece(snapshot: Position, piece: number): Promise<FoundPiece | null> {
-    const manifest = await this.#manifest(manifestKey(snapshot))
+    const manifest = await this.#readManifest(manifestKey(snapshot))
     if (manifest?.pieceCount === 0) return { bytes: Buffer.alloc(0), pieceCount: 0 }
     const bytes = await this.#get(pieceKey(snapshot, piece))
     return manifest === null || bytes === null ? null : { bytes, pieceCount: manifest.pieceCount }
   }
 
   receivedCount(snapshot: Position): number {
-    return this.#received !== null && isSame(this.#received.snapshot, snapshot) ? this.#received.count : 0
+    return this.#incomingSnapshot !== null && isSamePosition(this.#incomingSnapshot.snapshot, snapshot)
+      ? this.#incomingSnapshot.count
+      : 0
   }
 
   /** Counts a piece whose write is queued. The next one may arrive before that write has begun. */
   expect({ index, term }: Position, piece: number): void {
-    this.#received = { snapshot: { index, term }, count: piece + 1 }
+    this.#incomingSnapshot = { snapshot: { index, term }, count: piece + 1 }
   }
 
   receive(snapshot: Position, piece: number, bytes: Uint8Array): Promise<void> {
     return this.#put(pieceKey(snapshot, piece), bytes)
   }
 
-  /** Null: what has arrived is not whole; it is forgotten. */
+  /** Completes a received snapshot and returns its pieces, or null if any is missing or corrupt. */
   async complete(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
-    this.#received = null
-    return this.#finish(info, pieceCount)
+    this.#incomingSnapshot = null
+    return this.#commit(info, pieceCount)
   }
 
-  /** Reads back before the manifest is written: until then the snapshot does not exist. */
-  async #finish(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
-    const pieces = await this.#pieces(info, pieceCount)
+  /** Verifies the pieces and then writes the manifest, which commits the snapshot. */
+  async #commit(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
+    const pieces = await this.#readPieces(info, pieceCount)
     if (pieces === null) return null
     await this.#put(manifestKey(info), Buffer.from(JSON.stringify({ ...info, pieceCount })))
-    const found = await this.#read(manifestKey(info))
-    if (found !== null) await this.#dropOld()
-    return found?.pieces ?? null
+    const storedSnapshot = await this.#read(manifestKey(info))
+    if (storedSnapshot !== null) await this.#deleteOldSnapshots()
+    return storedSnapshot?.pieces ?? null
   }
 
-  async #read(key: string): Promise<FoundSnapshot | null> {
-    const manifest = await this.#manifest(key)
-    const pieces = manifest === null ? null : await this.#pieces(manifest, manifest.pieceCount)
+  async #read(key: string): Promise<StoredSnapshot | null> {
+    const manifest = await this.#readManifest(key)
+    const pieces = manifest === null ? null : await this.#readPieces(manifest, manifest.pieceCount)
     if (manifest === null || pieces === null) return null
     const { index, term, membership } = manifest
     return { info: { index, term, membership }, pieces }
   }
 
-  async #pieces(snapshot: Position, count: number): Promise<Buffer[] | null> {
+  async #readPieces(snapshot: Position, count: number): Promise<Buffer[] | null> {
     const pieces: Buffer[] = []
     for (let piece = 0; piece < count; piece++) {
       const bytes = await this.#get(pieceKey(snapshot, piece))
@@ -141,31 +147,31 @@ export class SnapshotStore {
     return pieces
   }
 
-  async #manifest(key: string): Promise<Manifest | null> {
+  async #readManifest(key: string): Promise<Manifest | null> {
     const bytes = await this.#get(key)
     return bytes === null ? null : (JSON.parse(bytes.toString()) as Manifest)
   }
 
-  async #dropOld(): Promise<void> {
+  async #deleteOldSnapshots(): Promise<void> {
     const manifests = await this.#keys('manifest/')
-    const oldest = manifests.filter(key => !this.#damaged.has(key)).at(-KEPT)
-    if (oldest === undefined || oldest === manifests[0]) return
-    const old = manifests.filter(key => key < oldest)
-    const pieces = await this.#database.keys({ gt: 'piece/', lt: oldest.replace('manifest/', 'piece/') }).all()
-    // Manifests first: one without its pieces would look like damage.
-    await this.#drop(old)
-    await this.#drop(pieces)
+    const oldestKey = manifests.filter(key => !this.#corruptManifests.has(key)).at(-RETAINED_SNAPSHOTS)
+    if (oldestKey === undefined || oldestKey === manifests[0]) return
+    const obsoleteManifests = manifests.filter(key => key < oldestKey)
+    const pieces = await this.#database.keys({ gt: 'piece/', lt: oldestKey.replace('manifest/', 'piece/') }).all()
+    // Delete the manifests first, because a manifest without its pieces would look like corruption.
+    await this.#deleteKeys(obsoleteManifests)
+    await this.#deleteKeys(pieces)
   }
 
-  #drop(keys: readonly string[]): Promise<void> {
+  #deleteKeys(keys: readonly string[]): Promise<void> {
     return this.#database.batch(
       keys.map(key => ({ type: 'del', key })),
       { sync: true }
     )
   }
 
-  /** What an interrupted transfer has left: pieces behind the latest manifest. */
-  async #findReceived(): Promise<void> {
+  /** Finds the pieces of an interrupted transfer, which are newer than the latest manifest. */
+  async #findPartialTransfer(): Promise<void> {
     const latest = (await this.#keys('manifest/')).at(-1)
     const from = latest === undefined ? 'piece/' : `${latest.replace('manifest/', 'piece/')}~`
     const keys = await this.#database.keys({ gt: from, lt: 'piece/~' }).all()
@@ -174,7 +180,7 @@ export class SnapshotStore {
     const snapshot = { index: Number(index), term: Number(term) }
     let count = 0
     while ((await this.#get(pieceKey(snapshot, count))) !== null) count++
-    this.#received = { snapshot, count }
+    this.#incomingSnapshot = { snapshot, count }
   }
 
   #keys(prefix: string): Promise<string[]> {
@@ -188,7 +194,7 @@ export class SnapshotStore {
     return this.#database.batch([{ type: 'put', key, value, valueEncoding: 'buffer' }], { sync: true })
   }
 
-  /** Null: not there, or not what was written. */
+  /** Returns null if the value is missing or fails its checksum. */
   async #get(key: string): Promise<Buffer | null> {
     const value = await this.#database.get(key, { valueEncoding: 'buffer' })
     if (value === undefined || value.length < CRC_BYTES) return null
@@ -197,18 +203,14 @@ export class SnapshotStore {
   }
 }
 
-function padded(value: number): string {
+function zeroPad(value: number): string {
   return String(value).padStart(16, '0')
 }
 
 function manifestKey({ index, term }: Position): string {
-  return `manifest/${padded(index)}/${padded(term)}`
+  return `manifest/${zeroPad(index)}/${zeroPad(term)}`
 }
 
 function pieceKey({ index, term }: Position, piece: number): string {
-  return `piece/${padded(index)}/${padded(term)}/${padded(piece)}`
-}
-
-function isSame(a: Position, b: Position): boolean {
-  return a.index === b.index && a.term === b.term
+  return `piece/${zeroPad(index)}/${zeroPad(term)}/${zeroPad(piece)}`
 }

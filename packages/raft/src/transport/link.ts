@@ -1,48 +1,56 @@
 // The outbound connection to one peer; the peer sends over its own connection.
 
-import type { Clock, Timer } from '@streambus/base'
-import { microtask } from '@streambus/base'
-import type { NodeId } from '../core/entry.ts'
+import { type Clock, microtask, type Timer } from '@streambus/base'
+import type { Member, NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
-import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome } from './handshake.ts'
-import type { Socket } from './sockets.ts'
+import {
+  HANDSHAKE_BYTES_MAX,
+  type HandshakeRequest,
+  type HandshakeResponse,
+  IDLE_TIMEOUT_MS,
+  parseHandshakeResponse
+} from './handshake.ts'
+import type { Socket, Sockets } from './sockets.ts'
 
-/** Without a word from the other end for so long the connection is given up: TCP alone may take many minutes. */
-export const SILENCE_MS_MAX = 3_000
-const LOOK_MS = 20
-const REDIAL_MS = { first: 20, most: 1_000 }
+const IDLE_RECHECK_MS = 20
+const RECONNECT_BACKOFF_MS = { first: 20, max: 1_000 }
+
+/** The events of the outbound connections. */
+export interface LinkListener {
+  /** Called when a handshake succeeds. Messages sent to the peer earlier may have been lost. */
+  connected(id: NodeId): void
+  /** Called for each keepalive, which a peer sends several times a second. */
+  alive?(id: NodeId): void
+  /** Called when the connection to a peer closes. `gone` follows if its process has exited, otherwise `connected`. */
+  lost?(id: NodeId): void
+  /** Called when a peer's process is known to have exited. */
+  gone(id: NodeId): void
+  /** Called when a peer is connected to another process with this node's id, which implies a copied data directory. */
+  refusedAsCopy?(id: NodeId): void
+  /** Called when a peer rejects this node because the operator has declared it lost. */
+  refusedAsLost?(member: Member): void
+}
 
 export interface LinkOptions {
   readonly clock: Clock
-  readonly address: string
-  readonly hello: Hello & { readonly to: NodeId }
+  readonly sockets: Sockets
+  readonly peer: Member
+  readonly request: HandshakeRequest
   readonly queuedBytesMax: number
-  dial(address: string): Socket
-  /** Messages arrive from now on; earlier ones may be lost. */
-  connected(): void
-  /** A sign of life has come. */
-  alive(): void
-  /** The connection has ended; the process there may have, too. */
-  lost(): void
-  /** The process that was there has ended. */
-  gone(): void
-  /** The other end is connected to another process that is this node as well. */
-  refusedAsCopy(): void
-  /** The other end has continued without this node, which the operator has declared lost. */
-  refusedAsLost(): void
+  readonly listener: LinkListener
 }
 
 export class Link {
   readonly #options: LinkOptions
   #socket: Socket | null = null
   #isOpen = false
-  #isLost = false
+  #isDisconnectReported = false
   #isClosed = false
   #isFirstAttempt = true
-  #redialMs = REDIAL_MS.first
-  #redial: Timer | null = null
-  #heardMs = 0
-  #silence: Timer | null = null
+  #reconnectBackoffMs = RECONNECT_BACKOFF_MS.first
+  #reconnectTimer: Timer | null = null
+  #lastReceivedMs = 0
+  #idleTimer: Timer | null = null
   /** The incarnation of the last connected peer process, unless it is known to have exited. */
   #incarnation: string | null = null
 
@@ -52,7 +60,7 @@ export class Link {
   }
 
   get address(): string {
-    return this.#options.address
+    return this.#options.peer.address
   }
 
   /** The first connection attempt has neither succeeded nor failed yet. */
@@ -60,16 +68,16 @@ export class Link {
     return this.#isFirstAttempt
   }
 
-  /** There is a connection, and to another process than this one of the same node. */
-  isOtherThan(incarnation: string): boolean {
+  /** Whether the link is connected to a different incarnation (process) of the peer. */
+  hasOtherIncarnation(incarnation: string): boolean {
     return this.#isOpen && this.#incarnation !== incarnation
   }
 
-  /** False: there is no connection, or too much waits for it; the message is lost. */
+  /** Returns false and drops the message if the link is disconnected or its send buffer is full. */
   send(bytes: Buffer): boolean {
     const socket = this.#socket
     if (socket === null || !this.#isOpen || socket.writableLength > this.#options.queuedBytesMax) return false
-    // One write for all messages of a turn.
+    // Batch the messages of one event loop turn into one write.
     if (socket.writableCorked === 0) {
       socket.cork()
       microtask(() => socket.uncork())
@@ -78,111 +86,114 @@ export class Link {
     return true
   }
 
-  /** The other end has just been heard of: there is no need to wait any longer. */
-  wake(): void {
+  /** Reconnects without waiting for the backoff, because the peer is known to be up. */
+  reconnectNow(): void {
     if (this.#socket !== null || this.#isClosed) return
-    this.#redial?.cancel()
+    this.#reconnectTimer?.cancel()
     this.#dial()
   }
 
   close(): void {
     this.#isClosed = true
-    this.#redial?.cancel()
-    this.#silence?.cancel()
+    this.#reconnectTimer?.cancel()
+    this.#idleTimer?.cancel()
     this.#socket?.destroy()
   }
 
   #dial(): void {
-    const { dial, address, hello } = this.#options
-    const socket = dial(address)
-    const reader = new FrameReader(HELLO_BYTES_MAX)
+    const { sockets, request } = this.#options
+    const socket = sockets.dial(this.address)
+    const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     this.#socket = socket
     socket.setNoDelay(true)
-    this.#heardMs = this.#options.clock.monotonicMs()
-    this.#giveUpWhenSilent(socket)
-    socket.write(frame(Buffer.from(JSON.stringify(hello))))
-    socket.on('data', chunk => this.#received(socket, reader, chunk))
+    this.#lastReceivedMs = this.#options.clock.monotonicMs()
+    this.#closeWhenIdle(socket)
+    socket.write(frame(Buffer.from(JSON.stringify(request))))
+    socket.on('data', chunk => this.#handleData(socket, reader, chunk))
     let code: string | undefined
     socket.on('error', (error: NodeJS.ErrnoException) => {
       code = error.code
-      this.#reportLost()
+      this.#reportDisconnect()
     })
-    socket.on('end', () => this.#reportLost())
-    socket.on('close', () => this.#ended(code))
+    socket.on('end', () => this.#reportDisconnect())
+    socket.on('close', () => this.#handleClose(code))
   }
 
-  /** The socket's own timeout would begin anew with everything that is sent, also when nothing of it arrives. */
-  #giveUpWhenSilent(socket: Socket, hasLooked = false): void {
+  /**
+   * Enforces the idle timeout. `socket.setTimeout` cannot, because every write resets it, even one that never arrives.
+   */
+  #closeWhenIdle(socket: Socket, isRecheck = false): void {
     const { clock } = this.#options
-    const leftMs = this.#heardMs + SILENCE_MS_MAX - clock.monotonicMs()
-    if (leftMs > 0) this.#silence = clock.after(leftMs, () => this.#giveUpWhenSilent(socket))
-    else if (hasLooked) socket.destroy()
-    // After a time without a processor this comes before what has arrived meanwhile is read.
-    else this.#silence = clock.after(LOOK_MS, () => this.#giveUpWhenSilent(socket, true))
+    const remainingMs = this.#lastReceivedMs + IDLE_TIMEOUT_MS - clock.monotonicMs()
+    if (remainingMs > 0) this.#idleTimer = clock.after(remainingMs, () => this.#closeWhenIdle(socket))
+    else if (isRecheck) socket.destroy()
+    // After a process pause, this timer fires before pending data is read, so check once more.
+    else this.#idleTimer = clock.after(IDLE_RECHECK_MS, () => this.#closeWhenIdle(socket, true))
   }
 
-  /** After the welcome only empty frames come: the other end is alive. */
-  #received(socket: Socket, reader: FrameReader, chunk: Buffer): void {
-    this.#heardMs = this.#options.clock.monotonicMs()
+  /** After the handshake response, the peer sends only keepalives, which are empty frames. */
+  #handleData(socket: Socket, reader: FrameReader, chunk: Buffer): void {
+    this.#lastReceivedMs = this.#options.clock.monotonicMs()
     try {
       reader.push(chunk)
       for (let body = reader.next(); body !== null; body = reader.next()) {
         if (body.length === 0) {
-          this.#options.alive()
+          this.#options.listener.alive?.(this.#options.peer.id)
           continue
         }
-        const welcome = readWelcome(body)
-        if (welcome === null || this.#isOpen) throw new Error('the handshake response is invalid')
-        this.#welcomed(socket, welcome)
+        const response = parseHandshakeResponse(body)
+        if (response === null || this.#isOpen) throw new Error('the handshake response is invalid')
+        this.#handleHandshakeResponse(socket, response)
       }
     } catch {
       socket.destroy()
     }
   }
 
-  #welcomed(socket: Socket, { id, incarnation, refusal }: Welcome): void {
+  #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: HandshakeResponse): void {
     this.#isFirstAttempt = false
-    const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
-    // Another process has its place, perhaps with another disk: in both cases the one that was there has ended.
-    if (isOther) this.#reportGone()
-    if (refusal === 'another process') this.#options.refusedAsCopy()
-    if (refusal === 'another quorum') this.#options.refusedAsLost()
-    if (refusal !== null || id !== this.#options.hello.to) {
+    const { listener, peer } = this.#options
+    const isNewIncarnation = this.#incarnation !== null && this.#incarnation !== incarnation
+    // A different process now has the address, so the previous one has exited.
+    if (isNewIncarnation) this.#reportExit()
+    if (refusal === 'another process') listener.refusedAsCopy?.(peer.id)
+    if (refusal === 'another quorum') listener.refusedAsLost?.(peer)
+    if (refusal !== null || id !== peer.id) {
       socket.destroy()
       return
     }
     this.#incarnation = incarnation
     this.#isOpen = true
-    this.#isLost = false
-    this.#redialMs = REDIAL_MS.first
-    this.#options.connected()
+    this.#isDisconnectReported = false
+    this.#reconnectBackoffMs = RECONNECT_BACKOFF_MS.first
+    listener.connected(id)
   }
 
-  #ended(code: string | undefined): void {
+  #handleClose(code: string | undefined): void {
     const wasOpen = this.#isOpen
     this.#isFirstAttempt = false
-    if (!this.#isClosed) this.#reportLost()
+    if (!this.#isClosed) this.#reportDisconnect()
     this.#isOpen = false
     this.#socket = null
-    this.#silence?.cancel()
+    this.#idleTimer?.cancel()
     if (this.#isClosed) return
-    // Nobody listens any more: with its connections closed as well, the process has ended.
-    if (code === 'ECONNREFUSED') this.#reportGone()
-    const delayMs = wasOpen ? 0 : this.#redialMs
-    this.#redialMs = Math.min(this.#redialMs * 2, REDIAL_MS.most)
-    this.#redial = this.#options.clock.after(delayMs, () => this.#dial())
+    // A closed connection followed by a refused one means that the peer's process has exited.
+    if (code === 'ECONNREFUSED') this.#reportExit()
+    const delayMs = wasOpen ? 0 : this.#reconnectBackoffMs
+    this.#reconnectBackoffMs = Math.min(this.#reconnectBackoffMs * 2, RECONNECT_BACKOFF_MS.max)
+    this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#dial())
   }
 
-  /** As soon as it is known: Node closes a socket only after it has handled all that came at the same time. */
-  #reportLost(): void {
-    if (this.#isLost || !this.#isOpen) return
-    this.#isLost = true
-    this.#options.lost()
+  /** Also called on `end` and `error`, because Node emits `close` only after the other I/O events of the same turn. */
+  #reportDisconnect(): void {
+    if (this.#isDisconnectReported || !this.#isOpen) return
+    this.#isDisconnectReported = true
+    this.#options.listener.lost?.(this.#options.peer.id)
   }
 
-  #reportGone(): void {
+  #reportExit(): void {
     if (this.#incarnation === null) return
     this.#incarnation = null
-    this.#options.gone()
+    this.#options.listener.gone(this.#options.peer.id)
   }
 }

@@ -1,14 +1,14 @@
-// Messages as msgpack arrays, in the order of the fields below. What arrives is checked field by field.
+// Encodes messages as msgpack arrays, and validates every field when decoding.
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Member, Membership, Position, SnapshotInfo } from '../core/entry.ts'
 import type { Body } from '../core/messages.ts'
-import type { NodeMessage, ProgramMessage, TransferMessage } from '../node/interfaces.ts'
+import type { ApplicationMessage, NodeMessage, TransferMessage } from '../node/interfaces.ts'
 
-type AnyBody = Body | TransferMessage['body'] | ProgramMessage['body']
+type AnyBody = Body | TransferMessage['body'] | ApplicationMessage['body']
 
-/** Their places are the numbers on the wire: only ever add at the end. */
-const KINDS = [
+/** A kind's index in this list is its code on the wire, so new kinds must be appended. */
+const MESSAGE_KINDS = [
   'pre-vote',
   'pre-vote-result',
   'vote',
@@ -33,10 +33,10 @@ export class MessageCodec {
   readonly #packr = new Packr({ useRecords: false, moreTypes: false })
   readonly #unpackr = new Unpackr({ useRecords: false, moreTypes: false })
 
-  encode(message: NodeMessage | ProgramMessage): Buffer {
+  encode(message: NodeMessage | ApplicationMessage): Buffer {
     const term = 'term' in message ? message.term : 0
     return this.#packr.pack([
-      KINDS.indexOf(message.body.kind),
+      MESSAGE_KINDS.indexOf(message.body.kind),
       message.from,
       message.to,
       term,
@@ -44,8 +44,8 @@ export class MessageCodec {
     ])
   }
 
-  /** Throws BadMessage. Nothing in the result refers to `bytes`. */
-  decode(bytes: Uint8Array): NodeMessage | ProgramMessage {
+  /** Decodes a message into values that share no memory with `bytes`. Throws BadMessage. */
+  decode(bytes: Uint8Array): NodeMessage | ApplicationMessage {
     let values: unknown
     try {
       values = this.#unpackr.unpack(bytes)
@@ -53,14 +53,14 @@ export class MessageCodec {
       throw new BadMessage(`a message is not msgpack: ${(error as Error).message}`)
     }
     const fields = new Fields(values)
-    const kind = KINDS[fields.count()]
+    const kind = MESSAGE_KINDS[fields.count()]
     if (kind === undefined) throw new BadMessage('a message is of an unknown kind')
     const from = fields.text()
     const to = fields.text()
     const term = fields.count()
     const body = readBody(kind, fields)
     fields.end()
-    return { from, to, term, body } as NodeMessage | ProgramMessage
+    return { from, to, term, body } as NodeMessage | ApplicationMessage
   }
 }
 
@@ -138,7 +138,7 @@ function readBody(kind: AnyBody['kind'], fields: Fields): AnyBody {
   }
 }
 
-/** Indexes of entries follow from the one before them. */
+/** Entry indexes are not sent: they are consecutive after `previous`. */
 function readAppend(fields: Fields): AnyBody {
   const previous = fields.position()
   const commitIndex = fields.count()
@@ -154,7 +154,7 @@ function membershipFields({ voters, learners }: Membership): unknown[] {
   return [voters, learners].map(members => members.map(({ id, address }) => [id, address]))
 }
 
-/** A command is its bytes; a leader's first entry has none, a membership has two lists. */
+/** After the term, a command has its bytes, a no-op entry has nothing, and a membership has two lists. */
 function entryFields(entry: Entry): unknown[] {
   if (entry.kind === 'command') return [entry.term, entry.command]
   return entry.kind === 'leader' ? [entry.term] : [entry.term, ...membershipFields(entry.membership)]
@@ -179,15 +179,15 @@ function readMembership(fields: Fields): Membership {
 
 function readMembers(fields: Fields): Member[] {
   return fields.list().map(member => {
-    const each = new Fields(member)
-    return { id: each.text(), address: each.text() }
+    const memberFields = new Fields(member)
+    return { id: memberFields.text(), address: memberFields.text() }
   })
 }
 
-/** Takes one value after the other and believes none. */
+/** Reads the fields of a message in order, and validates the type of each. */
 class Fields {
   readonly #values: readonly unknown[]
-  #at = 0
+  #fieldIndex = 0
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new BadMessage('a message is not a list of fields')
@@ -195,32 +195,32 @@ class Fields {
   }
 
   get left(): number {
-    return this.#values.length - this.#at
+    return this.#values.length - this.#fieldIndex
   }
 
   count(): number {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!Number.isSafeInteger(value) || (value as number) < 0) throw new BadMessage(`${String(value)} is not a count`)
     return value as number
   }
 
   flag(): boolean {
-    return this.#take('boolean') as boolean
+    return this.#readField('boolean') as boolean
   }
 
   text(): string {
-    return this.#take('string') as string
+    return this.#readField('string') as string
   }
 
-  /** A copy. */
+  /** Returns a copy of the field's bytes. */
   bytes(): Buffer {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!(value instanceof Uint8Array)) throw new BadMessage('a field is not a byte array')
     return Buffer.from(value)
   }
 
   list(): readonly unknown[] {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!Array.isArray(value)) throw new BadMessage('a field is not a list')
     return value
   }
@@ -233,8 +233,8 @@ class Fields {
     if (this.left !== 0) throw new BadMessage('a message has more fields than its kind')
   }
 
-  #take(type: 'boolean' | 'string'): unknown {
-    const value = this.#values[this.#at++]
+  #readField(type: 'boolean' | 'string'): unknown {
+    const value = this.#values[this.#fieldIndex++]
     if (typeof value !== type) throw new BadMessage(`a field is not a ${type}`)
     return value
   }

@@ -1,85 +1,86 @@
-// Sockets, plain or with TLS: the only place that opens any.
+// Creates plain TCP and TLS sockets. No other module of this package opens a socket.
 import type { X509Certificate } from 'node:crypto'
 import net from 'node:net'
 import type { TLSSocket } from 'node:tls'
 
 export type Socket = net.Socket
 
-export interface Listening {
-  /** As it was given, with the port that was chosen when that was 0. */
+export interface ListeningServer {
+  /** The listen address, with the bound port in place of port 0. */
   readonly address: string
   close(): void
 }
 
-/** How connections are made; addresses are `host:port`. */
+/** A factory for client and server sockets. Addresses are `host:port`. */
 export interface Sockets {
   dial(address: string): Socket
-  /** Without a host on every interface. */
-  listen(address: string, accept: (socket: Socket) => void): Promise<Listening>
+  /** An address without a host listens on all interfaces. */
+  listen(address: string, accept: (socket: Socket) => void): Promise<ListeningServer>
 }
 
-/** Both ends show a certificate that `ca` has signed: nobody else can be a member. */
+/** The mTLS credentials. Both peers must present a certificate signed by `ca`. */
 export interface TlsFiles {
   readonly key: string | Buffer
   readonly cert: string | Buffer
   readonly ca: string | Buffer
-  /** Whether it is that of a member. Default: it has the name by which a node is reached. */
+  /** Whether a certificate belongs to a cluster member. Default: the connecting side verifies the host name. */
   readonly isMember?: (certificate: X509Certificate) => boolean
 }
 
 export function plainSockets(): Sockets {
   return {
-    dial: address => net.connect(remotePlaceOf(address)),
+    dial: address => net.connect(parseRemoteEndpoint(address)),
     listen: (address, accept) => listen(net.createServer(accept), address)
   }
 }
 
-/** `address`: of the other end. `error`: of OpenSSL, with its code, or that the certificate is that of no member. */
-export type OnRefused = (address: string, error: NodeJS.ErrnoException) => void
+/** Receives the peer's address, and an OpenSSL error or the error that its certificate is not a member's. */
+export type TlsErrorListener = (address: string, error: NodeJS.ErrnoException) => void
 
 /**
- * A function is asked before each connection, so that certificates can be replaced. `onRefused`: there is no
- * connection, because one end speaks no TLS, or has a certificate that the other does not trust.
+ * Creates mTLS sockets. If `credentials` is a function, it is called for each connection, so that certificates can be
+ * rotated. `onTlsError` is called when a connection fails because one side does not use TLS or has an untrusted
+ * certificate.
  */
-export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefused = () => {}): Sockets {
-  // Loaded where it is used: most programs do without.
+export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError: TlsErrorListener = () => {}): Sockets {
+  // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
-  const files = typeof given === 'function' ? given : (): TlsFiles => given
-  const refuseStranger = (socket: TLSSocket, address: string): boolean => {
+  const getCredentials = typeof credentials === 'function' ? credentials : (): TlsFiles => credentials
+  const rejectNonMember = (socket: TLSSocket, address: string): boolean => {
     const certificate = socket.getPeerX509Certificate()
-    const isMember = certificate !== undefined && (files().isMember?.(certificate) ?? true)
+    const isMember = certificate !== undefined && (getCredentials().isMember?.(certificate) ?? true)
     if (isMember) return false
     const error = new Error('the certificate does not belong to a cluster member')
-    onRefused(address, error)
+    onTlsError(address, error)
     socket.destroy(error)
     return true
   }
   return {
     dial(address) {
-      const own = files()
-      // Whoever says who is a member does not ask for names.
-      const byMember = own.isMember !== undefined && { checkServerIdentity: () => undefined }
-      const socket = tls.connect({ ...own, ...byMember, ...remotePlaceOf(address) })
+      const clientCredentials = getCredentials()
+      // `isMember` replaces host name verification.
+      const skipHostnameCheck = clientCredentials.isMember !== undefined && { checkServerIdentity: () => undefined }
+      const socket = tls.connect({ ...clientCredentials, ...skipHostnameCheck, ...parseRemoteEndpoint(address) })
       socket.on('error', (error: NodeJS.ErrnoException) => {
-        if (OF_TLS.test(error.code ?? '')) onRefused(address, error)
+        if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(address, error)
       })
-      return socket.on('secureConnect', () => void refuseStranger(socket, address))
+      return socket.on('secureConnect', () => void rejectNonMember(socket, address))
     },
     listen(address, accept) {
-      let used = files()
-      const server = tls.createServer({ ...used, requestCert: true, rejectUnauthorized: true }, socket => {
-        if (!refuseStranger(socket, socket.remoteAddress ?? '')) accept(socket)
+      let activeCredentials = getCredentials()
+      const server = tls.createServer({ ...activeCredentials, requestCert: true, rejectUnauthorized: true }, socket => {
+        if (!rejectNonMember(socket, socket.remoteAddress ?? '')) accept(socket)
       })
-      // With the end of a handshake its address is forgotten.
-      let latest = ''
+      // A socket no longer has its remote address after a failed TLS handshake, so remember the latest one.
+      let lastRemoteAddress = ''
       server.prependListener('connection', (socket: Socket) => {
-        latest = socket.remoteAddress ?? ''
-        const next = files()
-        if (next.cert !== used.cert) server.setSecureContext(next)
-        used = next
+        lastRemoteAddress = socket.remoteAddress ?? ''
+        const newCredentials = getCredentials()
+        if (newCredentials.cert !== activeCredentials.cert) server.setSecureContext(newCredentials)
+        activeCredentials = newCredentials
       })
-      server.on('tlsClientError', (error: NodeJS.ErrnoException, { remoteAddress = latest }) => {
-        if (OF_TLS.test(error.code ?? '')) onRefused(remoteAddress, error)
+      server.on('tlsClientError', (error: NodeJS.ErrnoException, { remoteAddress = lastRemoteAddress }) => {
+        if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(remoteAddress, error)
       })
       return listen(server, address)
     }
@@ -87,50 +88,50 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
 }
 
 /** Matches the codes of TLS errors, as opposed to network errors. */
-const OF_TLS = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
+const TLS_ERROR_CODES = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
 
-function listen(server: net.Server, address: string): Promise<Listening> {
-  const { host, port } = placeOf(address)
+function listen(server: net.Server, address: string): Promise<ListeningServer> {
+  const { host, port } = parseEndpoint(address)
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ port, ...(host !== '' && { host }) }, () => {
-      const bound = server.address() as net.AddressInfo
+      const boundAddress = server.address() as net.AddressInfo
       server.off('error', reject)
-      // Accepting may fail for want of descriptors; the next attempt may not.
+      // Ignore accept errors: running out of file descriptors is temporary.
       server.on('error', () => {})
-      resolve({ address: `${host}:${bound.port}`, close: () => void server.close() })
+      resolve({ address: `${host}:${boundAddress.port}`, close: () => void server.close() })
     })
   })
 }
 
-interface Place {
-  /** '' where somebody only listens: every interface. */
+interface Endpoint {
+  /** In a listen address, '' means all interfaces. */
   readonly host: string
   readonly port: number
 }
 
-/** Whether it is an address at which somebody may be reached. */
+/** Whether the address is valid and has a host to connect to. */
 export function isRemote(address: string): boolean {
   return (parse(address)?.host ?? '') !== ''
 }
 
-function remotePlaceOf(address: string): Place {
-  const place = placeOf(address)
-  if (place.host === '') throw new Error(`'${address}' is not an address to connect to; expected 'host:port'`)
-  return place
+function parseRemoteEndpoint(address: string): Endpoint {
+  const endpoint = parseEndpoint(address)
+  if (endpoint.host === '') throw new Error(`'${address}' is not an address to connect to; expected 'host:port'`)
+  return endpoint
 }
 
 /** Throws on anything but `host:port`. */
-function placeOf(address: string): Place {
-  const place = parse(address)
-  if (place === null) throw new Error(`'${address}' is not a valid address; expected 'host:port'`)
-  return place
+function parseEndpoint(address: string): Endpoint {
+  const endpoint = parse(address)
+  if (endpoint === null) throw new Error(`'${address}' is not a valid address; expected 'host:port'`)
+  return endpoint
 }
 
-/** Null for anything but `host:port`; an IPv6 host is in brackets or not. */
-function parse(address: string): Place | null {
-  const at = address.lastIndexOf(':')
-  const port = Number(address.slice(at + 1))
-  const host = address.slice(0, Math.max(at, 0)).replace(/^\[(.*)\]$/, '$1')
-  return at < 0 || !Number.isInteger(port) || port < 0 || port > 65_535 ? null : { host, port }
+/** Parses `host:port`, or returns null. The brackets around an IPv6 host are optional. */
+function parse(address: string): Endpoint | null {
+  const colonIndex = address.lastIndexOf(':')
+  const port = Number(address.slice(colonIndex + 1))
+  const host = address.slice(0, Math.max(colonIndex, 0)).replace(/^\[(.*)\]$/, '$1')
+  return colonIndex < 0 || !Number.isInteger(port) || port < 0 || port > 65_535 ? null : { host, port }
 }

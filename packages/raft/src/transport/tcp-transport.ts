@@ -1,18 +1,27 @@
-// Messages between nodes over TCP: a server for what arrives, and a link to each member for what is sent.
+// The TCP transport: a server for inbound messages, and an outbound connection (link) to each member.
 import type { Clock, Timer } from '@streambus/base'
 import type { Member, NodeId } from '../core/entry.ts'
-import type { NodeMessage, ProgramMessage } from '../node/interfaces.ts'
+import type { ApplicationMessage, NodeMessage } from '../node/interfaces.ts'
 import { FrameReader, frame } from './frames.ts'
-import { HELLO_BYTES_MAX, type Hello, readHello, refusalOf, type Welcome, WIRE_VERSION } from './handshake.ts'
-import { Link, SILENCE_MS_MAX } from './link.ts'
-import { greet, meet } from './meet.ts'
+import {
+  connectToPeer,
+  HANDSHAKE_BYTES_MAX,
+  type HandshakeRequest,
+  type HandshakeResponse,
+  handshake,
+  IDLE_TIMEOUT_MS,
+  parseHandshakeRequest,
+  rejectionReason,
+  WIRE_VERSION
+} from './handshake.ts'
+import { Link, type LinkListener } from './link.ts'
 import { MessageCodec } from './message-codec.ts'
-import { isRemote, type Listening, type Socket, type Sockets } from './sockets.ts'
+import { isRemote, type ListeningServer, type Socket, type Sockets } from './sockets.ts'
 
 export interface TransportLimits {
   /** Maximum size of one message; larger than the largest command. */
   readonly frameBytesMax: number
-  /** To one member; what is more is lost, and sent again by the leader. */
+  /** Maximum size of the send buffer per peer. Further messages are dropped, and the leader resends them. */
   readonly queuedBytesMax: number
   readonly connectionsMax: number
 }
@@ -23,65 +32,55 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   connectionsMax: 100
 }
 
-export interface TcpTransportOptions {
+export interface TcpTransportOptions extends LinkListener {
   readonly cluster: string
   readonly id: NodeId
   readonly incarnation: string
-  /** Where others reach this node, if not where it listens; port 0 is the one where it does. */
+  /** The address that peers connect to, if it differs from the listen address. Port 0 stands for the bound port. */
   readonly advertised?: string | undefined
   readonly clock: Clock
   readonly sockets: Sockets
   readonly limits?: Partial<TransportLimits>
-  /** For who only asks who is here; see Hello and Welcome. */
+  /** Returns the application's response to the `question` of a handshake request. */
   greeting?(question: string): string
   /** Whether this node has never belonged to a cluster. */
   isNew(): boolean
   receive(message: NodeMessage): void
-  /** What the program on another node has told this one. */
+  /** Receives a message that a peer sent with `sendToApplication`. */
   told?(from: NodeId, bytes: Uint8Array): void
-  /** The program on another node has opened a connection to this one. Without it there are none. */
+  /** Receives a connection that a peer opened with `connectToApplication`. Default: the connection is closed. */
   visited?(from: NodeId, socket: Socket): void
-  connected(id: NodeId): void
-  /** A sign of life, a few times a second, whether or not there is anything to say. */
-  alive?(id: NodeId): void
-  /** The connection to a node has ended: `gone` follows if its process has, `connected` if not. */
-  lost?(id: NodeId): void
-  gone(id: NodeId): void
-  /** A node is connected to another process with this id: one of the two runs on a copy of the other's data. */
-  refusedAsCopy?(id: NodeId): void
   /** Whether the operator has declared a node lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
-  /** A member has rejected this node as lost. */
-  refusedAsLost?(member: Member): void
-  /** A node has dialed this address for a member of its cluster, and this node is not that member. */
+  /** Called when a peer connects to this address but expects a different node or cluster. */
   misdialed?(caller: Caller): void
 }
 
 /** A node that expects a member of its cluster at this address. */
 export interface Caller {
   readonly cluster: string
-  /** Where the caller is reached. */
+  /** The caller's advertised address. */
   readonly address: string
-  /** The member that it expects. */
+  /** The id of the member that the caller expects. */
   readonly to: NodeId
 }
 
-/** How often each node shows that it is there. */
-const ALIVE_MS = 250
+/** The interval between keepalives. */
+const KEEPALIVE_MS = 250
 
 export class TcpTransport {
   readonly #options: TcpTransportOptions
   readonly #limits: TransportLimits
   readonly #codec = new MessageCodec()
   readonly #links = new Map<NodeId, Link>()
-  readonly #accepted = new Set<Socket>()
+  readonly #inboundSockets = new Set<Socket>()
   #members: readonly Member[] = []
-  /** Who is connected here, and where he is reached: a new node has to answer a leader that it does not know. */
-  readonly #guests = new Map<Socket, Member>()
+  /** The peers of inbound connections. A joining node needs their addresses to respond to a leader it does not know. */
+  readonly #inboundPeers = new Map<Socket, Member>()
   #address = ''
-  #listening: Listening | null = null
-  #alive: Timer | null = null
-  /** Messages that could not be sent. */
+  #server: ListeningServer | null = null
+  #keepaliveTimer: Timer | null = null
+  /** The number of messages that could not be sent. */
   lostCount = 0
 
   constructor(options: TcpTransportOptions) {
@@ -90,37 +89,37 @@ export class TcpTransport {
   }
 
   /**
-   * An empty host is every interface. Returns where others reach this node, with its port. Rejects when the address is
-   * taken.
+   * Listens on `address`, or on all interfaces if its host is empty. Returns the advertised address. Rejects if the
+   * address is in use.
    */
   async listen(address: string): Promise<string> {
-    this.#listening = await this.#options.sockets.listen(address, socket => this.#accept(socket))
-    this.#sayAlive()
-    const { advertised = this.#listening.address } = this.#options
-    const bound = this.#listening.address.slice(this.#listening.address.lastIndexOf(':'))
-    this.#address = advertised.replace(/:0$/, bound)
-    // Those that this node has connected to before do not know it.
+    this.#server = await this.#options.sockets.listen(address, socket => this.#accept(socket))
+    this.#sendKeepalives()
+    const { advertised = this.#server.address } = this.#options
+    const portSuffix = this.#server.address.slice(this.#server.address.lastIndexOf(':'))
+    this.#address = advertised.replace(/:0$/, portSuffix)
+    // Reconnect, because earlier handshakes did not include the advertised address.
     for (const link of this.#links.values()) link.close()
     this.#links.clear()
-    this.follow(this.#members)
+    this.setMembers(this.#members)
     return this.#address
   }
 
-  /** Keeps a link to each of them that has an address, and to whoever is connected here. */
-  follow(members: readonly Member[]): void {
+  /** Keeps a link to each member that has an address, and to each peer with an inbound connection. */
+  setMembers(members: readonly Member[]): void {
     this.#members = members
-    for (const [socket, { id }] of this.#guests) if (this.#options.isLost?.(id) === true) socket.destroy()
-    // Who is connected here has said where he is reached now, which may be elsewhere than when he became a member.
-    // One that does not listen yet has no address, and whatever else a guest says must not end this process.
-    const reached = [...members, ...this.#guests.values()].filter(({ address }) => isRemote(address))
-    const wanted = new Map(reached.map(({ id, address }) => [id, address]))
-    wanted.delete(this.#options.id)
+    for (const [socket, { id }] of this.#inboundPeers) if (this.#options.isLost?.(id) === true) socket.destroy()
+    // The address in a peer's handshake overrides the one in the membership, which may be outdated. Invalid addresses
+    // are skipped: a peer that is not listening yet has none, and bad input must not crash this process.
+    const addressablePeers = [...members, ...this.#inboundPeers.values()].filter(({ address }) => isRemote(address))
+    const addresses = new Map(addressablePeers.map(({ id, address }) => [id, address]))
+    addresses.delete(this.#options.id)
     for (const [id, link] of this.#links) {
-      if (wanted.get(id) === link.address) continue
+      if (addresses.get(id) === link.address) continue
       link.close()
       this.#links.delete(id)
     }
-    for (const [id, address] of wanted) if (!this.#links.has(id)) this.#links.set(id, this.#link(id, address))
+    for (const [id, address] of addresses) if (!this.#links.has(id)) this.#links.set(id, this.#createLink(id, address))
   }
 
   /** Whether the first attempt to connect to some member is still in progress. */
@@ -132,87 +131,77 @@ export class TcpTransport {
     this.#send(message)
   }
 
-  /** For the program on another node. False: it is lost; otherwise it arrives, unless the connection ends before. */
-  tell(to: NodeId, bytes: Uint8Array): boolean {
+  /** Sends bytes to a peer's host application. Returns false if they were dropped. A disconnect can still lose them. */
+  sendToApplication(to: NodeId, bytes: Uint8Array): boolean {
     return this.#send({ from: this.#options.id, to, body: { kind: 'program', bytes } })
   }
 
-  #send(message: NodeMessage | ProgramMessage): boolean {
+  #send(message: NodeMessage | ApplicationMessage): boolean {
     const isSent = this.#links.get(message.to)?.send(frame(this.#codec.encode(message))) === true
     if (!isSent) this.lostCount++
     return isSent
   }
 
-  /** Where a node that is connected here says that it is reached; null: it is not connected, or does not say. */
+  /** The address that a peer advertised on its inbound connection, or null if there is none. */
   addressOf(id: NodeId): string | null {
-    return [...this.#guests.values()].findLast(guest => guest.id === id && isRemote(guest.address))?.address ?? null
+    return [...this.#inboundPeers.values()].findLast(peer => peer.id === id && isRemote(peer.address))?.address ?? null
   }
 
-  /** A connection to the program on a member, which `visited` gets there. Rejects when there is none now. */
-  async visit(to: NodeId): Promise<Socket> {
+  /** Opens a connection to a peer's host application, which receives it in `visited`. Does not retry. */
+  async connectToApplication(to: NodeId): Promise<Socket> {
     const address = this.#links.get(to)?.address
     if (address === undefined) throw new Error(`node ${to} is unknown`)
-    const hello = { ...this.#hello(to), isForProgram: true }
-    const { socket } = await greet(address, hello, this.#options.sockets)
+    const request = { ...this.#handshakeRequest(to), isForProgram: true }
+    const { socket } = await connectToPeer(address, request, this.#options.sockets)
     return socket
   }
 
-  /** Who is at an address. Rejects when nobody answers. */
-  meet(address: string): Promise<Welcome> {
-    return meet(address, this.#hello(null), this.#options.sockets)
+  /** Identifies the node at an address. Rejects if it is unreachable or rejects the handshake. */
+  handshake(address: string): Promise<HandshakeResponse> {
+    return handshake(address, this.#handshakeRequest(null), this.#options.sockets)
   }
 
-  /** Nobody can connect any more; connections stay. */
+  /** Stops accepting connections, and keeps the existing ones. */
   stopListening(): void {
-    this.#listening?.close()
-    this.#listening = null
+    this.#server?.close()
+    this.#server = null
   }
 
   close(): void {
-    this.#alive?.cancel()
-    this.#listening?.close()
+    this.#keepaliveTimer?.cancel()
+    this.#server?.close()
     for (const link of this.#links.values()) link.close()
-    for (const socket of this.#accepted) socket.destroy()
+    for (const socket of this.#inboundSockets) socket.destroy()
   }
 
-  #hello(to: NodeId | null): Hello {
+  #handshakeRequest(to: NodeId | null): HandshakeRequest {
     const { cluster, id: from, incarnation } = this.#options
     return { protocol: 'streambus-raft', version: WIRE_VERSION, cluster, from, address: this.#address, to, incarnation }
   }
 
-  #link(id: NodeId, address: string): Link {
-    const { clock, sockets, connected, gone } = this.#options
-    return new Link({
-      clock,
-      address,
-      hello: { ...this.#hello(id), to: id },
-      queuedBytesMax: this.#limits.queuedBytesMax,
-      dial: sockets.dial,
-      connected: () => connected(id),
-      alive: () => this.#options.alive?.(id),
-      lost: () => this.#options.lost?.(id),
-      gone: () => gone(id),
-      refusedAsCopy: () => this.#options.refusedAsCopy?.(id),
-      refusedAsLost: () => this.#options.refusedAsLost?.({ id, address })
-    })
+  #createLink(id: NodeId, address: string): Link {
+    const { clock, sockets } = this.#options
+    const { queuedBytesMax } = this.#limits
+    const request = this.#handshakeRequest(id)
+    return new Link({ clock, sockets, peer: { id, address }, request, queuedBytesMax, listener: this.#options })
   }
 
   #accept(socket: Socket): void {
-    if (this.#accepted.size >= this.#limits.connectionsMax) {
+    if (this.#inboundSockets.size >= this.#limits.connectionsMax) {
       socket.destroy()
       return
     }
-    const reader = new FrameReader(HELLO_BYTES_MAX)
+    const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     let from: NodeId | null = null
-    this.#accepted.add(socket)
+    this.#inboundSockets.add(socket)
     socket.setNoDelay(true)
     socket.on('error', () => {})
-    const left = (): void => {
-      this.#accepted.delete(socket)
-      if (this.#guests.delete(socket)) this.follow(this.#members)
+    const onClose = (): void => {
+      this.#inboundSockets.delete(socket)
+      if (this.#inboundPeers.delete(socket)) this.setMembers(this.#members)
     }
-    const received = (chunk: Buffer): void => {
-      // Refused: what follows is of no interest.
+    const onData = (chunk: Buffer): void => {
+      // Ignore data that follows a rejected handshake.
       if (socket.writableEnded) return
       try {
         reader.push(chunk)
@@ -221,13 +210,13 @@ export class TcpTransport {
             this.#receive(from, body)
             continue
           }
-          const hello = this.#welcome(socket, body)
-          if (hello === null) return
-          from = hello.from
+          const request = this.#respondToHandshake(socket, body)
+          if (request === null) return
+          from = request.from
           reader.bytesMax = this.#limits.frameBytesMax
-          if (hello.isForProgram !== true) continue
-          socket.off('data', received).off('close', left).setTimeout(0)
-          this.#accepted.delete(socket)
+          if (request.isForProgram !== true) continue
+          socket.off('data', onData).off('close', onClose).setTimeout(0)
+          this.#inboundSockets.delete(socket)
           const { visited = () => socket.destroy() } = this.#options
           visited(from, socket)
           return
@@ -237,70 +226,94 @@ export class TcpTransport {
         socket.destroy()
       }
     }
-    // Whoever connects has to say who he is; a member that has nothing to say keeps its connection.
-    socket.setTimeout(SILENCE_MS_MAX, () => from === null && socket.destroy())
-    socket.on('close', left).on('data', received)
+    // The timeout applies only to the handshake. An idle member keeps its connection.
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => from === null && socket.destroy())
+    socket.on('close', onClose).on('data', onData)
   }
 
-  /** Null: it was refused. */
-  #welcome(socket: Socket, body: Buffer): Hello | null {
-    const hello = readHello(body)
-    if (hello === null) throw new BadHello('the peer is not a cluster node')
+  /** Responds to a handshake request. Returns the request, or null if it was rejected. */
+  #respondToHandshake(socket: Socket, body: Buffer): HandshakeRequest | null {
+    const request = parseHandshakeRequest(body)
+    if (request === null) throw new BadHello('the peer is not a cluster node')
     const { id, cluster, incarnation, greeting = () => '' } = this.#options
-    const refusal = this.#refusalOf(hello)
-    const welcome = {
+    const refusal = this.#rejectionReason(request)
+    const response = {
       id,
       cluster,
       incarnation,
       isNew: this.#options.isNew(),
       refusal,
-      greeting: greeting(hello.question ?? '')
-    } satisfies Welcome
-    socket.write(frame(Buffer.from(JSON.stringify(welcome))))
+      greeting: greeting(request.question ?? '')
+    } satisfies HandshakeResponse
+    socket.write(frame(Buffer.from(JSON.stringify(response))))
     if (refusal !== null) {
       socket.end()
-      const { to, address } = hello
-      const isForOther = refusal === 'another cluster' || refusal === 'another node'
-      if (isForOther && to !== null && isRemote(address))
-        this.#options.misdialed?.({ cluster: hello.cluster, address, to })
+      const { to, address } = request
+      const isMisaddressed = refusal === 'another cluster' || refusal === 'another node'
+      if (isMisaddressed && to !== null && isRemote(address))
+        this.#options.misdialed?.({ cluster: request.cluster, address, to })
       return null
     }
-    // Who only wants to know who is here gives no address to answer to.
-    if (hello.to !== null && hello.isForProgram !== true) {
-      this.#guests.set(socket, { id: hello.from, address: hello.address })
-      this.follow(this.#members)
-      this.#links.get(hello.from)?.wake()
+    // Discovery handshakes and application connections need no link in return.
+    if (request.to !== null && request.isForProgram !== true) {
+      this.#inboundPeers.set(socket, { id: request.from, address: request.address })
+      this.setMembers(this.#members)
+      this.#links.get(request.from)?.reconnectNow()
     }
-    return hello
+    return request
   }
 
-  #refusalOf(hello: Hello): Welcome['refusal'] {
-    if (hello.cluster === this.#options.cluster && this.#options.isLost?.(hello.from) === true) return 'another quorum'
-    return refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
+  #rejectionReason(request: HandshakeRequest): HandshakeResponse['refusal'] {
+    if (request.cluster === this.#options.cluster && this.#options.isLost?.(request.from) === true)
+      return 'another quorum'
+    return rejectionReason(request, this.#options) ?? (this.#isDuplicateProcess(request) ? 'another process' : null)
   }
 
-  /** A process that has ended has lost its connections. One whose machine is gone keeps them until it was silent. */
-  #isCopy({ from, to, incarnation }: Hello): boolean {
-    return to !== null && incarnation !== undefined && this.#links.get(from)?.isOtherThan(incarnation) === true
+  /**
+   * Whether another process with the sender's node id is connected. An exited process loses its connections at once,
+   * but after a machine failure they remain until the idle timeout.
+   */
+  #isDuplicateProcess({ from, to, incarnation }: HandshakeRequest): boolean {
+    return to !== null && incarnation !== undefined && this.#links.get(from)?.hasOtherIncarnation(incarnation) === true
   }
 
   #receive(from: NodeId, body: Buffer): void {
     const message = this.#codec.decode(body)
     if (message.from !== from || message.to !== this.#options.id)
       throw new BadHello('the sender of a message does not match the handshake')
-    if (isProgramMessage(message)) this.#options.told?.(from, message.body.bytes)
+    if (isApplicationMessage(message)) this.#options.told?.(from, message.body.bytes)
     else this.#options.receive(message)
   }
 
-  #sayAlive(): void {
-    const empty = frame(new Uint8Array(0))
-    // Nobody else: the first word that anybody hears has to be the welcome.
-    for (const socket of this.#guests.keys()) if (socket.writableLength === 0) socket.write(empty)
-    this.#alive = this.#options.clock.after(ALIVE_MS, () => this.#sayAlive())
+  #sendKeepalives(): void {
+    const keepaliveFrame = frame(new Uint8Array(0))
+    // Only peers that completed the handshake get keepalives, because the first frame must be the handshake response.
+    for (const socket of this.#inboundPeers.keys()) if (socket.writableLength === 0) socket.write(keepaliveFrame)
+    this.#keepaliveTimer = this.#options.clock.after(KEEPALIVE_MS, () => this.#sendKeepalives())
+  }
+
+  /** @deprecated Use `setMembers`. */
+  follow(members: readonly Member[]): void {
+    this.setMembers(members)
+  }
+
+  /** @deprecated Use `sendToApplication`. */
+  tell(to: NodeId, bytes: Uint8Array): boolean {
+    return this.sendToApplication(to, bytes)
+  }
+
+  /** @deprecated Use `connectToApplication`. */
+  visit(to: NodeId): Promise<Socket> {
+    return this.connectToApplication(to)
+  }
+
+  /** @deprecated Use `handshake`. */
+  meet(address: string): Promise<HandshakeResponse> {
+    return this.handshake(address)
   }
 }
 
-function isProgramMessage(message: NodeMessage | ProgramMessage): message is ProgramMessage {
+function isApplicationMessage(message: NodeMessage | ApplicationMessage): message is ApplicationMessage {
   return message.body.kind === 'program'
 }
 
@@ -308,7 +321,7 @@ class BadHello extends Error {
   override readonly name = 'BadHello'
 }
 
-/** What ends a connection and nothing else; everything else is a bug, and ends the process. */
+/** Whether an error only closes the connection. Any other error is a bug, and crashes the process. */
 function isBadInput(error: unknown): boolean {
   return error instanceof Error && ['BadHello', 'BadMessage', 'FrameTooLarge'].includes(error.name)
 }

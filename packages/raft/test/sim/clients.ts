@@ -1,20 +1,20 @@
-// Clients of the simulated cluster: they write and read all the time, and remember what they were told.
+// Clients of the simulated cluster: they write and read continuously, and record the responses.
 
 import type { Random } from '../../../../tests/sim/kit/random.ts'
-import type { Outcome } from '../../src/node/outcome.ts'
+import type { Outcome } from '../../src/node/pending-requests.ts'
 import type { Cluster } from './cluster.ts'
 import { History } from './history.ts'
 
 const THINK_MS_MAX = 20
-/** Then a client gives up on an answer and asks somebody else. */
-const PATIENCE_MS = 250
+/** After this timeout, a client abandons its request and picks a node again. */
+const REQUEST_TIMEOUT_MS = 250
 
 export class Clients {
   readonly history = new History()
   readonly #sim: Cluster
   readonly #random: Random
   #count = 0
-  /** Counts the starts: what an earlier one has begun ends with it. */
+  /** Counts the calls of `start`, so that clients of an earlier round stop. */
   #round = 0
 
   constructor(sim: Cluster) {
@@ -33,11 +33,11 @@ export class Clients {
 
   #next(round: number): void {
     this.#sim.events.after(this.#random.between(1, THINK_MS_MAX), () => {
-      if (round === this.#round) this.#ask(round)
+      if (round === this.#round) this.#request(round)
     })
   }
 
-  #ask(round: number): void {
+  #request(round: number): void {
     const isWrite = this.#random.chance(0.7)
     const text = `${isWrite ? 'w' : 'r'}${++this.#count}`
     const operation = this.history.begin(text, isWrite)
@@ -47,11 +47,11 @@ export class Clients {
       isOver = true
       this.#next(round)
     }
-    this.#sim.events.after(PATIENCE_MS, over)
+    this.#sim.events.after(REQUEST_TIMEOUT_MS, over)
     const process = this.#choose()
     const answered = (outcome: Outcome<number | null>): void => {
-      this.#sim.say(() => `${process.id} answers ${text}: ${outcome.isDone ? 'done' : outcome.why}`)
-      // An answer that comes after the client has gone still has to be true.
+      this.#sim.print(() => `${process.id} answers ${text}: ${outcome.isDone ? 'done' : outcome.why}`)
+      // A response that arrives after the client's timeout must still be linearizable.
       if (outcome.isDone) this.history.end(operation, outcome.result ?? process.version)
       over()
     }
@@ -61,7 +61,7 @@ export class Clients {
     })
   }
 
-  /** Mostly a leader; there may be several that think so. */
+  /** Usually picks a leader, which may be a stale one. */
   #choose() {
     const all = [...this.#sim.processes.values()]
     const leaders = all.filter(({ driver }) => driver?.raft.role === 'leader')

@@ -14,18 +14,18 @@ export interface RealDiskOptions {
   readonly first: SnapshotInfo | undefined
   readonly clock: Clock
   readonly random: Random
-  /** How many of a thousand writes and syncs fail. */
+  /** How many of a thousand writes and fsyncs fail. */
   readonly failures: number
 }
 
-/** Syncs end when the world says so; any subset of unsynced sectors survives a power cut. */
+/** The simulation decides when fsyncs complete; any subset of unsynced sectors survives a power loss. */
 export class RealDisk implements ProcessDisk {
   readonly #options: RealDiskOptions
   readonly #disk = new MemoryDisk({ syncs: 'manual' })
   #isNew = true
-  /** Syncs whose end is planned. */
+  /** The number of fsyncs whose completion is scheduled. */
   #expected = 0
-  isDamaged = false
+  hasLostData = false
 
   constructor(options: RealDiskOptions) {
     this.#options = options
@@ -35,7 +35,7 @@ export class RealDisk implements ProcessDisk {
     void this.#open(world).then(opened)
   }
 
-  /** Syncs that nobody has looked after: `end` ends the oldest one. */
+  /** Schedules the completion of new fsyncs. `end` completes the oldest. */
   newSyncs(later: (end: () => void) => void): void {
     const boot = this.#disk.boot
     for (; this.#expected < this.#disk.pendingSyncs; this.#expected++) {
@@ -57,14 +57,14 @@ export class RealDisk implements ProcessDisk {
     this.#expected = 0
   }
 
-  /** One bit of one segment. */
+  /** Flips one bit of one segment. */
   rot(share: number): void {
     const segments = this.#disk.list(LOG).filter(({ name }) => name.endsWith('.log'))
     const paths = segments.map(({ name }) => `${LOG}/${name}`).filter(path => (this.#disk.sizeOf(path) ?? 0) > 0)
     const path = paths.at(-1)
     if (path === undefined) return
     this.#disk.flipBit(path, Math.floor((this.#disk.sizeOf(path) as number) * share), 3)
-    this.isDamaged = true
+    this.hasLostData = true
   }
 
   async #open(world: DiskWorld): Promise<Opened> {
@@ -80,13 +80,13 @@ export class RealDisk implements ProcessDisk {
     })
     const isFounded = this.#isNew && first !== undefined
     this.#isNew = false
-    const stored = isFounded ? await found.storage.found(first.membership, []) : found.stored
-    // Damage behind the last entry does no harm.
-    this.isDamaged = stored.recoverTo !== null
+    const stored = isFounded ? await found.storage.bootstrap(first.membership, []) : found.stored
+    // Corruption after the last entry does no harm.
+    this.hasLostData = stored.recoverTo !== null
     return { stored, pieces: found.pieces, storage: this.#inWorld(found, world) }
   }
 
-  /** Answers are events of the process, and durable entries are made known. */
+  /** Wraps the storage, to run its callbacks as process events and to report durable entries. */
   #inWorld({ storage }: OpenedStorage, world: DiskWorld): RaftStorage {
     const shadow = new Shadow(world)
     return {
@@ -105,7 +105,7 @@ export class RealDisk implements ProcessDisk {
       },
       recovered: () => {
         storage.recovered()
-        this.isDamaged = false
+        this.hasLostData = false
       },
       saveSnapshot: (info, pieces, done) => storage.saveSnapshot(info, pieces, value => world.later(() => done(value))),
       dropPrefix: index => storage.dropPrefix(index),
@@ -120,18 +120,18 @@ export class RealDisk implements ProcessDisk {
   #maybeFail(): void {
     const { random, failures } = this.#options
     if (!random.chance(failures / 1_000)) return
-    // As on Linux: what a failed sync did not write counts as written from then on.
+    // As on Linux: what a failed fsync did not write counts as written from then on.
     if (random.chance(0.5)) this.#disk.failNext('sync', { code: 'EIO', marksClean: true })
     else this.#disk.failNext('write', { code: 'EIO', shortBytes: random.below(50) })
   }
 }
 
-/** What has been written, to tell which entries a sync has covered. */
+/** Tracks the written entries, to determine which of them an fsync covers. */
 class Shadow {
   readonly #world: DiskWorld
   readonly #entries = new Map<number, Entry>()
   #lastIndex = 0
-  #tellFrom = 0
+  #reportSyncedFrom = 0
 
   constructor(world: DiskWorld) {
     this.#world = world
@@ -145,13 +145,16 @@ class Shadow {
     if (last !== undefined) {
       for (let index = last.index + 1; this.#entries.delete(index); index++);
       this.#lastIndex = last.index
-      this.#tellFrom = Math.min(this.#tellFrom === 0 ? Number.MAX_SAFE_INTEGER : this.#tellFrom, entries[0]?.index ?? 0)
+      this.#reportSyncedFrom = Math.min(
+        this.#reportSyncedFrom === 0 ? Number.MAX_SAFE_INTEGER : this.#reportSyncedFrom,
+        entries[0]?.index ?? 0
+      )
     }
     const untilIndex = this.#lastIndex
     return () => {
-      for (; this.#tellFrom > 0 && this.#tellFrom <= untilIndex; this.#tellFrom++) {
-        const entry = this.#entries.get(this.#tellFrom)
-        const previousTerm = this.#entries.get(this.#tellFrom - 1)?.term ?? null
+      for (; this.#reportSyncedFrom > 0 && this.#reportSyncedFrom <= untilIndex; this.#reportSyncedFrom++) {
+        const entry = this.#entries.get(this.#reportSyncedFrom)
+        const previousTerm = this.#entries.get(this.#reportSyncedFrom - 1)?.term ?? null
         if (entry !== undefined && previousTerm !== null) this.#world.synced([entry], previousTerm)
         else if (entry !== undefined) this.#world.synced([entry], null)
       }

@@ -1,4 +1,4 @@
-// What the parts of a simulation see of the whole.
+// The interface of the simulation that its components use.
 
 import type { SimNetwork } from '../../../../tests/sim/kit/network.ts'
 import type { Random } from '../../../../tests/sim/kit/random.ts'
@@ -10,7 +10,7 @@ import type { Checks } from './checks.ts'
 import type { ProcessDisk } from './process-disk.ts'
 import type { Swarm } from './swarm.ts'
 
-/** For a single process. */
+/** The simulation as one process sees it. */
 export interface World {
   readonly random: Random
   readonly swarm: Swarm
@@ -20,7 +20,7 @@ export interface World {
   send(message: NodeMessage): void
   newDisk(id: NodeId, first: SnapshotInfo | undefined): ProcessDisk
   /** A line of the transcript. */
-  say(text: () => string): void
+  print(text: () => string): void
   leaders(): readonly Raft[]
   diskDelayMs(random: Random): number
   /** Whether the process is killed at this step of its storage. */

@@ -11,7 +11,7 @@ import { MemoryDatabase } from './memory-database.ts'
 
 const THREE: Membership = { voters: ['n1', 'n2', 'n3'].map(id => ({ id, address: `${id}:1` })), learners: [] }
 
-interface Place {
+interface Fixture {
   readonly disk: MemoryDisk
   readonly snapshots: SnapshotDatabase
   readonly damage: string[]
@@ -22,11 +22,11 @@ function rethrow(error: Error): void {
   throw error
 }
 
-function newPlace(): Place & { readonly snapshots: MemoryDatabase } {
+function newFixture(): Fixture & { readonly snapshots: MemoryDatabase } {
   return { disk: new MemoryDisk({ syncs: 'manual' }), snapshots: new MemoryDatabase(), damage: [] }
 }
 
-function open(place: Place, onFatal = rethrow): Promise<OpenedStorage> {
+function open(place: Fixture, onFatal = rethrow): Promise<OpenedStorage> {
   const { disk, snapshots, damage, clock = new ManualClock() } = place
   return DiskStorage.open({
     disk,
@@ -48,8 +48,8 @@ function positions({ stored }: OpenedStorage): string[] {
   return stored.entries.map(({ index, term }) => `${index}@${term}`)
 }
 
-/** Writes in order and ends every sync; resolves when the last write is durable. */
-function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term = 1): Promise<void> {
+/** Writes in order and ends every fsync; resolves when the last write is durable. */
+function write(place: Fixture, { storage }: OpenedStorage, entries: Entry[], term = 1): Promise<void> {
   const vote = { term, vote: 'n2' }
   return new Promise(resolve => {
     storage.write({ sequence: 1, vote, restart: null, entries }, resolve)
@@ -57,16 +57,16 @@ function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term 
   })
 }
 
-test('a new node knows nobody, and keeps its id', async () => {
-  const place = newPlace()
+test('a new node has no membership, and keeps its id', async () => {
+  const place = newFixture()
   const first = await open(place)
   expect(first.stored).toMatchObject({ vote: { term: 0, vote: null }, snapshot: { index: 0 }, entries: [] })
   place.disk.crash()
   expect((await open(place)).identity).toEqual({ cluster: 'test', id: 'n1' })
 })
 
-test('all kinds of entries come back as they were', async () => {
-  const place = newPlace()
+test('all kinds of entries survive a restart', async () => {
+  const place = newFixture()
   const entries: Entry[] = [
     { kind: 'leader', index: 1, term: 1 },
     command(2, 1),
@@ -80,11 +80,11 @@ test('all kinds of entries come back as they were', async () => {
   expect(stored.vote).toEqual({ term: 1, vote: 'n2' })
 })
 
-test('what was called durable survives any power cut, cuts included', async () => {
+test('durable writes and truncations survive any power loss', async () => {
   const step = fc.record({ cut: fc.nat(3), count: fc.integer({ min: 1, max: 3 }), isSynced: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 8 }), fc.nat(), async (steps, seed) => {
-      const place = newPlace()
+      const place = newFixture()
       const { storage } = await open(place)
       let log: Entry[] = []
       let durable: Entry[] = []
@@ -92,7 +92,7 @@ test('what was called durable survives any power cut, cuts included', async () =
       for (const { cut, count, isSynced } of steps) {
         term++
         log = log.slice(0, Math.max(0, log.length - cut))
-        // A cut is durable, too: what it took must not come back.
+        // A truncation is durable too: the removed entries must not reappear.
         durable = durable.slice(0, log.length)
         const entries = Array.from({ length: count }, (_, i) => command(log.length + 1 + i, term))
         log = [...log, ...entries]
@@ -114,10 +114,10 @@ test('what was called durable survives any power cut, cuts included', async () =
   )
 })
 
-test('damaged entries are set aside, and the node does not vote until it has them again', async () => {
-  const place = newPlace()
+test('corrupt entries are quarantined, and the node does not vote until it has them again', async () => {
+  const place = newFixture()
   const opened = await open(place)
-  const founded = await opened.storage.found(THREE, [Buffer.from('state')])
+  const founded = await opened.storage.bootstrap(THREE, [Buffer.from('state')])
   expect(founded.snapshot.index).toBe(1)
   await write(place, opened, [command(2, 1), command(3, 1), command(4, 1)], 5)
   place.disk.kill()
@@ -127,7 +127,7 @@ test('damaged entries are set aside, and the node does not vote until it has the
   expect(pieces).toEqual([Buffer.from('state')])
   expect(place.damage.join()).toMatch(/It is kept as \/raft\/log\.damaged-1/)
   expect(place.disk.exists('/raft/log.damaged-1')).toBe(true)
-  // It does not forget that in a restart, and does when a leader has filled the log.
+  // The recovering state survives a restart, and ends when a leader has resent the entries.
   place.disk.kill()
   expect((await open(place)).stored.recoverTo).toEqual({ index: 4, term: 5 })
   storage.recovered()
@@ -136,16 +136,16 @@ test('damaged entries are set aside, and the node does not vote until it has the
 test('no flipped bit of an entry goes unnoticed, whether its checksum covers it or not', async () => {
   const path = '/raft/log/00000000000000000002.log'
   for (let at = 0, sizeBytes = 1; at < sizeBytes; at++) {
-    const place = newPlace()
+    const place = newFixture()
     const opened = await open(place)
-    await opened.storage.found(THREE, [])
+    await opened.storage.bootstrap(THREE, [])
     const entries = [command(2, 1), command(3, 1)]
     await write(place, opened, entries)
     place.disk.kill()
     sizeBytes = place.disk.sizeOf(path) as number
     place.disk.flipBit(path, at, at % 8)
     const { stored } = await open(place)
-    // Or it could vote for somebody who does not have them.
+    // Otherwise the node could vote for a candidate that lacks the entries.
     if (stored.recoverTo !== null) expect([at, stored.recoverTo.index]).toEqual([at, 3])
     else expect({ at, entries: stored.entries }).toEqual({ at, entries })
   }
@@ -153,11 +153,11 @@ test('no flipped bit of an entry goes unnoticed, whether its checksum covers it 
 
 const ALONE: Membership = { voters: [{ id: 'n1', address: '' }], learners: [] }
 
-test('a snapshot that finds no room leaves nothing, and the log as it is', async () => {
+test('a snapshot on a full disk leaves no files, and does not change the log', async () => {
   const disk = new MemoryDisk()
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
-  await opened.storage.found(ALONE, [Buffer.from('one')])
+  await opened.storage.bootstrap(ALONE, [Buffer.from('one')])
   await write(place, opened, [command(2, 4)], 4)
   const before = place.disk.list('/raft/snapshots')
   const info = { index: 2, term: 4, membership: ALONE }
@@ -169,11 +169,11 @@ test('a snapshot that finds no room leaves nothing, and the log as it is', async
   expect(positions(await open(place))).toEqual(['2@4'])
 })
 
-test('an entry that has its room is written on a disk that is full', async () => {
+test('an entry with reserved space is written on a full disk', async () => {
   const disk = new MemoryDisk({ capacityBytes: 400_000 })
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
-  await opened.storage.found(ALONE, [])
+  await opened.storage.bootstrap(ALONE, [])
   expect(opened.storage.reserve(1000)).toBe(true)
   const rest = disk.open('/rest', { create: true })
   const room = disk.space('/').availableBytes
@@ -184,8 +184,8 @@ test('an entry that has its room is written on a disk that is full', async () =>
   expect(positions(await open(place))).toEqual(['2@1'])
 })
 
-test('what finds no room is written when there is some, in its order', async () => {
-  const place = { ...newPlace(), clock: new ManualClock() }
+test('writes that find the disk full are retried in order', async () => {
+  const place = { ...newFixture(), clock: new ManualClock() }
   const { storage } = await open(place)
   const end = place.disk.failAlways('write', { code: 'ENOSPC', path: '/raft' })
   const durable: number[] = []
@@ -204,7 +204,7 @@ test('what finds no room is written when there is some, in its order', async () 
   expect(durable).toEqual([])
   end()
   place.clock.advance(1_000)
-  // The second one came after the sync for the first had begun.
+  // The second one came after the fsync for the first had begun.
   for (let sync = 0; sync < 2; sync++) place.disk.completeSyncs()
   expect(durable).toEqual([1, 2])
   place.disk.crash()
@@ -212,7 +212,7 @@ test('what finds no room is written when there is some, in its order', async () 
 })
 
 test('after a term that could not be written, its entries are not written either', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const failures: Error[] = []
   const opened = await open(place, error => void failures.push(error))
   await write(place, opened, [command(1, 1)])
@@ -228,18 +228,18 @@ test('after a term that could not be written, its entries are not written either
   expect([stored.vote.term, stored.entries.length]).toEqual([1, 1])
 })
 
-test('a vote that cannot be read is an error that says what to do', async () => {
-  const place = newPlace()
+test('an unreadable vote fails with a remedy', async () => {
+  const place = newFixture()
   await write(place, await open(place), [])
   place.disk.crash()
   place.disk.flipBit('/raft/vote', 20, 1)
   await expect(open(place)).rejects.toThrow(/could vote twice in one term. Remove the node/)
 })
 
-test('a damaged snapshot is replaced by the one before it, or by a fetched one', async () => {
-  const place = newPlace()
+test('a corrupt snapshot is replaced by the one before it, or by a fetched one', async () => {
+  const place = newFixture()
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('one')])
+  await opened.storage.bootstrap(THREE, [Buffer.from('one')])
   await write(place, opened, [command(2, 1), command(3, 1)])
   const info = { index: 3, term: 1, membership: THREE }
   const isSaved = await new Promise(resolve => opened.storage.saveSnapshot(info, [Buffer.from('three')], resolve))
@@ -251,7 +251,7 @@ test('a damaged snapshot is replaced by the one before it, or by a fetched one',
   const before = await open(place)
   expect([before.pieces, positions(before)]).toEqual([[Buffer.from('one')], ['2@1', '3@1']])
   expect(place.damage.join()).toContain('/raft/snapshots: the latest snapshot is corrupt')
-  // The entries behind it stay as long as it may be needed.
+  // The entries after it stay as long as it may be needed.
   before.storage.dropPrefix(3)
   place.disk.kill()
   expect(positions(await open(place))).toEqual(['2@1', '3@1'])
@@ -260,12 +260,12 @@ test('a damaged snapshot is replaced by the one before it, or by a fetched one',
   expect((await open(place)).stored).toMatchObject({ recoverTo: { index: 3 }, entries: [] })
 })
 
-test('without a database, snapshots are files that survive a power cut', async () => {
+test('without a database, snapshots are files that survive a power loss', async () => {
   const disk = new MemoryDisk()
   const snapshots = new FileDatabase(disk, '/snapshots')
   const place = { disk, snapshots, damage: [] }
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('one'), Buffer.alloc(0)])
+  await opened.storage.bootstrap(THREE, [Buffer.from('one'), Buffer.alloc(0)])
   for (const index of [5, 6, 7]) {
     const info = { index, term: 1, membership: THREE }
     await new Promise(resolve => opened.storage.saveSnapshot(info, [Buffer.from(`${index}`)], resolve))
@@ -281,7 +281,7 @@ test('without a database, snapshots are files that survive a power cut', async (
 
 // The fetcher drops a piece that does not follow the count, so a disk slower than the network never got a snapshot.
 test('a received piece counts before it is written', async () => {
-  const { storage } = await open(newPlace())
+  const { storage } = await open(newFixture())
   const snapshot = { index: 9, term: 2, membership: THREE }
   for (const [piece, text] of ['a', 'b', 'c'].entries()) {
     expect(storage.receivedCount(snapshot)).toBe(piece)
@@ -290,8 +290,8 @@ test('a received piece counts before it is written', async () => {
   expect(String(await new Promise(resolve => storage.completeReceived(snapshot, 3, resolve)))).toBe('a,b,c')
 })
 
-test('pieces of a snapshot that is on its way survive a restart', async () => {
-  const place = newPlace()
+test('the pieces of a partly received snapshot survive a restart', async () => {
+  const place = newFixture()
   const { storage } = await open(place)
   const snapshot = { index: 9, term: 2, membership: THREE }
   storage.receivePiece(snapshot, 0, Buffer.from('a'))
@@ -310,10 +310,10 @@ const SEGMENT = '/raft/log/00000000000000000002.log'
 /** A voter of three that has acknowledged entries 2 and 3. The last one spans three sectors. */
 async function acknowledged(
   clock = new ManualClock()
-): Promise<Place & { readonly lastAt: number; readonly end: number }> {
-  const place = { ...newPlace(), clock }
+): Promise<Fixture & { readonly lastAt: number; readonly end: number }> {
+  const place = { ...newFixture(), clock }
   const opened = await open(place)
-  await opened.storage.found(THREE, [])
+  await opened.storage.bootstrap(THREE, [])
   await write(place, opened, [command(2, 1)])
   const lastAt = place.disk.sizeOf(SEGMENT) as number
   await write(place, opened, [{ ...command(3, 1), command: Buffer.alloc(1_000, 'x') } as Entry])
@@ -360,9 +360,9 @@ test('planted: the durable mark is never fsynced', async () => {
 })
 
 test.each([true, false])('a node without its durable mark does not vote (it has its log: %s)', async hasLog => {
-  const place = newPlace()
+  const place = newFixture()
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('state')])
+  await opened.storage.bootstrap(THREE, [Buffer.from('state')])
   await write(place, opened, [command(2, 1), command(3, 1)], 5)
   place.disk.kill()
   place.disk.unlink('/raft/log.durable')

@@ -3,23 +3,23 @@ import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { Entry, Membership } from '../../src/core/entry.ts'
-import { DiskStorage, type Founding, type OpenedStorage } from '../../src/storage/disk-storage.ts'
+import { type BootstrapState, DiskStorage, type OpenedStorage } from '../../src/storage/disk-storage.ts'
 import { VoteFile } from '../../src/storage/vote-file.ts'
 
 const ALONE: Membership = { voters: [{ id: 'n1', address: '' }], learners: [] }
-const founding = (): Founding => ({ commands: [Buffer.from('one')], at: { index: 5, term: 3 } })
+const founding = (): BootstrapState => ({ commands: [Buffer.from('one')], at: { index: 5, term: 3 } })
 
-interface Life {
+interface NodeHistory {
   readonly disk: MemoryDisk
   readonly opened: OpenedStorage
-  /** What a start must find. */
+  /** The state that startup must recover. */
   readonly state: string
 }
 
 const damage: string[] = []
 const holes: Hole[] = []
 
-function open(disk: MemoryDisk, found: (() => Founding) | null = founding): Promise<OpenedStorage> {
+function open(disk: MemoryDisk, found: (() => BootstrapState) | null = founding): Promise<OpenedStorage> {
   return DiskStorage.open({
     ...(found && { founding: found }),
     disk,
@@ -49,14 +49,14 @@ async function snapshot({ storage }: OpenedStorage, index: number, state: string
   storage.dropPrefix(index)
 }
 
-/** All commands so far: a snapshot has those that it stands for. */
+/** All commands so far, from the snapshot and the log. */
 function stateOf({ pieces, stored }: OpenedStorage): string {
   const commands = stored.entries.flatMap(entry => (entry.kind === 'command' ? [Buffer.from(entry.command)] : []))
   return [...pieces, ...commands].join(' ')
 }
 
-/** From the founding on; the last of them has more than one snapshot. */
-const LIVES: Readonly<Record<string, () => Promise<Life>>> = {
+/** Histories of a node since its bootstrap. The last has more than one snapshot. */
+const HISTORIES: Readonly<Record<string, () => Promise<NodeHistory>>> = {
   async founded() {
     const disk = new MemoryDisk()
     const opened = await open(disk)
@@ -67,13 +67,13 @@ const LIVES: Readonly<Record<string, () => Promise<Life>>> = {
     return { disk, opened, state: 'one two three' }
   },
   async 'one snapshot'() {
-    const { disk, opened } = await (LIVES['founded'] as () => Promise<Life>)()
+    const { disk, opened } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
     await snapshot(opened, 8, 'one two three')
     await write(opened, 4, [[9, 'four']])
     return { disk, opened, state: 'one two three four' }
   },
   async 'two snapshots'() {
-    const { disk, opened } = await (LIVES['one snapshot'] as () => Promise<Life>)()
+    const { disk, opened } = await (HISTORIES['one snapshot'] as () => Promise<NodeHistory>)()
     await snapshot(opened, 9, 'one two three four')
     await write(opened, 4, [[10, 'five']])
     return { disk, opened, state: 'one two three four five' }
@@ -93,10 +93,10 @@ function cut(disk: MemoryDisk, path: string, sizeBytes: number): void {
   file.close()
 }
 
-for (const [name, live] of Object.entries(LIVES)) {
+for (const [name, live] of Object.entries(HISTORIES)) {
   for (const end of ['a kill', 'a clean stop'] as const) {
-    test(`${name}: whatever rots or is cut after ${end}, nothing is lost`, async () => {
-      const begin = async (): Promise<Life> => {
+    test(`${name}: no corrupt or truncated file loses data after ${end}`, async () => {
+      const begin = async (): Promise<NodeHistory> => {
         const life = await live()
         if (end === 'a clean stop') await life.opened.storage.close()
         life.disk.kill()
@@ -120,7 +120,7 @@ for (const [name, live] of Object.entries(LIVES)) {
           const found = await open(disk)
           expect([path, what, stateOf(found)]).toEqual([path, what, state])
           expect(found.stored.vote.term).toBeGreaterThanOrEqual(4)
-          // And it goes on with as much as before.
+          // The repaired node continues with the same redundancy as before.
           const last = found.stored.entries.at(-1)?.index as number
           await write(found, found.stored.vote.term + 1, [[last + 1, 'more']])
           disk.kill()
@@ -131,8 +131,8 @@ for (const [name, live] of Object.entries(LIVES)) {
   }
 }
 
-test('a log that is damaged is kept, and its copy has what it has lost', async () => {
-  const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
+test('a corrupt log is quarantined and restored from its copy', async () => {
+  const { disk } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   disk.kill()
   disk.flipBit('/raft/log/00000000000000000005.log', 100, 3)
   damage.length = 0
@@ -143,9 +143,9 @@ test('a log that is damaged is kept, and its copy has what it has lost', async (
   expect(disk.exists('/raft/log.damaged-1/00000000000000000005.log')).toBe(true)
 })
 
-test('with the copy damaged, too, it does not start, however often it is tried', async () => {
+test('if the copy is corrupt too, every startup fails', async () => {
   for (const harm of ['rot', 'cut'] as const) {
-    const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
+    const { disk } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
     disk.kill()
     const path = '/raft/log/00000000000000000005.log'
     if (harm === 'rot') disk.flipBit(path, 300, 3)
@@ -160,13 +160,13 @@ test('with the copy damaged, too, it does not start, however often it is tried',
 
 test('entries before the first one of a new log are not reported as missing', async () => {
   holes.length = 0
-  const { disk, state } = await (LIVES['founded'] as () => Promise<Life>)()
+  const { disk, state } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   disk.kill()
   expect(stateOf(await open(disk))).toBe(state)
   expect(holes).toEqual([])
 })
 
-test('a founding that a crash ends before anything was confirmed begins again', async () => {
+test('a bootstrap that crashes before the first commit is repeated', async () => {
   const disk = new MemoryDisk()
   await open(disk)
   for (const end of ['kill', 'crash'] as const) {
@@ -175,10 +175,10 @@ test('a founding that a crash ends before anything was confirmed begins again', 
   }
 })
 
-test('a single voter that others founded begins no other cluster when everything is gone', async () => {
+test('a single voter that has lost its log and snapshots does not bootstrap a new cluster', async () => {
   const disk = new MemoryDisk()
   const opened = await open(disk, null)
-  await opened.storage.found(ALONE, [Buffer.from('one')])
+  await opened.storage.bootstrap(ALONE, [Buffer.from('one')])
   await write(opened, 2, [[2, 'two']])
   expect(opened.storage.lacksSnapshot).toBe(true)
   disk.kill()
@@ -187,13 +187,13 @@ test('a single voter that others founded begins no other cluster when everything
   await expect(open(disk, null)).rejects.toThrow('neither a log nor a snapshot')
 })
 
-test('a clean stop writes the term into a vote that is there, for the release that wants it', async () => {
-  const { disk, opened } = await (LIVES['founded'] as () => Promise<Life>)()
+test('a clean shutdown writes the term to an existing vote file, for a downgrade', async () => {
+  const { disk, opened } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   await opened.storage.close()
   expect(disk.exists('/raft/vote'), 'a new node needs none').toBe(false)
   const old = new MemoryDisk()
   const { storage } = await open(old, null)
-  await storage.found(ALONE, [Buffer.from('one')])
+  await storage.bootstrap(ALONE, [Buffer.from('one')])
   await write({ storage } as OpenedStorage, 1, [[2, 'two']])
   old.kill()
   const terms = async (term: number): Promise<number | undefined> => {

@@ -2,7 +2,7 @@
 import type { Entry, NodeId, Position, SnapshotInfo } from '../../src/core/entry.ts'
 import { Driver } from '../../src/node/driver.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
-import type { Outcome } from '../../src/node/outcome.ts'
+import type { Outcome } from '../../src/node/pending-requests.ts'
 import { SimDisk } from '../sim/disk.ts'
 import { SimMachine } from '../sim/machine.ts'
 import { SIM_LIMITS } from '../sim/process.ts'
@@ -13,25 +13,25 @@ interface Node {
   readonly id: NodeId
   readonly disk: SimDisk
   driver: Driver<number> | null
-  /** What its disk still has to do. */
+  /** The node's pending disk operations. */
   pending: (() => void)[]
   isDiskHeld: boolean
 }
 
-/** Timeouts do not differ: who stands for election is said by the transcript. */
-const NO_CHANCE = { u32: () => SIM_LIMITS.electionTicks / 2, bytes: (count: number) => new Uint8Array(count) }
+/** Election timeouts are not randomized, because the transcript decides which node campaigns. */
+const FIXED_PRNG = { u32: () => SIM_LIMITS.electionTicks / 2, bytes: (count: number) => new Uint8Array(count) }
 
 export class TranscriptCluster {
-  /** Of nodes that start from now on. */
+  /** Applies to nodes that start later. */
   messageBytesMax = 1_000
   readonly #nodes = new Map<NodeId, Node>()
   readonly #cuts = new Set<NodeId>()
   #messages: NodeMessage[] = []
-  #said: string[] = []
+  #lines: string[] = []
 
-  /** What has happened since the last call. */
+  /** Returns the events since the last call. */
   takeLines(): string[] {
-    return this.#said.splice(0)
+    return this.#lines.splice(0)
   }
 
   add(id: NodeId, first: SnapshotInfo | undefined, terms: readonly number[] = []): void {
@@ -61,7 +61,7 @@ export class TranscriptCluster {
       id: node.id,
       stored,
       machine,
-      prng: NO_CHANCE,
+      prng: FIXED_PRNG,
       limits: { ...SIM_LIMITS, messageBytesMax: this.messageBytesMax },
       snapshotAfterBytes: Number.MAX_SAFE_INTEGER,
       keepEntries: 0,
@@ -70,7 +70,7 @@ export class TranscriptCluster {
     })
   }
 
-  /** `isPowerLost`: what was not synced goes, too. */
+  /** With `isPowerLost`, unsynced writes are lost too. */
   stop(id: NodeId, isPowerLost: boolean): void {
     const node = this.#node(id)
     node.driver?.stop()
@@ -93,7 +93,7 @@ export class TranscriptCluster {
     this.#node(id).isDiskHeld = isHeld
   }
 
-  /** Time passes for one node until it stands for election, or gives up leading. */
+  /** Ticks one node until it campaigns or steps down. */
   timeout(id: NodeId): void {
     const driver = this.driver(id)
     const { role, term } = driver.raft
@@ -103,7 +103,7 @@ export class TranscriptCluster {
     }
   }
 
-  /** Time passes until the node no longer believes in its leader; it does not stand for election yet. */
+  /** Ticks a node for the minimum election timeout, so that it grants votes but does not campaign yet. */
   quiet(id: NodeId): void {
     for (let tick = 0; tick < SIM_LIMITS.electionTicks; tick++) this.driver(id).tick()
   }
@@ -114,21 +114,21 @@ export class TranscriptCluster {
     return driver
   }
 
-  answer(what: string): (outcome: Outcome<number | null>) => void {
-    return outcome => this.say(`${what}: ${outcome.isDone ? 'done' : outcome.why}`)
+  response(what: string): (outcome: Outcome<number | null>) => void {
+    return outcome => this.print(`${what}: ${outcome.isDone ? 'done' : outcome.why}`)
   }
 
-  say(line: string): void {
-    this.#said.push(line)
+  print(line: string): void {
+    this.#lines.push(line)
   }
 
-  /** Disks and messages go on until nothing is left to do. */
+  /** Runs disk operations and delivers messages until none are left. */
   settle(): void {
     for (let step = 0; step < 10_000; step++) if (!this.runDisks() && !this.#deliverNext()) return
     throw new Error('the cluster does not come to rest')
   }
 
-  /** Only what is on its way between these two now. */
+  /** Delivers only the messages now in flight from `from` to `to`. */
   deliver(from: NodeId, to: NodeId): void {
     const isMeant = (message: NodeMessage): boolean => message.from === from && message.to === to
     const messages = this.#messages.filter(isMeant)
@@ -142,19 +142,19 @@ export class TranscriptCluster {
 
   describe(): void {
     for (const { id, driver } of this.#nodes.values()) {
-      if (driver === null) this.say(`${id} does not run`)
+      if (driver === null) this.print(`${id} does not run`)
       else {
         const { role, term, commitIndex, log, membership } = driver.raft
         const entries = log.slice(log.firstIndex, log.lastIndex + 1).map(positionText)
         const first = log.firstIndex > 1 ? [`… ${log.firstIndex - 1}`] : []
         const recovering = driver.raft.isRecovering ? ', has lost entries' : ''
         const line = `${id} ${role}, term ${term}, committed ${commitIndex}, members ${membershipText(membership)}${recovering}`
-        this.say(`${line}: ${[...first, ...entries].join(' ')}`)
+        this.print(`${line}: ${[...first, ...entries].join(' ')}`)
       }
     }
   }
 
-  /** The disk does the oldest thing that it has to do, and no more. */
+  /** Runs the node's oldest pending disk operation. */
   stepDisk(id: NodeId): void {
     this.#node(id).pending.shift()?.()
   }
@@ -180,7 +180,7 @@ export class TranscriptCluster {
   #give(message: NodeMessage): void {
     const driver = this.#nodes.get(message.to)?.driver ?? null
     const isLost = this.#cuts.has(message.from) || this.#cuts.has(message.to) || driver === null
-    this.say(`${messageText(message)}${isLost ? '  (lost)' : ''}`)
+    this.print(`${messageText(message)}${isLost ? '  (lost)' : ''}`)
     if (!isLost) driver?.receive(message)
   }
 

@@ -9,20 +9,20 @@ import {
 } from '@bufbuild/protobuf'
 import { isReflectList, isReflectMap, isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
 import { type Any, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
-import { floatText, shortestFloat } from '../schema/float-text.ts'
+import { floatText, shortestFloat } from '../schema/decimal.ts'
 import type { CodecOptions } from './codec.ts'
 import { unknownFieldsWarning, warnOfLosses } from './protobuf-losses.ts'
 import { namesOf } from './protobuf-registry.ts'
 
 export const ANY = 'google.protobuf.Any'
-/** ProtoJSON writes these as a string. */
-export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
+/** ProtoJSON writes these types as a string. */
+export const STRING_ENCODED_TYPES = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 
 export class MessagePrinter {
   readonly #registry: FileRegistry
   readonly #options: CodecOptions
-  /** State of the record that is being printed. */
-  readonly #warned = new Set<string>()
+  /** The warnings already reported for the current record. */
+  readonly #reportedWarnings = new Set<string>()
 
   constructor(registry: FileRegistry, options: CodecOptions) {
     this.#registry = registry
@@ -30,7 +30,7 @@ export class MessagePrinter {
   }
 
   print(type: DescMessage, bytes: Uint8Array): string {
-    this.#warned.clear()
+    this.#reportedWarnings.clear()
     return this.#message(this.#decode(type, bytes))
   }
 
@@ -41,18 +41,22 @@ export class MessagePrinter {
   }
 
   #warn(text: string): void {
-    if (this.#warned.has(text)) return
-    this.#warned.add(text)
+    if (this.#reportedWarnings.has(text)) return
+    this.#reportedWarnings.add(text)
     this.#options.warn?.(text)
   }
 
   #message(message: ReflectMessage): string {
     const { desc } = message
-    if (this.#options.hasLogicalTypes === true && AS_STRING.test(desc.typeName) && message.getUnknown() === undefined) {
+    if (
+      this.#options.hasLogicalTypes === true &&
+      STRING_ENCODED_TYPES.test(desc.typeName) &&
+      message.getUnknown() === undefined
+    ) {
       try {
         return toJsonString(desc, message.message)
       } catch {
-        // Out of the range of the string form.
+        // The value is out of range for the string form, so its fields are printed.
       }
     }
     return `{${this.#members(message).join()}}`
@@ -60,9 +64,9 @@ export class MessagePrinter {
 
   #members(message: ReflectMessage): string[] {
     const { typeName } = message.desc
-    const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
-    // These include the values that a closed enum does not list.
-    if (unknown.size > 0) this.#warn(unknownFieldsWarning(unknown, typeName))
+    const unknownFieldNumbers = new Set(message.getUnknown()?.map(({ no }) => no))
+    // Unknown fields include the values that a closed enum does not list.
+    if (unknownFieldNumbers.size > 0) this.#warn(unknownFieldsWarning(unknownFieldNumbers, typeName))
     if (typeName === ANY && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
       const type = packedType(this.#registry, typeUrl)
@@ -71,8 +75,8 @@ export class MessagePrinter {
       }
     }
     const keys = keysOf(message.desc)
-    const present = message.sortedFields.filter(field => message.isSet(field))
-    return present.map(field => `${JSON.stringify(keys.get(field))}:${this.#value(field, message.get(field))}`)
+    const presentFields = message.sortedFields.filter(field => message.isSet(field))
+    return presentFields.map(field => `${JSON.stringify(keys.get(field))}:${this.#value(field, message.get(field))}`)
   }
 
   #value(field: DescField, value: unknown): string {
@@ -94,12 +98,12 @@ export function packedType(registry: FileRegistry, typeUrl: string): DescMessage
   return registry.getMessage(typeUrl.slice(typeUrl.lastIndexOf('/') + 1))
 }
 
-const KEYS = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
+const JSON_KEY_CACHE = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
 
-/** In camel case, except where two fields would then have the same key. */
+/** The JSON key of each field: its name in camel case, except where two fields would then have the same key. */
 export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
-  const known = KEYS.get(type)
-  if (known !== undefined) return known
+  const cachedKeys = JSON_KEY_CACHE.get(type)
+  if (cachedKeys !== undefined) return cachedKeys
   const byKey = Map.groupBy(type.fields, field => {
     const [name] = namesOf(field)
     const group = field.message?.name ?? ''
@@ -111,6 +115,6 @@ export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
       fields.map(field => [field, fields.length > 1 ? namesOf(field)[0] : key] as const)
     )
   )
-  KEYS.set(type, keys)
+  JSON_KEY_CACHE.set(type, keys)
   return keys
 }

@@ -1,19 +1,26 @@
 // The registry's REST API: routes a request and builds its response.
-import { RegistryError } from '../errors.ts'
+import { errors, RegistryError } from '../errors.ts'
+import { deleteContext } from '../registry/delete.ts'
 import { writeJson } from '../schema/json-text.ts'
-import { contextNamed, contextPrefix } from '../subject-name.ts'
+import { contextPrefix, parseContext } from '../subject-name.ts'
 import { authorize } from './authorization.ts'
-import { Call, contentTypeFor, type RegistryRequest, type RegistryResponse } from './exchange.ts'
-import type { RegistryRoute, ResponseBody, RouteContext } from './routes.ts'
+import {
+  contentTypeFor,
+  type RegistryRequest,
+  type RegistryResponse,
+  type RegistryRoute,
+  type ResponseBody,
+  type RouteContext,
+  RouteRequest
+} from './exchange.ts'
 import { schemaRoutes } from './schemas.ts'
-import { serverRoutes } from './server.ts'
 import { settingsRoutes } from './settings.ts'
 import { subjectRoutes } from './subjects.ts'
 
 export class RegistryApi {
   readonly #routes: readonly { readonly route: RegistryRoute; readonly segments: readonly string[] }[]
   readonly #registry: RouteContext['registry']
-  readonly #onBug: (error: Error) => void
+  readonly #onUnexpectedError: (error: Error) => void
 
   /** `onBug` is called for unexpected errors. */
   constructor(context: RouteContext, onBug: (error: Error) => void) {
@@ -21,7 +28,7 @@ export class RegistryApi {
       .flatMap(routes => routes(context))
       .map(route => ({ route, segments: segmentsOf(route.path) }))
     this.#registry = context.registry
-    this.#onBug = onBug
+    this.#onUnexpectedError = onBug
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
@@ -29,11 +36,11 @@ export class RegistryApi {
     let route = 'unmatched'
     try {
       const { path, query } = withoutContext(request)
-      const found = this.#find(request.method, path)
-      route = found.route.path
-      const call = new Call(found.params, { ...request, query })
-      if (request.rights !== undefined) authorize(found.route, call, await this.#registry.state())
-      const body = await found.route.handle(call)
+      const match = this.#findRoute(request.method, path)
+      route = match.route.path
+      const call = new RouteRequest(match.params, { ...request, query })
+      if (request.rights !== undefined) authorize(match.route, call, await this.#registry.state())
+      const body = await match.route.handle(call)
       return { status: body === null ? 204 : 200, contentType, text: textOf(body), route }
     } catch (error) {
       const { status, code, message } = this.#errorOf(error as Error)
@@ -43,23 +50,23 @@ export class RegistryApi {
 
   #errorOf(error: Error): RegistryError {
     if (error instanceof RegistryError) return error
-    this.#onBug(error)
+    this.#onUnexpectedError(error)
     return new RegistryError(500, 'internal error in the schema registry; see the broker log')
   }
 
-  #find(
+  #findRoute(
     method: string,
     path: readonly string[]
   ): { readonly route: RegistryRoute; readonly params: readonly string[] } {
-    const wanted = method === 'HEAD' ? 'GET' : method
-    const fitting = this.#routes.filter(({ segments }) => fits(segments, path))
-    const found = fitting.find(({ route }) => route.method === wanted)
-    if (found === undefined) {
-      throw fitting.length === 0
+    const routeMethod = method === 'HEAD' ? 'GET' : method
+    const matchingRoutes = this.#routes.filter(({ segments }) => matches(segments, path))
+    const match = matchingRoutes.find(({ route }) => route.method === routeMethod)
+    if (match === undefined) {
+      throw matchingRoutes.length === 0
         ? new RegistryError(404, 'the schema registry has no such route')
         : new RegistryError(405, `this route does not support ${method}`)
     }
-    return { route: found.route, params: path.filter((_segment, index) => found.segments[index]?.startsWith(':')) }
+    return { route: match.route, params: path.filter((_segment, index) => match.segments[index]?.startsWith(':')) }
   }
 }
 
@@ -68,7 +75,7 @@ function textOf(body: ResponseBody): string {
   return typeof body === 'object' && 'plain' in body ? (body.plain as string) : writeJson(body)
 }
 
-function fits(pattern: readonly string[], path: readonly string[]): boolean {
+function matches(pattern: readonly string[], path: readonly string[]): boolean {
   return pattern.length === path.length && pattern.every((part, index) => part.startsWith(':') || part === path[index])
 }
 
@@ -95,22 +102,57 @@ function withoutContext({ path, query }: RegistryRequest): {
 } {
   const segments = segmentsOf(path)
   if (segments[0] !== 'contexts' || segments.length <= 2) return { path: segments, query }
-  const context = contextNamed(segments[1] ?? '')
+  const context = parseContext(segments[1] ?? '')
   if (context === null)
     throw new RegistryError(400, `'${segments[1] ?? ''}' is not a valid context name: it contains a colon`)
   const prefix = contextPrefix(context)
-  const rest = segments.slice(2)
-  const changed = new URLSearchParams(query)
-  const qualified = (text: string): string =>
+  const routeSegments = segments.slice(2)
+  const rewrittenQuery = new URLSearchParams(query)
+  const qualify = (text: string): string =>
     text.startsWith(':.') || text.startsWith(':*:') ? text : `${prefix}${text}`
-  const [first = '', second] = rest
-  const at = first === 'compatibility' ? 2 : 1
-  if (['subjects', 'config', 'mode', 'compatibility'].includes(first) && rest.length > at)
-    rest[at] = qualified(rest[at] ?? '')
-  else if (first === 'config' || first === 'mode') rest.push(prefix)
-  if (first === 'schemas' && second === 'ids') changed.set('subject', qualified(query.get('subject') ?? ''))
-  if (rest.length === 1 && (first === 'schemas' || first === 'subjects')) {
-    changed.set('subjectPrefix', qualified(query.get('subjectPrefix') ?? ''))
+  const [first = '', second] = routeSegments
+  const subjectIndex = first === 'compatibility' ? 2 : 1
+  if (['subjects', 'config', 'mode', 'compatibility'].includes(first) && routeSegments.length > subjectIndex)
+    routeSegments[subjectIndex] = qualify(routeSegments[subjectIndex] ?? '')
+  else if (first === 'config' || first === 'mode') routeSegments.push(prefix)
+  if (first === 'schemas' && second === 'ids') rewrittenQuery.set('subject', qualify(query.get('subject') ?? ''))
+  if (routeSegments.length === 1 && (first === 'schemas' || first === 'subjects')) {
+    rewrittenQuery.set('subjectPrefix', qualify(query.get('subjectPrefix') ?? ''))
   }
-  return { path: rest.filter(segment => segment !== ''), query: changed }
+  return { path: routeSegments.filter(segment => segment !== ''), query: rewrittenQuery }
+}
+
+/** The routes that describe the registry itself: `/`, `/contexts` and `/v1/metadata`. */
+function serverRoutes({ registry, clusterId, version }: RouteContext): readonly RegistryRoute[] {
+  return [
+    { method: 'GET', path: '/', handle: async () => ({}) },
+    { method: 'POST', path: '/', handle: async () => ({}) },
+    {
+      method: 'GET',
+      path: '/contexts',
+      handle: async call => {
+        const { contexts } = await registry.state()
+        const prefix = call.query.get('contextPrefix') ?? ''
+        return call.page(contexts.filter(context => context.startsWith(prefix)))
+      }
+    },
+    {
+      method: 'DELETE',
+      path: '/contexts/:context',
+      handle: async call => {
+        const context = parseContext(call.param(0))
+        if (context === null) throw errors.invalidSubject(call.param(0))
+        return registry.write(state => deleteContext(state, context))
+      }
+    },
+    {
+      method: 'GET',
+      path: '/v1/metadata/id',
+      handle: async () => {
+        const clusters = { 'kafka-cluster': clusterId(), 'schema-registry-cluster': 'schema-registry' }
+        return { id: '', scope: { path: [], clusters } }
+      }
+    },
+    { method: 'GET', path: '/v1/metadata/version', handle: async () => ({ version, commitId: '' }) }
+  ]
 }

@@ -1,48 +1,37 @@
 // The JSON bodies of schema requests and responses.
-
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { referencesOf } from '../log/records.ts'
-import type { SchemaRequest } from '../registry/parsed-schemas.ts'
-import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
-import type { Registered } from '../registry/register.ts'
-import type { JsonObject } from '../schema/json-text.ts'
+import { referencesOf, schemaFields } from '../log/records.ts'
+import { SCHEMA_TYPES, type SchemaRequest } from '../registry/parsed-schemas.ts'
+import type { RegistrationResult } from '../registry/register.ts'
+import { type JsonObject, stringMember } from '../schema/json-text.ts'
 import type { SchemaVersion } from '../state.ts'
 import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
-import { integerIn, textIn } from './exchange.ts'
+import { integerMember } from './exchange.ts'
 
 /** Request fields that are rejected, so that they are not silently ignored. */
-const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
+const UNSUPPORTED_FIELDS = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
 
-/** Throws RegistryError. */
+/** Parses the body of a schema request. Throws RegistryError if it is invalid. */
 export function schemaRequest(body: JsonObject): SchemaRequest {
-  const unsupported = NOT_SUPPORTED.find(key => body[key] !== undefined && body[key] !== null)
-  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
-  const named = textIn(body, 'schemaType') ?? 'AVRO'
-  const schemaType = SCHEMA_TYPES.find(type => type === named)
-  if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${named}`)
+  const unsupportedField = UNSUPPORTED_FIELDS.find(key => body[key] !== undefined && body[key] !== null)
+  if (unsupportedField !== undefined) throw new RegistryError(422, `${unsupportedField} is not supported`)
+  const typeName = stringMember(body, 'schemaType') ?? 'AVRO'
+  const schemaType = SCHEMA_TYPES.find(type => type === typeName)
+  if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${typeName}`)
   return {
     schemaType,
-    schema: textIn(body, 'schema') ?? '',
+    schema: stringMember(body, 'schema') ?? '',
     references: referencesOf(body['references']),
     metadata: metadataOf(body['metadata']),
     ruleSet: ruleSetOf(body['ruleSet']),
-    version: integerIn(body, 'version') ?? 0,
-    id: integerIn(body, 'id') ?? -1
+    version: integerMember(body, 'version') ?? 0,
+    id: integerMember(body, 'id') ?? -1
   }
 }
 
-type Content = Pick<SchemaVersion, 'guid' | 'schemaType' | 'references' | 'metadata' | 'ruleSet' | 'schema'>
-
-function contentOf({ guid, schemaType, references, metadata, ruleSet, schema }: Content): JsonObject {
-  return {
-    guid,
-    schemaType,
-    ...(references.length === 0 ? {} : { references: references.map(reference => ({ ...reference })) }),
-    ...(metadata === null ? {} : { metadata }),
-    ...(ruleSet === null ? {} : { ruleSet }),
-    schema
-  }
+function contentOf(schema: SchemaVersion | RegistrationResult): JsonObject {
+  return { guid: schema.guid, ...schemaFields(schema) }
 }
 
 export function versionEntity(version: SchemaVersion): JsonObject {
@@ -61,8 +50,8 @@ export function schemaEntity(version: SchemaVersion, withSubject: boolean): Json
   }
 }
 
-export function registeredEntity(registered: Registered): JsonObject {
-  return { id: registered.id, version: registered.version, ...contentOf(registered) }
+export function registeredEntity(schema: RegistrationResult): JsonObject {
+  return { id: schema.id, version: schema.version, ...contentOf(schema) }
 }
 
 /** `referenceFormat=qualified` returns references with their context. */

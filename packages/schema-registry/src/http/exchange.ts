@@ -1,29 +1,30 @@
-// Registry requests and responses, independent of the HTTP server.
-
+// Registry requests, responses and the route interface, independent of the HTTP server.
 import { errors, RegistryError } from '../errors.ts'
+import type { Registry } from '../registry/registry.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
-import { parseSubject } from '../subject-name.ts'
+import type { RegistryState } from '../state.ts'
+import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
 
 type Grant = readonly [name: string, operations: readonly string[]]
 
 /** The operations that a caller may perform. Subjects are named without their context. */
-export interface RegistryRights {
+export interface RegistryPermissions {
   readonly cluster: readonly string[]
   readonly literals: readonly Grant[]
-  /** For subjects that have no literal entry; the first that matches applies. */
+  /** Prefixed grants, for subjects without a literal grant. The first matching prefix applies. */
   readonly prefixes: readonly Grant[]
 }
 
 export interface RegistryRequest {
   readonly method: string
-  /** Still percent-encoded, without the query. */
+  /** The URL path, still percent-encoded and without the query. */
   readonly path: string
   readonly query: URLSearchParams
   readonly accept: string | undefined
-  /** Empty when there is none. */
+  /** Empty if the request has no body. */
   readonly body: string
-  /** Default: the caller may do everything. */
-  readonly rights?: RegistryRights | undefined
+  /** The caller's permissions. If absent, every operation is allowed. */
+  readonly rights?: RegistryPermissions | undefined
 }
 
 export interface RegistryResponse {
@@ -35,29 +36,29 @@ export interface RegistryResponse {
 }
 
 /** A request as a route handler sees it. */
-export class Call {
+export class RouteRequest {
   readonly query: URLSearchParams
   readonly #params: readonly string[]
   readonly #body: string
-  readonly #rights: RegistryRights | undefined
+  readonly #permissions: RegistryPermissions | undefined
 
   constructor(params: readonly string[], { query, body, rights }: Pick<RegistryRequest, 'query' | 'body' | 'rights'>) {
     this.#params = params
     this.query = query
     this.#body = body
-    this.#rights = rights
+    this.#permissions = rights
   }
 
-  may(operation: string, qualifiedSubject: string): boolean {
-    if (this.#rights === undefined) return true
-    const { literals, prefixes } = this.#rights
+  isAllowed(operation: string, qualifiedSubject: string): boolean {
+    if (this.#permissions === undefined) return true
+    const { literals, prefixes } = this.#permissions
     const { subject } = parseSubject(qualifiedSubject)
     const grant = literals.find(([name]) => name === subject) ?? prefixes.find(([prefix]) => subject.startsWith(prefix))
     return grant?.[1].includes(operation) === true
   }
 
-  mayOnCluster(operation: string): boolean {
-    return this.#rights?.cluster.includes(operation) ?? true
+  isAllowedOnCluster(operation: string): boolean {
+    return this.#permissions?.cluster.includes(operation) ?? true
   }
 
   /** The path parameter at this index. */
@@ -69,13 +70,13 @@ export class Call {
     return this.query.get(name)?.toLowerCase() === 'true'
   }
 
-  /** Null when the query does not have it. */
+  /** Null if the query parameter is absent or is not an integer. */
   integer(name: string): number | null {
     const value = this.query.get(name)
     return value !== null && /^-?\d+$/.test(value) ? Number(value) : null
   }
 
-  /** `latest` is −1. Throws RegistryError. */
+  /** Parses a path parameter as a version; `latest` is −1. Throws RegistryError. */
   version(index: number): number {
     const text = this.param(index).trim()
     if (text.toLowerCase() === 'latest' || text === '-1') return -1
@@ -110,14 +111,9 @@ export class Call {
   }
 }
 
-export function integerIn(body: JsonObject, key: string): number | null {
+export function integerMember(body: JsonObject, key: string): number | null {
   const value = numberOf(member(body, key))
   return value !== null && Number.isInteger(value) ? value : null
-}
-
-export function textIn(body: JsonObject, key: string): string | null {
-  const value = member(body, key)
-  return typeof value === 'string' ? value : null
 }
 
 const CONTENT_TYPES = [
@@ -129,4 +125,35 @@ const CONTENT_TYPES = [
 /** The first supported type that `Accept` lists; the registry's own type by default. */
 export function contentTypeFor(accept: string | undefined): string {
   return CONTENT_TYPES.find(type => accept?.includes(type) === true) ?? (CONTENT_TYPES[0] as string)
+}
+
+/** The subject in the request path, or its target if the subject is an alias. */
+export function subjectOf(call: RouteRequest, state: RegistryState): string {
+  const subject = normalizeSubject(call.param(0))
+  const alias = state.config(subject)?.['alias']
+  return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
+}
+
+/** Request events, for metrics. */
+export interface RegistryProbe {
+  schemaRegistered(): void
+  compatibilityChecked(level: string, isCompatible: boolean): void
+  schemaLookedUp(isFound: boolean): void
+}
+
+export interface RouteContext {
+  readonly registry: Registry
+  readonly probe: RegistryProbe
+  readonly clusterId: () => string
+  readonly version: string
+}
+
+/** `plain` is sent verbatim; null means no body. */
+export type ResponseBody = Json | { readonly plain: string }
+
+export interface RegistryRoute {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  /** `:name` stands for one segment. */
+  readonly path: string
+  readonly handle: (call: RouteRequest) => Promise<ResponseBody>
 }

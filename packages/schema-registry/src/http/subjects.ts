@@ -1,18 +1,16 @@
 // `/subjects` and `/compatibility`: the versions of a subject.
 import { errors, RegistryError } from '../errors.ts'
 import { deleteSubject, deleteVersion } from '../registry/delete.ts'
-import { inheritContract } from '../registry/inheritance.ts'
-import { Lookup } from '../registry/lookup.ts'
+import { inheritContract, Lookup } from '../registry/lookup.ts'
 import { Registration } from '../registry/register.ts'
 import { rulesFor } from '../registry/settings.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { isSerialized } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
-import { ALL_CONTEXTS, isValidSubject, normalizeSubject, relativeTo } from '../subject-name.ts'
+import { ALL_CONTEXTS, isValidSubject } from '../subject-name.ts'
+import { authorizeFormat } from './authorization.ts'
 import { registeredEntity, schemaRequest, versionEntity, withQualifiedReferences } from './entities.ts'
-import type { Call } from './exchange.ts'
-import { authorizeFormat } from './reference-rights.ts'
-import type { RegistryRoute, RouteContext } from './routes.ts'
+import { type RegistryRoute, type RouteContext, type RouteRequest, subjectOf } from './exchange.ts'
 import { subjectsWithPrefix } from './schemas.ts'
 
 export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
@@ -52,140 +50,147 @@ class SubjectRoutes {
     this.#context = context
   }
 
-  async list(call: Call): Promise<Json> {
+  async list(call: RouteRequest): Promise<Json> {
     const state = await this.#context.registry.state()
     const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? ALL_CONTEXTS)
     return call.page(
       subjects.filter(
-        subject => call.may('DESCRIBE', subject) && this.#isShown(call, !state.hasSubject(subject, false))
+        subject =>
+          call.isAllowed('DESCRIBE', subject) && this.#passesDeletedFilter(call, !state.hasSubject(subject, false))
       )
     )
   }
 
   /** Finds the version that has this schema. */
-  async find(call: Call): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+  async find(call: RouteRequest): Promise<Json> {
+    const { state, subject } = await this.#resolveSubject(call)
     const request = schemaRequest(call.body())
     const options = { isNormalized: call.flag('normalize'), withDeleted: call.flag('deleted') }
     const lookup = new Lookup(this.#context.registry.schemas, state)
-    const found = lookup.inAnyContext(subject, name => lookup.find(request, name, options))
-    if (found !== null) return versionEntity(this.#formatted(found, call, state))
+    const schemaVersion = lookup.inAnyContext(subject, name => lookup.find(request, name, options))
+    if (schemaVersion !== null) return versionEntity(this.#withRequestedFormat(schemaVersion, call, state))
     throw state.hasSubject(subject, options.withDeleted) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
-  async findByMetadata(call: Call): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+  async findByMetadata(call: RouteRequest): Promise<Json> {
+    const { state, subject } = await this.#resolveSubject(call)
     const keys = call.query.getAll('key')
     const values = call.query.getAll('value')
-    const fits = ({ isDeleted, metadata }: SchemaVersion): boolean => {
+    const matches = ({ isDeleted, metadata }: SchemaVersion): boolean => {
       const properties = (metadata?.['properties'] ?? {}) as JsonObject
       return (!isDeleted || call.flag('deleted')) && keys.every((key, index) => properties[key] === values[index])
     }
-    const found = state.versions(subject).findLast(version => version.metadata !== null && fits(version))
-    if (found !== undefined) return versionEntity(this.#formatted(found, call, state))
+    const schemaVersion = state.versions(subject).findLast(version => version.metadata !== null && matches(version))
+    if (schemaVersion !== undefined) return versionEntity(this.#withRequestedFormat(schemaVersion, call, state))
     throw state.hasSubject(subject, call.flag('deleted')) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
-  async listVersions(call: Call): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
-    const isMarked = call.flag('deletedAsNegative')
+  async listVersions(call: RouteRequest): Promise<Json> {
+    const { state, subject } = await this.#resolveSubject(call)
+    const negatesDeleted = call.flag('deletedAsNegative')
     const withDeleted = call.flag('deleted') || call.flag('deletedOnly')
     if (!state.hasSubject(subject, withDeleted)) throw errors.subjectNotFound(subject)
-    const versions = state.versions(subject).filter(({ isDeleted }) => isMarked || this.#isShown(call, isDeleted))
-    return call.page(versions.map(({ version, isDeleted }) => (isMarked && isDeleted ? -version : version)))
+    const versions = state
+      .versions(subject)
+      .filter(({ isDeleted }) => negatesDeleted || this.#passesDeletedFilter(call, isDeleted))
+    return call.page(versions.map(({ version, isDeleted }) => (negatesDeleted && isDeleted ? -version : version)))
   }
 
-  async register(call: Call): Promise<Json> {
+  async register(call: RouteRequest): Promise<Json> {
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
     if (!isValidSubject(call.param(0), false)) throw errors.invalidSubject(call.param(0))
     const options = { isNormalized: call.flag('normalize'), isForced: call.flag('force') }
     let level = ''
     try {
-      const registered = await registry.write(state => {
+      const registeredSchema = await registry.write(state => {
         const subject = subjectOf(call, state)
         level = rulesFor(state, subject).level
         return new Registration(registry.schemas, state).register(subject, request, options)
       })
-      if (registered.isNew) probe.schemaRegistered()
-      if (registered.isChecked) probe.compatibilityChecked(level, true)
+      if (registeredSchema.isNew) probe.schemaRegistered()
+      if (registeredSchema.isChecked) probe.compatibilityChecked(level, true)
       // Python's client caches the response, and can parse a Protobuf schema only in the form that it sent.
-      const isAsSent = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
-      const format = call.query.get('format') || (isAsSent ? 'serialized' : '')
-      if (format === '') return registeredEntity(registered)
+      const isSerializedRequest = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
+      const format = call.query.get('format') || (isSerializedRequest ? 'serialized' : '')
+      if (format === '') return registeredEntity(registeredSchema)
       const state = await registry.state()
       const subject = subjectOf(call, state)
-      authorizeFormat({ subject, references: registered.references }, call, state)
-      const schema = registry.schemas.parse(registered, subject, state)
-      return registeredEntity({ ...registered, schema: schema.formatted(format) })
+      authorizeFormat({ subject, references: registeredSchema.references }, call, state)
+      const schema = registry.schemas.parse(registeredSchema, subject, state)
+      return registeredEntity({ ...registeredSchema, schema: schema.formatted(format) })
     } catch (error) {
       if (error instanceof RegistryError && error.status === 409) probe.compatibilityChecked(level, false)
       throw error
     }
   }
 
-  async version(call: Call): Promise<JsonObject> {
-    const { state, subject } = await this.#subject(call)
+  async version(call: RouteRequest): Promise<JsonObject> {
+    const { state, subject } = await this.#resolveSubject(call)
     const version = call.version(1)
     const lookup = new Lookup(this.#context.registry.schemas, state)
     const withDeleted = call.flag('deleted')
-    const found = lookup.inAnyContext(subject, name => {
-      const one = version === -1 ? state.latest(name) : state.version(name, version)
-      return one !== undefined && (!one.isDeleted || withDeleted) ? one : null
+    const schemaVersion = lookup.inAnyContext(subject, name => {
+      const targetVersion = state.resolveVersion(name, version)
+      return targetVersion !== undefined && (!targetVersion.isDeleted || withDeleted) ? targetVersion : null
     })
-    if (found !== null) {
+    if (schemaVersion !== null) {
       return versionEntity(
-        withQualifiedReferences(this.#formatted(found, call, state), call.query.get('referenceFormat'))
+        withQualifiedReferences(
+          this.#withRequestedFormat(schemaVersion, call, state),
+          call.query.get('referenceFormat')
+        )
       )
     }
     throw state.hasSubject(subject, withDeleted) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
   }
 
-  async referrers(call: Call): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+  async referrers(call: RouteRequest): Promise<Json> {
+    const { state, subject } = await this.#resolveSubject(call)
     const version = call.version(1)
-    const found = version === -1 ? state.latest(subject) : state.version(subject, version)
-    if (found === undefined) {
+    const schemaVersion = state.resolveVersion(subject, version)
+    if (schemaVersion === undefined) {
       throw state.hasSubject(subject, true) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
     }
     const referrers = state
-      .referrers(subject, found.version)
+      .referrers(subject, schemaVersion.version)
       .filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
     return call.page([...new Set(referrers.map(({ id }) => id))].toSorted((left, right) => left - right))
   }
 
-  async delete(call: Call): Promise<Json> {
+  async delete(call: RouteRequest): Promise<Json> {
     return this.#context.registry.write(state => deleteSubject(state, subjectOf(call, state), call.flag('permanent')))
   }
 
-  async deleteVersion(call: Call): Promise<Json> {
-    const wanted = { version: call.version(1), isPermanent: call.flag('permanent') }
-    return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), wanted))
+  async deleteVersion(call: RouteRequest): Promise<Json> {
+    const deletion = { version: call.version(1), isPermanent: call.flag('permanent') }
+    return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), deletion))
   }
 
-  /** Checks against one version or, with null, against the versions that the subject's level selects. */
-  async check(call: Call, version: number | null): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+  /** Checks against one version or, with null, against the versions that the subject's compatibility level selects. */
+  async check(call: RouteRequest, version: number | null): Promise<Json> {
+    const { state, subject } = await this.#resolveSubject(call)
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
     const latest = version === -1 ? state.latest(subject) : undefined
-    const one = version === null ? undefined : (latest ?? state.version(subject, version))
-    if (version !== null && version !== -1 && (one === undefined || one.isDeleted))
+    const targetVersion = version === null ? undefined : (latest ?? state.version(subject, version))
+    if (version !== null && version !== -1 && (targetVersion === undefined || targetVersion.isDeleted))
       throw errors.versionNotFound(version)
-    const compared = version === null ? state.versions(subject) : one === undefined ? [] : [one]
+    const versionsToCheck =
+      version === null ? state.versions(subject) : targetVersion === undefined ? [] : [targetVersion]
     const problems = this.#problems(call, () => {
       const registration = new Registration(registry.schemas, state)
       const candidate = registration.candidate(request, subject, call.flag('normalize'))
       registration.validate(candidate, subject)
-      const inherited = inheritContract(state, subject, request)
-      return registration.problems(candidate.parsed, subject, compared, inherited)
+      const effectiveRequest = inheritContract(state, subject, request)
+      return registration.problems(candidate.parsed, subject, versionsToCheck, effectiveRequest)
     })
     probe.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)
     return { is_compatible: problems.length === 0, ...(call.flag('verbose') ? { messages: problems } : {}) }
   }
 
   /** With `verbose`, an invalid schema is reported in `messages` instead of as an error. */
-  #problems(call: Call, find: () => string[]): string[] {
+  #problems(call: RouteRequest, find: () => string[]): string[] {
     try {
       return find()
     } catch (error) {
@@ -194,27 +199,20 @@ class SubjectRoutes {
     }
   }
 
-  async #subject(call: Call): Promise<{ readonly state: RegistryState; readonly subject: string }> {
+  async #resolveSubject(call: RouteRequest): Promise<{ readonly state: RegistryState; readonly subject: string }> {
     const state = await this.#context.registry.state()
     return { state, subject: subjectOf(call, state) }
   }
 
-  #isShown(call: Call, isDeleted: boolean): boolean {
+  #passesDeletedFilter(call: RouteRequest, isDeleted: boolean): boolean {
     if (call.flag('deletedOnly')) return isDeleted
     return !isDeleted || call.flag('deleted')
   }
 
-  #formatted(version: SchemaVersion, call: Call, state: RegistryState): SchemaVersion {
+  #withRequestedFormat(version: SchemaVersion, call: RouteRequest, state: RegistryState): SchemaVersion {
     const format = call.query.get('format') ?? ''
     if (format === '') return version
     authorizeFormat(version, call, state)
-    return { ...version, schema: this.#context.registry.schemas.of(version, state).formatted(format) }
+    return { ...version, schema: this.#context.registry.schemas.get(version, state).formatted(format) }
   }
-}
-
-/** A subject may be an alias of another one. */
-export function subjectOf(call: Call, state: RegistryState): string {
-  const subject = normalizeSubject(call.param(0))
-  const alias = state.config(subject)?.['alias']
-  return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
 }

@@ -1,5 +1,7 @@
 // The records of `_schemas`, byte for byte in the format of Confluent's registry, so that each registry can read the
 // other's topic. A key must always serialize to the same text, because compaction keeps the last record of each key.
+
+import { createHash } from 'node:crypto'
 import {
   isArray,
   isObject,
@@ -8,16 +10,17 @@ import {
   member,
   numberOf,
   parseJson,
+  stringMember,
   writeJson
 } from '../schema/json-text.ts'
 import type { SchemaType } from '../schema/parsed-schema.ts'
-import { type Metadata, metadataOf, type RuleSet } from './contract.ts'
+import { hashedTexts, type Metadata, metadataOf, type RuleSet } from './contract.ts'
 import type { NewRecord, StoredRecord } from './schema-log.ts'
 
 export interface SchemaReference {
   readonly name: string
   readonly subject: string
-  /** −1 means the latest one. */
+  /** −1 means the latest version. */
   readonly version: number
 }
 
@@ -43,30 +46,31 @@ export type RegistryRecord =
     }
   | { readonly kind: 'config'; readonly subject: string | null; readonly value: JsonObject | null }
   | { readonly kind: 'mode'; readonly subject: string | null; readonly value: Mode | null }
-  /** Soft-deletes all versions of a subject up to one. */
+  /** Soft-deletes all versions of a subject up to and including `version`. */
   | { readonly kind: 'delete-subject'; readonly subject: string; readonly version: number }
   /** Removes the soft-deleted versions. */
   | { readonly kind: 'clear-subject'; readonly subject: string | null }
-  | { readonly kind: 'context'; readonly context: string; readonly isThere: boolean }
+  | { readonly kind: 'context'; readonly context: string; readonly exists: boolean }
   /** The highest id that a context has assigned. It outlives the hard delete of that schema. */
   | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
 const TENANT = 'default'
-/** Followed by the context. The key type is NOOP, which other registries and earlier releases skip. */
+/** The prefix of a max-id key, before the context. Other registries and older releases skip its key type, NOOP. */
 const MAX_ID_PREFIX = '__streambus_max_id:'
 
 export function encodeRecord(record: RegistryRecord): NewRecord {
-  const { key, value } = textsOf(record)
+  const { key, value } = keyAndValueOf(record)
   return { key: Buffer.from(writeJson(key)), value: value === null ? null : Buffer.from(writeJson(value)) }
 }
 
-function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly value: JsonObject | null } {
+function keyAndValueOf(record: RegistryRecord): { readonly key: JsonObject; readonly value: JsonObject | null } {
   const subject = 'subject' in record && record.subject !== null ? { subject: record.subject } : {}
   switch (record.kind) {
     case 'schema': {
       const { version, value } = record
       const key = { keytype: 'SCHEMA', ...subject, version, magic: 1 }
-      return { key, value: value === null ? null : { ...subject, version, ...schemaValue(value) } }
+      if (value === null) return { key, value }
+      return { key, value: { ...subject, version, id: value.id, ...schemaFields(value), deleted: value.isDeleted } }
     }
     case 'config':
       return {
@@ -87,23 +91,21 @@ function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly v
       return { key: { keytype: 'CLEAR_SUBJECT', ...subject, magic: 0 }, value: { ...subject } }
     case 'context': {
       const context = { tenant: TENANT, context: record.context }
-      return { key: { keytype: 'CONTEXT', ...context, magic: 0 }, value: record.isThere ? context : null }
+      return { key: { keytype: 'CONTEXT', ...context, magic: 0 }, value: record.exists ? context : null }
     }
     case 'max-id':
       return { key: { keytype: 'NOOP', subject: MAX_ID_PREFIX + record.context, magic: 0 }, value: { id: record.id } }
   }
 }
 
-function schemaValue(value: StoredSchema & { readonly isDeleted: boolean }): JsonObject {
-  const { id, schemaType, references, metadata, ruleSet, schema, isDeleted } = value
+/** The fields that stored records and REST responses have in common. */
+export function schemaFields({ schemaType, references, metadata, ruleSet, schema }: StoredSchema): JsonObject {
   return {
-    id,
     schemaType,
     ...(references.length === 0 ? {} : { references: references.map(reference => ({ ...reference })) }),
     ...(metadata === null ? {} : { metadata }),
     ...(ruleSet === null ? {} : { ruleSet }),
-    schema,
-    deleted: isDeleted
+    schema
   }
 }
 
@@ -112,14 +114,14 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
   const key = objectOf(keyBytes)
   if (key === null) return null
   const value = objectOf(valueBytes)
-  const subject = textOf(key, 'subject')
-  switch (textOf(key, 'keytype') ?? '') {
+  const subject = stringMember(key, 'subject')
+  switch (stringMember(key, 'keytype') ?? '') {
     case 'SCHEMA':
       return subject === null
         ? null
         : { kind: 'schema', subject, version: integerOf(key, 'version'), value: schemaOf(value) }
     case 'CONFIG': {
-      const { subject: _own, ...config } = value ?? {}
+      const { subject: _subject, ...config } = value ?? {}
       return { kind: 'config', subject, value: value === null ? null : config }
     }
     case 'MODE':
@@ -131,7 +133,7 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
     case 'CLEAR_SUBJECT':
       return value === null ? null : { kind: 'clear-subject', subject }
     case 'CONTEXT':
-      return { kind: 'context', context: textOf(key, 'context') ?? '', isThere: value !== null }
+      return { kind: 'context', context: stringMember(key, 'context') ?? '', exists: value !== null }
     case 'NOOP':
       return value !== null && subject?.startsWith(MAX_ID_PREFIX) === true
         ? { kind: 'max-id', context: subject.slice(MAX_ID_PREFIX.length), id: integerOf(value, 'id') }
@@ -146,11 +148,11 @@ function schemaOf(value: JsonObject | null): (StoredSchema & { isDeleted: boolea
   const references = member(value, 'references')
   return {
     id: integerOf(value, 'id'),
-    schemaType: (textOf(value, 'schemaType') ?? 'AVRO') as SchemaType,
+    schemaType: (stringMember(value, 'schemaType') ?? 'AVRO') as SchemaType,
     references: referencesOf(references),
     metadata: metadataOf(value['metadata']),
     ruleSet: isObject(value['ruleSet']) ? value['ruleSet'] : null,
-    schema: textOf(value, 'schema') ?? '',
+    schema: stringMember(value, 'schema') ?? '',
     isDeleted: value['deleted'] === true
   }
 }
@@ -158,8 +160,8 @@ function schemaOf(value: JsonObject | null): (StoredSchema & { isDeleted: boolea
 export function referencesOf(json: Json | undefined): SchemaReference[] {
   if (!isArray(json)) return []
   return json.filter(isObject).map(item => ({
-    name: textOf(item, 'name') ?? '',
-    subject: textOf(item, 'subject') ?? '',
+    name: stringMember(item, 'name') ?? '',
+    subject: stringMember(item, 'subject') ?? '',
     version: numberOf(item['version']) ?? -1
   }))
 }
@@ -169,18 +171,36 @@ function objectOf(bytes: Uint8Array | null): JsonObject | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
   const json = JSON.parse(text) as Json
   if (!isObject(json)) return null
-  // The event loop reads schemas of 1 MB. Only contracts and configs can hold numbers whose spelling matters.
+  // Avoid the slower `parseJson` where possible, because schemas of 1 MB are parsed on the event loop. Only data
+  // contracts and configs contain numbers whose exact digits must be preserved.
   const isPlain = 'schema' in json && !('metadata' in json || 'ruleSet' in json)
   return isPlain ? json : (parseJson(text) as JsonObject)
-}
-
-function textOf(object: JsonObject, key: string): string | null {
-  const value = member(object, key)
-  return typeof value === 'string' ? value : null
 }
 
 function integerOf(object: JsonObject, key: string): number {
   const value = numberOf(member(object, key))
   if (value === null || !Number.isInteger(value)) throw new Error(`"${key}" is not an integer`)
   return value
+}
+
+/** The GUID of a schema: the MD5 hash of its text, references, metadata and rules, formatted as a UUID. */
+export function guidOf({ schema, references, metadata, ruleSet }: Omit<StoredSchema, 'id' | 'schemaType'>): string {
+  const hash = createHash('md5').update(schema)
+  for (const { name, subject, version } of references) {
+    const versionBytes = Buffer.alloc(4)
+    versionBytes.writeInt32BE(version)
+    hash.update(name).update(subject).update(versionBytes)
+  }
+  for (const text of hashedTexts(metadata, ruleSet)) hash.update(text)
+  return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+/** The records to append in one batch, and the result to return once they are committed. */
+export interface WritePlan<T> {
+  readonly records: readonly RegistryRecord[]
+  readonly result: T
+}
+
+export function tombstoneOf({ subject, version }: Pick<SchemaReference, 'subject' | 'version'>): RegistryRecord {
+  return { kind: 'schema', subject, version, value: null }
 }

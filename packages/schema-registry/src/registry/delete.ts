@@ -1,36 +1,40 @@
 // Removes versions: soft deletes, after which ids still resolve, hard deletes, and the purge before an import.
 import { errors, type RegistryError } from '../errors.ts'
-import type { Mode, RegistryRecord } from '../log/records.ts'
+import { type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import { type Decision, tombstoneOf } from './decision.ts'
-import { modeInScope, readOnly } from './settings.ts'
+import { effectiveMode, readOnlyError } from './settings.ts'
 
 type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
 
-interface Target extends SchemaVersion {
+interface RemovalTarget extends SchemaVersion {
   readonly isReadOnly: boolean
   readonly referrers: readonly SchemaVersion[]
 }
 
-interface Obstacle {
+interface RemovalCheck {
   readonly blocks: readonly Removal[]
-  readonly isPresent: (target: Target) => boolean
-  readonly error: (target: Target) => RegistryError
+  readonly isPresent: (target: RemovalTarget) => boolean
+  readonly error: (target: RemovalTarget) => RegistryError
 }
 
 const isLive = ({ isDeleted }: SchemaVersion): boolean => !isDeleted
 const isDeleted = (version: SchemaVersion): boolean => !isLive(version)
-const outside = ({ referrers, subject }: Target) => referrers.filter(other => other.subject !== subject)
-const referenced = ({ subject, version }: Target): RegistryError => errors.referenceExists(subject, version)
+const externalReferrers = ({ referrers, subject }: RemovalTarget) =>
+  referrers.filter(other => other.subject !== subject)
+const referencedError = ({ subject, version }: RemovalTarget): RegistryError => errors.referenceExists(subject, version)
 
 /**
- * What keeps one version from being removed; the first obstacle is the response. A soft-deleted referrer can be
- * restored, so it blocks a hard delete. Referrers within a subject go together with it.
+ * The conditions that block a removal; the client gets the first error. A soft-deleted referrer can be
+ * restored, so it blocks a hard delete. Referrers in the same subject are deleted with that subject.
  */
-const OBSTACLES: readonly Obstacle[] = [
-  { blocks: ['soft-version'], isPresent: isDeleted, error: of => errors.versionSoftDeleted(of.subject, of.version) },
-  { blocks: ['soft-subject'], isPresent: isDeleted, error: of => errors.subjectSoftDeleted(of.subject) },
+const REMOVAL_CHECKS: readonly RemovalCheck[] = [
+  {
+    blocks: ['soft-version'],
+    isPresent: isDeleted,
+    error: target => errors.versionSoftDeleted(target.subject, target.version)
+  },
+  { blocks: ['soft-subject'], isPresent: isDeleted, error: target => errors.subjectSoftDeleted(target.subject) },
   {
     blocks: ['purge'],
     isPresent: isLive,
@@ -38,25 +42,29 @@ const OBSTACLES: readonly Obstacle[] = [
   },
   {
     blocks: ['soft-version', 'soft-subject', 'hard-version', 'hard-subject'],
-    isPresent: of => of.isReadOnly,
-    error: of => readOnly(of.subject)
+    isPresent: target => target.isReadOnly,
+    error: target => readOnlyError(target.subject)
   },
-  { blocks: ['soft-version'], isPresent: of => of.referrers.some(isLive), error: referenced },
-  { blocks: ['soft-subject'], isPresent: of => outside(of).some(isLive), error: referenced },
-  { blocks: ['hard-version', 'purge'], isPresent: of => of.referrers.length > 0, error: referenced },
-  { blocks: ['hard-subject'], isPresent: of => outside(of).length > 0, error: referenced },
-  { blocks: ['hard-version'], isPresent: isLive, error: of => errors.versionNotSoftDeleted(of.subject, of.version) },
-  { blocks: ['hard-subject'], isPresent: isLive, error: of => errors.subjectNotSoftDeleted(of.subject) }
+  { blocks: ['soft-version'], isPresent: target => target.referrers.some(isLive), error: referencedError },
+  { blocks: ['soft-subject'], isPresent: target => externalReferrers(target).some(isLive), error: referencedError },
+  { blocks: ['hard-version', 'purge'], isPresent: target => target.referrers.length > 0, error: referencedError },
+  { blocks: ['hard-subject'], isPresent: target => externalReferrers(target).length > 0, error: referencedError },
+  {
+    blocks: ['hard-version'],
+    isPresent: isLive,
+    error: target => errors.versionNotSoftDeleted(target.subject, target.version)
+  },
+  { blocks: ['hard-subject'], isPresent: isLive, error: target => errors.subjectNotSoftDeleted(target.subject) }
 ]
 
-/** Throws RegistryError. */
+/** Throws RegistryError if any of the versions may not be removed. */
 function checkRemoval(state: RegistryState, removal: Removal, versions: readonly SchemaVersion[]): void {
-  const obstacles = OBSTACLES.filter(({ blocks }) => blocks.includes(removal))
-  for (const each of versions) {
-    const isReadOnly = modeInScope(state, each.subject).startsWith('READONLY')
-    const target = { ...each, isReadOnly, referrers: state.referrers(each.subject, each.version) }
-    const obstacle = obstacles.find(({ isPresent }) => isPresent(target))
-    if (obstacle !== undefined) throw obstacle.error(target)
+  const checks = REMOVAL_CHECKS.filter(({ blocks }) => blocks.includes(removal))
+  for (const version of versions) {
+    const isReadOnly = effectiveMode(state, version.subject).startsWith('READONLY')
+    const target = { ...version, isReadOnly, referrers: state.referrers(version.subject, version.version) }
+    const failedCheck = checks.find(({ isPresent }) => isPresent(target))
+    if (failedCheck !== undefined) throw failedCheck.error(target)
   }
 }
 
@@ -65,9 +73,9 @@ export function deleteSubject(
   state: RegistryState,
   subject: string,
   isPermanent: boolean
-): Decision<readonly number[]> {
-  const all = state.versions(subject)
-  const versions = isPermanent || !all.some(isLive) ? all : all.filter(isLive)
+): WritePlan<readonly number[]> {
+  const allVersions = state.versions(subject)
+  const versions = isPermanent || !allVersions.some(isLive) ? allVersions : allVersions.filter(isLive)
   const last = versions.at(-1)
   if (last === undefined) throw errors.subjectNotFound(subject)
   checkRemoval(state, isPermanent ? 'hard-subject' : 'soft-subject', versions)
@@ -75,27 +83,27 @@ export function deleteSubject(
     records: isPermanent
       ? hardDelete(state, subject, versions)
       : [{ kind: 'delete-subject', subject, version: last.version }],
-    answer: versions.map(({ version }) => version)
+    result: versions.map(({ version }) => version)
   }
 }
 
 export function deleteVersion(
   state: RegistryState,
   subject: string,
-  { version: wanted, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
-): Decision<number> {
-  const found = wanted === -1 ? state.latest(subject) : state.version(subject, wanted)
-  if (found === undefined)
-    throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
-  checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])
-  const { version } = found
-  const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...found, isDeleted: true } }
-  return { records: isPermanent ? hardDelete(state, subject, [found]) : [softDelete], answer: version }
+  { version: requestedVersion, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
+): WritePlan<number> {
+  const schemaVersion = state.resolveVersion(subject, requestedVersion)
+  if (schemaVersion === undefined)
+    throw state.hasSubject(subject, true) ? errors.versionNotFound(requestedVersion) : errors.subjectNotFound(subject)
+  checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [schemaVersion])
+  const { version } = schemaVersion
+  const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...schemaVersion, isDeleted: true } }
+  return { records: isPermanent ? hardDelete(state, subject, [schemaVersion]) : [softDelete], result: version }
 }
 
-export function deleteContext(state: RegistryState, context: string): Decision<null> {
+export function deleteContext(state: RegistryState, context: string): WritePlan<null> {
   if (state.hasSubject(contextPrefix(context), true)) throw errors.contextNotEmpty(contextPrefix(context))
-  return { records: [{ kind: 'context', context, isThere: false }], answer: null }
+  return { records: [{ kind: 'context', context, exists: false }], result: null }
 }
 
 /** Entering IMPORT mode purges the scope unless it is forced, because imported ids and versions could collide. */
@@ -103,25 +111,30 @@ export function updateMode(
   state: RegistryState,
   subject: string | null,
   { mode, isForced }: { readonly mode: Mode | null; readonly isForced: boolean }
-): Decision<null> {
-  const entersImport = mode === 'IMPORT' && modeInScope(state, subject) !== mode
-  const purged = entersImport && !isForced ? purge(state, subject) : []
-  return { records: [...purged, { kind: 'mode', subject, value: mode }], answer: null }
+): WritePlan<null> {
+  const entersImport = mode === 'IMPORT' && effectiveMode(state, subject) !== mode
+  const purgeRecords = entersImport && !isForced ? purge(state, subject) : []
+  return { records: [...purgeRecords, { kind: 'mode', subject, value: mode }], result: null }
 }
 
 /** `scope`: a subject, a context, or null for the default context. */
 function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
   const name = scope ?? ''
   const isContext = parseSubject(name).subject === ''
-  const subjects = isContext ? [...state.subjectNames].filter(each => contextOf(each) === contextOf(name)) : [name]
+  const subjects = isContext
+    ? [...state.subjectNames].filter(subjectName => contextOf(subjectName) === contextOf(name))
+    : [name]
   const versions = subjects.flatMap(subject => state.versions(subject))
   // The global context has no subjects of its own, but its mode applies to all.
-  const affected = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
-  checkRemoval(state, 'purge', [...affected.flatMap(subject => state.versions(subject).filter(isLive)), ...versions])
+  const affectedSubjects = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
+  checkRemoval(state, 'purge', [
+    ...affectedSubjects.flatMap(subject => state.versions(subject).filter(isLive)),
+    ...versions
+  ])
   return [...versions.map(tombstoneOf), { kind: 'clear-subject', subject: scope }]
 }
 
-/** A subject's mode and config go with its last version. */
+/** A subject's mode and config are deleted with its last version. */
 function hardDelete(state: RegistryState, subject: string, versions: readonly SchemaVersion[]): RegistryRecord[] {
   const isLast = versions.length === state.versions(subject).length
   const settings = (['mode', 'config'] as const).filter(kind => isLast && state[kind](subject) !== undefined)

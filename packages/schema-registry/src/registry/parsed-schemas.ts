@@ -1,5 +1,4 @@
 // Parses schemas with their references, and keeps the results in an LRU cache.
-
 import { errors } from '../errors.ts'
 import type { Metadata, RuleSet } from '../log/contract.ts'
 import type { SchemaReference } from '../log/records.ts'
@@ -7,19 +6,19 @@ import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
 import {
   type ParsedSchema,
-  type ReferencedTexts,
   type SchemaFormat,
   SchemaInvalid,
+  type SchemaSource,
   type SchemaType
 } from '../schema/parsed-schema.ts'
 import { protobufFormat } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { relativeTo } from '../subject-name.ts'
 
-/** The most cached schemas; each takes about 20 KB. */
-const KEPT_MAX = 1000
-/** The total text length of the cached schemas. */
-const KEPT_CHARS_MAX = 16 * 1024 * 1024
+/** The maximum number of cached schemas; each takes about 20 KB. */
+const CACHE_ENTRIES_MAX = 1000
+/** The maximum total text length of the cached schemas. */
+const CACHE_CHARS_MAX = 16 * 1024 * 1024
 /** The size limit of a schema with all its references. */
 const TOTAL_CHARS_MAX = 4 * 1024 * 1024
 /** The longest chain of references. */
@@ -35,19 +34,12 @@ export interface SchemaText {
 
 /** A schema as clients send it. */
 export interface SchemaRequest extends SchemaText {
-  /** 0: the next one. −1: the latest one, if it is this schema. */
+  /** 0 requests the next version. −1 requests the latest version, if that version has this schema. */
   readonly version: number
-  /** Negative: the registry chooses. */
+  /** If negative, the registry assigns the id. */
   readonly id: number
   readonly metadata: Metadata | null
   readonly ruleSet: RuleSet | null
-}
-
-/** A schema with the texts of its references. */
-export interface SchemaSource {
-  readonly schemaType: SchemaType
-  readonly schema: string
-  readonly references: ReferencedTexts
 }
 
 const FORMATS: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
@@ -55,21 +47,21 @@ const FORMATS: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
 )
 
 export class ParsedSchemas {
-  readonly #kept = new Map<SchemaVersion, ParsedSchema>()
-  #keptChars = 0
+  readonly #cache = new Map<SchemaVersion, ParsedSchema>()
+  #cachedChars = 0
 
   /** Parses a registered schema. Throws RegistryError if an imported schema cannot be parsed. */
-  of(version: SchemaVersion, state: RegistryState): ParsedSchema {
-    const known = this.#kept.get(version)
-    const schema = known ?? this.parse(version, version.subject, state)
+  get(version: SchemaVersion, state: RegistryState): ParsedSchema {
+    const cachedSchema = this.#cache.get(version)
+    const schema = cachedSchema ?? this.parse(version, version.subject, state)
     // A Map keeps insertion order, so its first entry is the least recently used.
-    this.#kept.delete(version)
-    this.#kept.set(version, schema)
-    if (known === undefined) this.#keptChars += version.schema.length
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= KEPT_MAX && this.#keptChars <= KEPT_CHARS_MAX) break
-      this.#kept.delete(oldest)
-      this.#keptChars -= oldest.schema.length
+    this.#cache.delete(version)
+    this.#cache.set(version, schema)
+    if (cachedSchema === undefined) this.#cachedChars += version.schema.length
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= CACHE_ENTRIES_MAX && this.#cachedChars <= CACHE_CHARS_MAX) break
+      this.#cache.delete(oldest)
+      this.#cachedChars -= oldest.schema.length
     }
     return schema
   }
@@ -79,7 +71,7 @@ export class ParsedSchemas {
     return parseSource(this.source(text, subject, state), false)
   }
 
-  /** Applies the strict rules for new schemas. Throws RegistryError with what is wrong. */
+  /** Applies the strict rules for new schemas. Throws RegistryError. */
   validate(text: SchemaText, subject: string, state: RegistryState): void {
     if (this.isTooLarge(text, subject, state)) {
       throw errors.tooLarge(`the schema and its references exceed ${TOTAL_CHARS_MAX} characters`)
@@ -87,7 +79,7 @@ export class ParsedSchemas {
     parseSource(this.source(text, subject, state), true)
   }
 
-  /** Parses nothing. */
+  /** Checks the size of the schema and its references without parsing them. */
   isTooLarge(text: SchemaText, subject: string, state: RegistryState): boolean {
     const texts = [text.schema, ...this.referenced(text, subject, state).values()]
     return texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX
@@ -100,20 +92,20 @@ export class ParsedSchemas {
     state: RegistryState
   ): Map<string, string> {
     const texts = new Map<string, string>()
-    const follow = (list: readonly SchemaReference[], parent: string, depth: number): void => {
+    const collectReferences = (list: readonly SchemaReference[], parent: string, depth: number): void => {
       if (depth > DEPTH_MAX) throw errors.invalidSchema(`the chain of references is longer than ${DEPTH_MAX}`)
       for (const { name, subject: target, version } of list) {
         if (texts.has(name)) continue
-        const full = relativeTo(parent, target)
-        const found = version === -1 ? state.latest(full) : state.version(full, version)
-        if (found === undefined) {
+        const qualifiedSubject = relativeTo(parent, target)
+        const referencedVersion = state.resolveVersion(qualifiedSubject, version)
+        if (referencedVersion === undefined) {
           throw errors.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
         }
-        follow(found.references, full, depth + 1)
-        texts.set(name, found.schema)
+        collectReferences(referencedVersion.references, qualifiedSubject, depth + 1)
+        texts.set(name, referencedVersion.schema)
       }
     }
-    follow(references, subject, 0)
+    collectReferences(references, subject, 0)
     return texts
   }
 
@@ -130,7 +122,7 @@ export function parseSource({ schemaType, schema, references }: SchemaSource, is
   return rejectingInvalid(format.type, () => format.parse(schema, references, isNew))
 }
 
-/** Turns SchemaInvalid into the response 42201. */
+/** Runs `work`, and converts SchemaInvalid to a RegistryError with code 42201 (invalid schema). */
 export function rejectingInvalid<T>(type: SchemaType, work: () => T): T {
   try {
     return work()

@@ -10,8 +10,8 @@ const MAGIC_ID = 0
 const MAGIC_GUID = 1
 const ID_BYTES = 5
 const GUID_BYTES = 17
-/** The largest payload that a brief check reads. */
-const BRIEF_BYTES_MAX = 64 * 1024
+/** The largest payload that is validated on the event loop. */
+const EVENT_LOOP_BYTES_MAX = 64 * 1024
 
 export interface CheckedField {
   readonly subject: string
@@ -21,7 +21,7 @@ export interface CheckedField {
   readonly checksPayload: boolean
 }
 
-interface Located {
+interface PayloadWithSchema {
   readonly version: SchemaVersion
   readonly payload: Uint8Array
 }
@@ -37,23 +37,23 @@ export class RecordCheck {
 
   /** Null if the field is valid. */
   problemOf(field: CheckedField): string | null {
-    const found = this.#locate(field)
-    if (found === null || typeof found === 'string') return found
+    const lookupResult = this.#resolveSchema(field)
+    if (lookupResult === null || typeof lookupResult === 'string') return lookupResult
     try {
-      this.#schemas.of(found.version, this.#state).checkPayload(found.payload)
+      this.#schemas.get(lookupResult.version, this.#state).checkPayload(lookupResult.payload)
       return null
     } catch (error) {
-      return payloadProblemOf(error as Error, found.version.id)
+      return payloadProblemOf(error as Error, lookupResult.version.id)
     }
   }
 
-  /** The same, but a large or costly payload is returned as a task for a worker thread. */
+  /** Like `problemOf`, but a large or costly payload is returned as a task for a worker thread. */
   problemOrTask(field: CheckedField): string | PayloadTask | null {
-    const found = this.#locate(field)
-    if (found === null || typeof found === 'string') return found
-    const { version, payload } = found
+    const lookupResult = this.#resolveSchema(field)
+    if (lookupResult === null || typeof lookupResult === 'string') return lookupResult
+    const { version, payload } = lookupResult
     try {
-      if (payload.length <= BRIEF_BYTES_MAX && this.#passesBriefly(found)) return null
+      if (payload.length <= EVENT_LOOP_BYTES_MAX && this.#validateOnEventLoop(lookupResult)) return null
       const source = this.#schemas.source(version, version.subject, this.#state)
       // Copied, because posting a view would send the whole batch to the thread.
       return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
@@ -62,10 +62,10 @@ export class RecordCheck {
     }
   }
 
-  /** False without a verdict. Throws for an invalid payload. */
-  #passesBriefly({ version, payload }: Located): boolean {
+  /** Returns false if validation is too costly for the event loop. Throws for an invalid payload. */
+  #validateOnEventLoop({ version, payload }: PayloadWithSchema): boolean {
     try {
-      this.#schemas.of(version, this.#state).checkPayload(payload, true)
+      this.#schemas.get(version, this.#state).checkPayload(payload, true)
       return true
     } catch (error) {
       if (error instanceof TooCostly) return false
@@ -73,14 +73,14 @@ export class RecordCheck {
     }
   }
 
-  /** The payload to check, or the verdict if the id decides it. */
-  #locate({ subject, bytes, header, checksPayload }: CheckedField): Located | string | null {
-    const id = this.#idIn(header ?? bytes, subject)
+  /** Returns the payload to validate, an error message for an invalid id, or null if only the id is checked. */
+  #resolveSchema({ subject, bytes, header, checksPayload }: CheckedField): PayloadWithSchema | string | null {
+    const id = this.#readSchemaId(header ?? bytes, subject)
     if (typeof id === 'string') return id
-    const sharing = this.#state.byId(contextOf(subject), id)
-    const version = sharing.find(each => each.subject === subject && !each.isDeleted)
+    const versionsWithId = this.#state.byId(contextOf(subject), id)
+    const version = versionsWithId.find(candidate => candidate.subject === subject && !candidate.isDeleted)
     if (version === undefined) {
-      return sharing.length === 0
+      return versionsWithId.length === 0
         ? `schema ${id} not found`
         : `schema ${id} is not a live version of subject ${subject}`
     }
@@ -90,7 +90,7 @@ export class RecordCheck {
   }
 
   /** The schema id, or an error message. */
-  #idIn(bytes: Uint8Array, subject: string): number | string {
+  #readSchemaId(bytes: Uint8Array, subject: string): number | string {
     const { buffer, byteOffset } = bytes
     if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES) return new DataView(buffer, byteOffset).getInt32(1)
     if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES)

@@ -4,20 +4,18 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 
+type CodecFactory = (schema: WrittenSchema, options?: CodecOptions) => RecordCodec
+
 export class RecordReader {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
-  readonly #protobuf: (schema: WrittenSchema, options?: CodecOptions) => Pick<RecordCodec, 'decode'>
-  readonly #codecs = new Map<SchemaVersion, Pick<RecordCodec, 'decode'>>()
+  readonly #createProtobufCodec: CodecFactory
+  readonly #codecs = new Map<SchemaVersion, RecordCodec>()
 
-  constructor(
-    schemas: ParsedSchemas,
-    state: RegistryState,
-    protobuf: (schema: WrittenSchema, options?: CodecOptions) => RecordCodec
-  ) {
+  constructor(schemas: ParsedSchemas, state: RegistryState, createProtobufCodec: CodecFactory) {
     this.#schemas = schemas
     this.#state = state
-    this.#protobuf = protobuf
+    this.#createProtobufCodec = createProtobufCodec
   }
 
   /** Null if the schema is unknown, does not match the payload, or is a JSON Schema, whose payload is already JSON. */
@@ -26,22 +24,21 @@ export class RecordReader {
     if (version === undefined) return null
     try {
       if (version.schemaType === 'PROTOBUF') return this.#codecOf(version).decode(Buffer.from(payload))
-      return this.#schemas.of(version, this.#state).jsonOf?.(payload) ?? null
+      return this.#schemas.get(version, this.#state).jsonOf?.(payload) ?? null
     } catch {
       return null
     }
   }
 
-  #codecOf(version: SchemaVersion): Pick<RecordCodec, 'decode'> {
-    const known = this.#codecs.get(version)
-    if (known !== undefined) return known
-    const { schema, subject } = version
-    const references = this.#schemas.referenced(version, subject, this.#state)
-    // The console has no place for a warning: it shows the bytes instead of a value that may be incomplete.
+  #codecOf(version: SchemaVersion): RecordCodec {
+    const cachedCodec = this.#codecs.get(version)
+    if (cachedCodec !== undefined) return cachedCodec
+    const source = this.#schemas.source(version, version.subject, this.#state)
+    // Treat warnings as errors, so that the console shows the raw bytes instead of a possibly incomplete value.
     const warn = (text: string): never => {
       throw new Error(text)
     }
-    const codec = this.#protobuf({ schemaType: 'PROTOBUF', schema, references }, { warn })
+    const codec = this.#createProtobufCodec(source, { warn })
     this.#codecs.set(version, codec)
     return codec
   }

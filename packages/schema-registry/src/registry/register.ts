@@ -1,18 +1,16 @@
 // Registers a schema as the next version of a subject, unless it is already registered or is rejected.
 
-import { guidOf } from '../log/guid.ts'
-import type { RegistryRecord } from '../log/records.ts'
+import { errors, type RegistryError } from '../errors.ts'
+import { versionIn, withVersion } from '../log/contract.ts'
+import { guidOf, type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import { compatibilityProblems } from '../schema/compatibility.ts'
 import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
-import { admit, type Proposal } from './admission.ts'
-import { type Decision, tombstoneOf } from './decision.ts'
-import { inheritContract, inheritText, numbered } from './inheritance.ts'
-import { type Candidate, Lookup } from './lookup.ts'
+import { type Candidate, inheritContract, Lookup } from './lookup.ts'
 import { type ParsedSchemas, rejectingInvalid, type SchemaRequest } from './parsed-schemas.ts'
-import { configInScope, modeInScope, rulesFor } from './settings.ts'
+import { effectiveConfig, effectiveMode, readOnlyError, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -20,7 +18,7 @@ export interface RegisterOptions {
   readonly isForced: boolean
 }
 
-export interface Registered extends SchemaRequest {
+export interface RegistrationResult extends SchemaRequest {
   readonly guid: string
   /** A new id was assigned. */
   readonly isNew: boolean
@@ -40,39 +38,42 @@ export class Registration {
   }
 
   /** Throws RegistryError. */
-  register(subject: string, given: SchemaRequest, options: RegisterOptions): Decision<Registered> {
-    const mode = modeInScope(this.#state, subject)
+  register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<RegistrationResult> {
+    const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
     const request = isImport
-      ? given
-      : numbered(inheritContract(this.#state, subject, inheritText(this.#state, subject, given)), next)
-    const verbatim = this.#ifWanted(this.#lookup.verbatim(request, subject, options), request)
-    if (verbatim !== null) return { records: [], answer: registered(verbatim) }
+      ? clientRequest
+      : withVersionProperty(
+          inheritContract(this.#state, subject, inheritText(this.#state, subject, clientRequest)),
+          next
+        )
+    const exactMatch = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
+    if (exactMatch !== null) return { records: [], result: resultForExisting(exactMatch) }
     const candidate = this.candidate(request, subject, options.isNormalized)
-    const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
-    if (known !== null) return { records: [], answer: registered(known) }
+    const existingVersion = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)
+    if (existingVersion !== null) return { records: [], result: resultForExisting(existingVersion) }
     this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
     const proposal: Proposal = {
       ...this.#idFor(candidate.request, subject),
       subject,
       mode,
-      version: given.version <= 0 ? next : given.version,
+      version: clientRequest.version <= 0 ? next : clientRequest.version,
       nextVersion: next,
       problems: () => (isChecked ? this.problems(candidate.parsed, subject, versions, candidate.request) : [])
     }
-    admit(proposal)
+    checkAdmission(proposal)
     const { id, version } = proposal
     const isNew = this.#state.byId(contextOf(subject), id).length === 0
     return {
       records: this.#recordsOf(proposal, candidate.request),
-      answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked }
+      result: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked }
     }
   }
 
-  /** Applies the size limit before it parses. Throws RegistryError. */
+  /** Checks the size limit, and then parses the request. Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     if (this.#lookup.isOversizedAndNew(request, subject)) this.#validateNew(request, subject)
     return this.#lookup.candidate(request, subject, isNormalized)
@@ -83,10 +84,11 @@ export class Registration {
     if (this.#lookup.match(candidate, subject, false) === null) this.#validateNew(candidate.request, subject)
   }
 
-  /** Imported schemas passed the rules of their own registry, which may have been laxer. */
+  /** Applies the strict rules for new schemas, except in IMPORT mode: the source registry may have been less strict. */
   #validateNew(request: SchemaRequest, subject: string): void {
-    const isOff = configInScope(this.#state, subject)['validateNewSchemas'] === false
-    if (!isOff && modeInScope(this.#state, subject) !== 'IMPORT') this.#schemas.validate(request, subject, this.#state)
+    const isValidationDisabled = effectiveConfig(this.#state, subject)['validateNewSchemas'] === false
+    if (!isValidationDisabled && effectiveMode(this.#state, subject) !== 'IMPORT')
+      this.#schemas.validate(request, subject, this.#state)
   }
 
   /** The incompatibilities with the versions of a subject. Soft-deleted versions are ignored. */
@@ -96,23 +98,23 @@ export class Registration {
     versions: readonly SchemaVersion[],
     { metadata }: Pick<SchemaRequest, 'metadata'>
   ): string[] {
-    const group = configInScope(this.#state, subject)['compatibilityGroup']
+    const group = effectiveConfig(this.#state, subject)['compatibilityGroup']
     const groupOf = (owner: Pick<SchemaRequest, 'metadata'>): unknown =>
       typeof group === 'string' ? member((owner.metadata?.['properties'] ?? {}) as JsonObject, group) : undefined
-    const earlier = versions
+    const earlierVersions = versions
       .filter(version => !version.isDeleted && groupOf(version) === groupOf({ metadata }))
       .toReversed()
-      .map(version => ({ version: version.version, schema: () => this.#schemas.of(version, this.#state) }))
+      .map(version => ({ version: version.version, schema: () => this.#schemas.get(version, this.#state) }))
     const rules = rulesFor(this.#state, subject)
-    const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
+    const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlierVersions, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
   }
 
-  /** Null unless `found` has the id and version that the request specifies. */
-  #ifWanted(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
-    if (found === null || (id >= 0 && id !== found.id)) return null
-    const wanted = version === -1 ? this.#state.latest(found.subject)?.version : version
-    return wanted === 0 || wanted === found.version ? found : null
+  /** Null unless `match` has the id and version that the request specifies. */
+  #ifIdAndVersionMatch(match: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
+    if (match === null || (id >= 0 && id !== match.id)) return null
+    const requestedVersion = version === -1 ? this.#state.latest(match.subject)?.version : version
+    return requestedVersion === 0 || requestedVersion === match.version ? match : null
   }
 
   /** The same schema has the same id in all subjects of a context. */
@@ -124,9 +126,9 @@ export class Registration {
       const [owner] = this.#state.byId(context, request.id)
       return { id: request.id, isIdExplicit: true, idOwner: hasType(owner) && owner?.guid === guid ? undefined : owner }
     }
-    const known = this.#state.idOfGuid(context, guid)
-    const isKnown = known !== undefined && hasType(this.#state.byId(context, known)[0])
-    return { id: isKnown ? known : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
+    const existingId = this.#state.idOfGuid(context, guid)
+    const isKnown = existingId !== undefined && hasType(this.#state.byId(context, existingId)[0])
+    return { id: isKnown ? existingId : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
   }
 
   /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
@@ -134,27 +136,82 @@ export class Registration {
     const { schemaType, references, metadata, ruleSet, schema } = request
     const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
     const context = contextOf(subject)
-    const replaced = this.#state
+    const replacedVersions = this.#state
       .versions(subject)
-      .filter(old => old.isDeleted && old.id === id && old.version < version)
-      .filter(old => this.#state.referrers(subject, old.version).length === 0)
+      .filter(oldVersion => oldVersion.isDeleted && oldVersion.id === id && oldVersion.version < version)
+      .filter(oldVersion => this.#state.referrers(subject, oldVersion.version).length === 0)
     return [
-      ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, isThere: true } as const]),
-      ...replaced.map(tombstoneOf),
+      ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, exists: true } as const]),
+      ...replacedVersions.map(tombstoneOf),
       { kind: 'schema', subject, version, value }
     ]
   }
 }
 
-function registered({
-  id,
-  version,
-  guid,
-  schemaType,
-  references,
-  metadata,
-  ruleSet,
-  schema
-}: SchemaVersion): Registered {
+function resultForExisting(schemaVersion: SchemaVersion): RegistrationResult {
+  const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = schemaVersion
   return { id, version, guid, schemaType, references, metadata, ruleSet, schema, isNew: false, isChecked: false }
+}
+
+/**
+ * A request without a schema reuses the latest schema and changes only its metadata and rules. Throws RegistryError.
+ */
+function inheritText(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
+  const source = request.schema.trim() === '' ? state.latest(subject) : request
+  if (source === undefined) throw errors.invalidSchema('the request has no schema')
+  return { ...request, schemaType: source.schemaType, schema: source.schema, references: source.references }
+}
+
+/** Sets the `confluent:version` metadata property if the request specifies a version or already has the property. */
+function withVersionProperty(request: SchemaRequest, version: number): SchemaRequest {
+  const isNumbered = request.version !== 0 || versionIn(request.metadata) !== undefined
+  return isNumbered ? { ...request, metadata: withVersion(request.metadata, version) } : request
+}
+
+/** Records carry the id as a signed 32-bit integer. */
+const ID_MAX = 2 ** 31 - 1
+
+/** The version that a registration would store. */
+interface Proposal {
+  readonly subject: string
+  readonly mode: Mode
+  readonly id: number
+  readonly isIdExplicit: boolean
+  /** A version that has the id and a different schema. */
+  readonly idOwner: SchemaVersion | undefined
+  readonly version: number
+  readonly nextVersion: number
+  /** Runs the compatibility check, which is costly. */
+  readonly problems: () => readonly string[]
+}
+
+/** The checks that a new version must pass. The first error is returned to the client. */
+const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
+  ({ subject, mode }) => mode.startsWith('READONLY') && readOnlyError(subject),
+  ({ subject, mode, isIdExplicit }) =>
+    isIdExplicit && mode !== 'IMPORT' && errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`),
+  ({ subject, mode, isIdExplicit }) =>
+    !isIdExplicit &&
+    mode === 'IMPORT' &&
+    errors.notPermitted(`'${subject}' is in IMPORT mode, which requires an explicit id`),
+  ({ subject, problems }) => {
+    const incompatibilities = problems()
+    return incompatibilities.length > 0 && errors.incompatible(subject, incompatibilities)
+  },
+  ({ subject, mode, version, nextVersion }) =>
+    version !== nextVersion &&
+    mode !== 'IMPORT' &&
+    errors.invalidSchema(`the next version of '${subject}' is ${nextVersion}, not ${version}`),
+  ({ id }) => id > ID_MAX && errors.notPermitted(`a schema id must be at most ${ID_MAX}`),
+  ({ id, idOwner }) =>
+    idOwner !== undefined &&
+    errors.notPermitted(`id ${id} belongs to another schema, version ${idOwner.version} of '${idOwner.subject}'`)
+]
+
+/** Throws RegistryError. */
+function checkAdmission(proposal: Proposal): void {
+  for (const check of ADMISSION_CHECKS) {
+    const error = check(proposal)
+    if (error !== false) throw error
+  }
 }

@@ -1,12 +1,10 @@
 // The registry as a state machine over its topic. Every request first catches up with the log, and a write takes
 // effect only when it is read back, so that all records are applied the same way.
-
 import { errors } from '../errors.ts'
-import { decodeRecord, encodeRecord } from '../log/records.ts'
+import { decodeRecord, encodeRecord, type WritePlan } from '../log/records.ts'
 import { type SchemaLog, SchemaLogError, type StoredRecord, WriterFenced } from '../log/schema-log.ts'
 import { RegistryState } from '../state.ts'
 import { Catalogue } from './catalogue.ts'
-import type { Decision } from './decision.ts'
 import { conflictOf, type IdConflict, maxIdRecords } from './ids.ts'
 import { ParsedSchemas } from './parsed-schemas.ts'
 import { RecordCheck } from './record-check.ts'
@@ -16,7 +14,7 @@ import type { RunTask } from './tasks.ts'
 /** Called for a corrupt record, which is skipped. */
 export type OnCorrupt = (offset: number, error: Error) => void
 
-/** The most attempts of a write that is fenced by concurrent appends. */
+/** The maximum number of attempts of a write that is fenced by concurrent appends. */
 const ATTEMPTS_MAX = 10
 
 /** The state read from one incarnation of the log. */
@@ -37,7 +35,7 @@ export class Registry {
   readonly #onCorrupt: OnCorrupt
   readonly #onConflict: (conflict: IdConflict) => void
   #view = new View('')
-  #writing: Promise<unknown> = Promise.resolve()
+  #writeQueue: Promise<unknown> = Promise.resolve()
 
   constructor(log: SchemaLog, onCorrupt: OnCorrupt, onConflict: (conflict: IdConflict) => void = () => {}) {
     this.#log = log
@@ -93,25 +91,25 @@ export class Registry {
   }
 
   /**
-   * Decides on the whole log and appends only if the log still ends there, so `decide` may run more than once.
+   * Runs `decide` on the current state and appends its records. If the log has changed meanwhile, `decide` runs again.
    * Throws RegistryError.
    */
-  write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
-    const result = this.#writing.then(() => this.#write(decide))
-    this.#writing = result.catch(() => undefined)
+  write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
+    const result = this.#writeQueue.then(() => this.#write(decide))
+    this.#writeQueue = result.catch(() => undefined)
     return result
   }
 
-  async #write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
+  async #write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         await this.#log.settle?.()
         const view = await this.#catchUp()
-        const { records, answer } = decide(view.state)
-        if (records.length === 0) return answer
+        const { records, result } = decide(view.state)
+        if (records.length === 0) return result
         const batch = [...maxIdRecords(view.state, records), ...records].map(encodeRecord)
         await this.#log.append(batch, { incarnation: view.incarnation, endOffset: view.nextOffset })
-        return answer
+        return result
       } catch (error) {
         if (error instanceof WriterFenced && attempt < ATTEMPTS_MAX) continue
         if (!(error instanceof SchemaLogError)) throw error
@@ -125,17 +123,17 @@ export class Registry {
     view.nextOffset = await this.#log.read(view.nextOffset, record => this.#apply(view, record))
   }
 
-  #apply(view: View, stored: StoredRecord): void {
-    // A read that fails later must not apply this record twice.
-    view.nextOffset = stored.offset + 1
+  #apply(view: View, storedRecord: StoredRecord): void {
+    // Advance the offset now, so that the retry of a failed read does not apply this record twice.
+    view.nextOffset = storedRecord.offset + 1
     try {
-      const record = decodeRecord(stored)
+      const record = decodeRecord(storedRecord)
       if (record === null) return
-      const conflict = conflictOf(view.state, record, stored.offset)
+      const conflict = conflictOf(view.state, record, storedRecord.offset)
       if (conflict !== null) this.#onConflict(conflict)
-      view.state.apply(record, stored.timestampMs)
+      view.state.apply(record, storedRecord.timestampMs)
     } catch (error) {
-      this.#onCorrupt(stored.offset, error as Error)
+      this.#onCorrupt(storedRecord.offset, error as Error)
     }
   }
 }

@@ -1,14 +1,11 @@
 // Compatibility, modes and the other settings of subjects, contexts and the whole registry.
-
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { MODES, type Mode } from '../log/records.ts'
+import { MODES, type Mode, type WritePlan } from '../log/records.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
-import type { Json, JsonObject } from '../schema/json-text.ts'
-import { member } from '../schema/json-text.ts'
+import { type Json, type JsonObject, member } from '../schema/json-text.ts'
 import { type RegistryState, scopesOf } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import type { Decision } from './decision.ts'
 
 const DEFAULT_LEVEL: CompatibilityLevel = 'BACKWARD'
 /** The settings that are stored, in their stored order. Other keys are dropped. */
@@ -25,17 +22,17 @@ const CONFIG_KEYS = [
   'overrideRuleSet'
 ] as const
 
-const NOT_SUPPORTED = ['validateFields', 'validateRules']
+const UNSUPPORTED_SETTINGS = ['validateFields', 'validateRules']
 
 /** The effective config of a subject: each setting comes from the nearest scope that has it. */
-export function configInScope(state: RegistryState, subject: string | null): JsonObject {
+export function effectiveConfig(state: RegistryState, subject: string | null): JsonObject {
   const configs = scopesOf(subject).map(scope => state.config(scope) ?? {})
-  const found = CONFIG_KEYS.flatMap(key => {
+  const entries = CONFIG_KEYS.flatMap(key => {
     // An alias is not inherited.
     const value = (key === 'alias' ? configs.slice(0, 1) : configs).map(config => member(config, key)).find(isSet)
     return value === undefined ? [] : [[key, value] as const]
   })
-  return { compatibilityLevel: DEFAULT_LEVEL, ...Object.fromEntries(found) }
+  return { compatibilityLevel: DEFAULT_LEVEL, ...Object.fromEntries(entries) }
 }
 
 function isSet(value: Json | undefined): boolean {
@@ -51,7 +48,7 @@ export function ownConfig(state: RegistryState, subject: string | null): JsonObj
 }
 
 export function rulesFor(state: RegistryState, subject: string): CompatibilityRules {
-  const { compatibilityLevel, compatibilityPolicy } = configInScope(state, subject)
+  const { compatibilityLevel, compatibilityPolicy } = effectiveConfig(state, subject)
   return {
     level: compatibilityLevel as CompatibilityLevel,
     policy: compatibilityPolicy === 'LENIENT' ? 'LENIENT' : 'STRICT'
@@ -59,21 +56,24 @@ export function rulesFor(state: RegistryState, subject: string): CompatibilityRu
 }
 
 /** A null field unsets the setting; an absent field leaves it unchanged. */
-export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): Decision<JsonObject> {
+export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): WritePlan<JsonObject> {
   rejectIfReadOnly(state, subject)
-  const unsupported = NOT_SUPPORTED.find(key => update[key] === true)
-  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
-  const changed = { ...state.config(subject) } as Record<string, Json>
+  const unsupportedKey = UNSUPPORTED_SETTINGS.find(key => update[key] === true)
+  if (unsupportedKey !== undefined) throw new RegistryError(422, `${unsupportedKey} is not supported`)
+  const newConfig = { ...state.config(subject) } as Record<string, Json>
   for (const key of CONFIG_KEYS) {
     const value = member(update, key === 'compatibilityLevel' ? 'compatibility' : key)
-    if (value !== undefined) changed[key] = checkedSetting(key, value)
+    if (value !== undefined) newConfig[key] = checkedSetting(key, value)
   }
   const value = Object.fromEntries(
-    CONFIG_KEYS.filter(key => isSet(changed[key])).map(key => [key, changed[key] as Json])
+    CONFIG_KEYS.filter(key => isSet(newConfig[key])).map(key => [key, newConfig[key] as Json])
   )
-  const { compatibilityLevel, ...others } = value
-  const answer = { ...others, ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }) }
-  return { records: [{ kind: 'config', subject, value }], answer }
+  const { compatibilityLevel, ...otherSettings } = value
+  const result = {
+    ...otherSettings,
+    ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel })
+  }
+  return { records: [{ kind: 'config', subject, value }], result }
 }
 
 function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
@@ -106,14 +106,14 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
   }
 }
 
-export function deleteConfig(state: RegistryState, subject: string | null): Decision<JsonObject> {
-  const old = ownConfig(state, subject)
-  if (old === undefined) throw errors.subjectNotFound(subject ?? '')
+export function deleteConfig(state: RegistryState, subject: string | null): WritePlan<JsonObject> {
+  const oldConfig = ownConfig(state, subject)
+  if (oldConfig === undefined) throw errors.subjectNotFound(subject ?? '')
   rejectIfReadOnly(state, subject)
-  return { records: [{ kind: 'config', subject, value: null }], answer: old }
+  return { records: [{ kind: 'config', subject, value: null }], result: oldConfig }
 }
 
-export function modeInScope(state: RegistryState, subject: string | null): Mode {
+export function effectiveMode(state: RegistryState, subject: string | null): Mode {
   return (
     scopesOf(subject)
       .map(scope => state.mode(scope))
@@ -126,7 +126,7 @@ export function ownMode(state: RegistryState, subject: string | null): Mode | un
   return state.mode(subject) ?? (isGlobal ? 'READWRITE' : undefined)
 }
 
-export function modeNamed(value: Json | undefined): Mode | null {
+export function parseMode(value: Json | undefined): Mode | null {
   if (value === undefined || value === null) return null
   const mode = MODES.find(name => typeof value === 'string' && name === value.toUpperCase())
   // FORWARD passes registrations to another registry, which is not supported.
@@ -134,20 +134,22 @@ export function modeNamed(value: Json | undefined): Mode | null {
   return mode
 }
 
-export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): Decision<Mode | null> {
-  const old = ownMode(state, subject)
-  if (old === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
-  const isWhole = parseSubject(subject ?? '').subject === ''
-  const inner = state.withMode.filter(name => name !== subject && contextOf(name) === contextOf(subject ?? ''))
-  const scopes = [subject, ...(isRecursive && isWhole ? inner : [])]
-  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), answer: old ?? null }
+export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): WritePlan<Mode | null> {
+  const oldMode = ownMode(state, subject)
+  if (oldMode === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
+  const isContext = parseSubject(subject ?? '').subject === ''
+  const nestedScopes = state.scopesWithMode.filter(
+    name => name !== subject && contextOf(name) === contextOf(subject ?? '')
+  )
+  const scopes = [subject, ...(isRecursive && isContext ? nestedScopes : [])]
+  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), result: oldMode ?? null }
 }
 
 function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
-  if (modeInScope(state, subject).startsWith('READONLY')) throw readOnly(subject)
+  if (effectiveMode(state, subject).startsWith('READONLY')) throw readOnlyError(subject)
 }
 
-export function readOnly(subject: string | null): RegistryError {
+export function readOnlyError(subject: string | null): RegistryError {
   return errors.notPermitted(
     `${subject === null ? 'the registry' : `'${subject}'`} is read-only; change the mode with PUT /mode`
   )

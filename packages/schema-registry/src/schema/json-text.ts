@@ -16,7 +16,7 @@ const DEPTH_MAX = 200
 
 type Reviver = (key: string, value: unknown, context: { readonly source?: string }) => unknown
 
-/** Missing in the type library: text access of numbers (ES2026). */
+/** JSON source text access (ES2026), which TypeScript's library does not declare. */
 const exactJson = JSON as unknown as {
   parse(text: string, reviver: Reviver): unknown
   rawJSON(text: string): RawNumber
@@ -27,15 +27,15 @@ const exactJson = JSON as unknown as {
 export function parseJson(text: string): Json {
   checkDepth(text)
   // A reviver makes parsing several times slower, and short integers need none.
-  return /[:,[]\s*-?\d+[.eE]|\d{16}|-0|^\s*-?\d/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+  return /[:,[]\s*-?\d+[.eE]|\d{16}|-0|^\s*-?\d/.test(text) ? parsePreservingDigits(text) : (JSON.parse(text) as Json)
 }
 
 /** Keeps the value of each number, but not its spelling. Faster than `parseJson`. */
 export function parseJsonValue(text: string): Json {
-  return /\d[\d.]{15}|\d[eE][+-]?\d{3}/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+  return /\d[\d.]{15}|\d[eE][+-]?\d{3}/.test(text) ? parsePreservingDigits(text) : (JSON.parse(text) as Json)
 }
 
-function withDigits(text: string): Json {
+function parsePreservingDigits(text: string): Json {
   return exactJson.parse(text, (_key, value, { source }) =>
     typeof value === 'number' && source !== undefined && String(value) !== source ? exactJson.rawJSON(source) : value
   ) as Json
@@ -60,7 +60,7 @@ export function writeJson(value: Json): string {
   return JSON.stringify(value)
 }
 
-/** With fractions as Java prints them: 1.50 is `1.5`, and 1e10 `1.0E10`. */
+/** Serializes JSON with fractions as Java prints them: 1.50 is `1.5`, and 1e10 `1.0E10`. */
 export function writeJavaJson(value: Json): string {
   return JSON.stringify(value, (_key, item: Json) =>
     isRaw(item) && /[.eE]/.test(item.rawJSON) ? exactJson.rawJSON(javaDouble(Number(item.rawJSON))) : item
@@ -68,8 +68,9 @@ export function writeJavaJson(value: Json): string {
 }
 
 function javaDouble(value: number): string {
-  const size = Math.abs(value)
-  if (size === 0 || (size >= 1e-3 && size < 1e7)) return Number.isInteger(value) ? `${value}.0` : String(value)
+  const magnitude = Math.abs(value)
+  if (magnitude === 0 || (magnitude >= 1e-3 && magnitude < 1e7))
+    return Number.isInteger(value) ? `${value}.0` : String(value)
   const [digits = '', exponent = ''] = value.toExponential().split('e')
   return `${digits.includes('.') ? digits : `${digits}.0`}E${Number(exponent)}`
 }
@@ -111,10 +112,16 @@ export function sortKeys(value: Json): Json {
 }
 
 /** A text that is equal for equal values: `1.0` is 1, and key order is ignored. */
-export function comparable(value: Json): string {
+export function canonicalJson(value: Json): string {
   return JSON.stringify(sortKeys(value), (_key, item: Json) => (isRaw(item) ? Number(item.rawJSON) : item))
 }
 
 function isRaw(value: Json): value is RawNumber {
   return exactJson.isRawJSON(value)
+}
+
+/** Null if the property is absent or is not a string. */
+export function stringMember(object: JsonObject, key: string): string | null {
+  const value = member(object, key)
+  return typeof value === 'string' ? value : null
 }

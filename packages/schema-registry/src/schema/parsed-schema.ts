@@ -1,5 +1,5 @@
-// The interface that every schema format implements.
-import type { Finding } from './finding.ts'
+// The interface that every schema format implements, and the findings that its compatibility check returns.
+import { type Json, parseJson } from './json-text.ts'
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 
@@ -12,7 +12,7 @@ export interface ParsedSchema {
   readonly canonical: string
   /** The canonical text without insignificant differences, such as the order of properties. */
   normalized(): string
-  /** Equal for two spellings of one schema whose normalized texts may differ. Never stored. */
+  /** A comparison key that is equal for equivalent schemas, even if their normalized texts differ. Never stored. */
   identity?(): string
   /** The canonical text without the differences between the registries and releases that may have stored it. */
   portable?(): string
@@ -22,9 +22,9 @@ export interface ParsedSchema {
   findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[]
   /**
    * Throws PayloadProblem if the payload, without the schema id, is not valid for this schema.
-   * With `isBrief` it may throw TooCostly instead of blocking the event loop.
+   * With `isOnEventLoop` it may throw TooCostly instead of blocking the event loop.
    */
-  checkPayload(bytes: Uint8Array, isBrief?: boolean): void
+  checkPayload(bytes: Uint8Array, isOnEventLoop?: boolean): void
   /** The payload as JSON for display; absent if the format has no such decoder. Throws PayloadProblem. */
   jsonOf?(bytes: Uint8Array): string
 }
@@ -44,4 +44,45 @@ export interface SchemaFormat {
 /** An error in a schema. The message is shown to its author. */
 export class SchemaInvalid extends Error {
   override readonly name = 'SchemaInvalid'
+}
+
+/** One incompatibility between a reader schema and a writer schema. */
+export interface Finding {
+  /** The error code of the broken rule. The codes are those of Confluent's registry, because programs match on them. */
+  readonly rule: string
+  /** A JSON pointer into the schema. */
+  readonly path: string
+  /** A description. `reader` and `writer` are the labels of the two schemas: 'new' and 'old', in either order. */
+  readonly describe: (reader: string, writer: string) => string
+}
+
+/** The maximum number of findings for one pair of schemas. */
+export const FINDINGS_MAX = 100
+
+/** The maximum number of names that a description lists. */
+const LISTED_NAMES_MAX = 20
+
+export function listText<T>(items: readonly T[], nameOf: (item: T) => string = String): string {
+  const names = items.slice(0, LISTED_NAMES_MAX).map(nameOf).join(', ')
+  return items.length > LISTED_NAMES_MAX ? `${names} and ${items.length - LISTED_NAMES_MAX} more` : names
+}
+
+export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {
+  return `{errorType:"${rule}", path:"${path}", description:"${describe(reader, writer)}"}`
+}
+
+/** Throws SchemaInvalid. */
+export function parseSchemaJson(text: string): Json {
+  try {
+    return parseJson(text)
+  } catch (error) {
+    throw new SchemaInvalid(`not valid JSON: ${(error as Error).message}`)
+  }
+}
+
+/** A schema with the texts of its references. */
+export interface SchemaSource {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: ReferencedTexts
 }

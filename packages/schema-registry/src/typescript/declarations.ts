@@ -1,17 +1,17 @@
 // Named TypeScript types, each declared once, in the order in which they are needed.
 
-const WORD = /^[A-Za-z_$][\w$]*$/
+const IDENTIFIER = /^[A-Za-z_$][\w$]*$/
 
 export class Declarations {
   readonly #texts = new Map<string, string>()
   readonly #names = new Map<object, string>()
-  readonly #open = new Set<object>()
+  readonly #inProgressTypes = new Set<object>()
 
   /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
-  of(owner: object, wanted: string, write: (name: string) => string): string {
-    const known = this.#names.get(owner)
-    if (known !== undefined) return known
-    const name = this.#free(pascalCase(wanted))
+  declare(owner: object, preferredName: string, write: (name: string) => string): string {
+    const existingName = this.#names.get(owner)
+    if (existingName !== undefined) return existingName
+    const name = this.#unusedName(pascalCase(preferredName))
     this.#names.set(owner, name)
     this.#texts.set(name, '')
     this.#texts.set(name, write(name))
@@ -24,10 +24,10 @@ export class Declarations {
 
   /** For anonymous types: a recursive reference becomes `unknown`. */
   within(owner: object, write: () => string): string {
-    if (this.#open.has(owner)) return 'unknown'
-    this.#open.add(owner)
+    if (this.#inProgressTypes.has(owner)) return 'unknown'
+    this.#inProgressTypes.add(owner)
     const text = write()
-    this.#open.delete(owner)
+    this.#inProgressTypes.delete(owner)
     return text
   }
 
@@ -35,10 +35,10 @@ export class Declarations {
     return [...this.#texts.values()].join('\n')
   }
 
-  #free(name: string): string {
-    let free = name
-    for (let number = 2; this.#texts.has(free); number++) free = `${name}${number}`
-    return free
+  #unusedName(name: string): string {
+    let candidate = name
+    for (let suffix = 2; this.#texts.has(candidate); suffix++) candidate = `${name}${suffix}`
+    return candidate
   }
 }
 
@@ -49,7 +49,7 @@ function pascalCase(text: string): string {
 }
 
 export function propertyName(name: string): string {
-  return WORD.test(name) ? name : JSON.stringify(name)
+  return IDENTIFIER.test(name) ? name : JSON.stringify(name)
 }
 
 /** The doc comment of a declaration or a property. */

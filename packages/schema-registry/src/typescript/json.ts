@@ -1,11 +1,10 @@
 // A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
-
-import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../schema/json/node.ts'
-import { isObject, type Json, type JsonObject, member, writeJson } from '../schema/json-text.ts'
+import type { CombinedNode, ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../schema/json/node.ts'
+import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
-export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declarations): string {
-  const inner = (part: JsonNode): string => jsonTypeScript(part, wanted, declared)
+export function jsonTypeScript(node: JsonNode, preferredName: string, declarations: Declarations): string {
+  const typeOfPart = (part: JsonNode): string => jsonTypeScript(part, preferredName, declarations)
   switch (node.kind) {
     case 'anything':
     case 'not':
@@ -21,67 +20,62 @@ export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declara
     case 'values':
       return union(node.values.map(literal))
     case 'combined':
-      return declared.within(node, () => combinedType(node, inner))
+      return declarations.within(node, () => combinedType(node, typeOfPart))
     case 'object':
-      return objectType(node, wanted, declared)
+      return objectType(node, preferredName, declarations)
     case 'array':
-      return declared.within(node, () => arrayType(node, wanted, declared))
+      return declarations.within(node, () => arrayType(node, preferredName, declarations))
   }
 }
 
-function combinedType({ how, parts: lazy }: Combined, inner: (part: JsonNode) => string): string {
-  const parts = lazy.map(part => part())
-  if (how !== 'allOf') return union(parts.map(inner))
+function combinedType({ how, parts: lazyParts }: CombinedNode, typeOfPart: (part: JsonNode) => string): string {
+  const parts = lazyParts.map(part => part())
+  if (how !== 'allOf') return union(parts.map(typeOfPart))
   // Literal values are more precise than their type.
   const values = parts.find(({ kind }) => kind === 'values')
-  const types = new Set((values === undefined ? parts : [values]).map(inner))
+  const types = new Set((values === undefined ? parts : [values]).map(typeOfPart))
   types.delete('unknown')
-  const [only = 'unknown', ...others] = types
-  return others.length === 0 ? only : [...types].map(operand).join(' & ')
+  const [firstType = 'unknown', ...otherTypes] = types
+  return otherTypes.length === 0 ? firstType : [...types].map(operand).join(' & ')
 }
 
 function literal(value: Json): string {
   return value !== null && typeof value === 'object' ? 'unknown' : writeJson(value)
 }
 
-function objectType(node: JsonObjectNode, wanted: string, declared: Declarations): string {
-  const rest = (): string | null => restType(node.additional, `${wanted} value`, declared)
-  if (node.properties.size === 0) return declared.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
-  const title = textOf(node.keywords, 'title') ?? wanted
-  return declared.of(node.keywords, title, name => {
+function objectType(node: JsonObjectNode, preferredName: string, declarations: Declarations): string {
+  const rest = (): string | null => restType(node.additional, `${preferredName} value`, declarations)
+  if (node.properties.size === 0) return declarations.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
+  const title = stringMember(node.keywords, 'title') ?? preferredName
+  return declarations.declare(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
-      const type = jsonTypeScript(schema(), `${name} ${property}`, declared)
-      const mark = node.required.has(property) ? '' : '?'
-      return `${comment(descriptionOf(node, property), '  ')}  ${propertyName(property)}${mark}: ${type}\n`
+      const type = jsonTypeScript(schema(), `${name} ${property}`, declarations)
+      const optionalMark = node.required.has(property) ? '' : '?'
+      return `${comment(descriptionOf(node, property), '  ')}  ${propertyName(property)}${optionalMark}: ${type}\n`
     })
-    const open = node.additional === 'closed' ? '' : '  [name: string]: unknown\n'
-    const doc = comment(textOf(node.keywords, 'description'))
-    return `${doc}export interface ${name} {\n${properties.join('')}${open}}\n`
+    const indexSignature = node.additional === 'closed' ? '' : '  [name: string]: unknown\n'
+    const doc = comment(stringMember(node.keywords, 'description'))
+    return `${doc}export interface ${name} {\n${properties.join('')}${indexSignature}}\n`
   })
 }
 
 function descriptionOf({ keywords }: JsonObjectNode, property: string): string | null {
   const properties = member(keywords, 'properties')
   const schema = isObject(properties) ? member(properties, property) : undefined
-  return isObject(schema) ? textOf(schema, 'description') : null
+  return isObject(schema) ? stringMember(schema, 'description') : null
 }
 
-function arrayType(node: JsonArrayNode, wanted: string, declared: Declarations): string {
-  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${wanted} item`, declared)
+function arrayType(node: JsonArrayNode, preferredName: string, declarations: Declarations): string {
+  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${preferredName} item`, declarations)
   if (node.all !== null) return `${operand(item(node.all()))}[]`
-  const rest = restType(node.additional, `${wanted} item`, declared)
+  const rest = restType(node.additional, `${preferredName} item`, declarations)
   if (node.first.length === 0) return rest === null ? '[]' : `${operand(rest)}[]`
-  const first = node.first.map(schema => `${operand(item(schema()))}?`)
-  return `[${[...first, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
+  const tupleItems = node.first.map(schema => `${operand(item(schema()))}?`)
+  return `[${[...tupleItems, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
 }
 
 /** Null if additional properties are forbidden. */
-function restType(rest: Rest, wanted: string, declared: Declarations): string | null {
+function restType(rest: ContentModel, preferredName: string, declarations: Declarations): string | null {
   if (rest === 'closed') return null
-  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), wanted, declared)
-}
-
-function textOf(schema: JsonObject, keyword: string): string | null {
-  const text = member(schema, keyword)
-  return typeof text === 'string' ? text : null
+  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declarations)
 }

@@ -1,42 +1,46 @@
-// Decides which batches and records compaction keeps, by Kafka's rules.
+// Decides which batches and records compaction keeps, by Kafka's rules, and counts them.
 import { skippedMs, type TimeSkips } from '@streambus/base'
 import { DELETE_HORIZON_BIT, HEADER_BYTES, readBaseTimestamp, readRecordCount } from '@streambus/protocol/records'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
 import type { KeyMap } from './key-map.ts'
-import { RecordWalk } from './record-walk.ts'
-import type { CompactionStats } from './stats.ts'
-import type { TransactionWalk } from './transactions.ts'
+import { RecordIterator } from './record-iterator.ts'
+import type { TransactionTracker } from './transactions.ts'
 
-/** What the log knows of an active producer; its last batch has to stay, or its next sequence would look wrong. */
+/** The last write of an active producer. Compaction keeps that batch, because sequence validation depends on it. */
 export interface LastRecord {
   readonly producerId: number
   readonly producerEpoch: number
-  /** −1: it has written nothing in its epoch, which a marker has begun. */
+  /** The last offset of the producer's data, or −1 if a marker began its epoch and no data has followed. */
   readonly lastDataOffset: number
 }
 
 export interface FilterRules {
   readonly map: KeyMap
-  /** The map knows the keys below. */
+  /** The key map covers the offsets below this one. */
   readonly endOffset: number
-  /** The last batch before it stays, so that the log's end can be read from its batches. */
+  /** The end of the cleanable range. Its last batch is kept, so that the end offset can be read from the batches. */
   readonly upToOffset: number
   readonly nowMs: number
   readonly skips?: TimeSkips
   readonly deleteRetentionMs: number
-  /** Tombstones and markers from here on stay, however old they are, and get no delete horizon. */
+  /** Tombstones and markers at or above this offset are kept, however old they are, and get no delete horizon. */
   readonly purgeLimit: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
-  readonly transactions: TransactionWalk
+  readonly transactions: TransactionTracker
   readonly stats: CompactionStats
 }
 
-/** `drop` it, `copy` its bytes, leave its header only (`empty`), or `rebuild` it from the records that are kept. */
-export type Verdict = 'drop' | 'copy' | 'empty' | 'rebuild'
+/**
+ * What happens to a batch: it is dropped, copied, reduced to its header (`empty`), or rebuilt from the kept records.
+ */
+export type BatchAction = 'drop' | 'copy' | 'empty' | 'rebuild'
 
-/** `horizonMs` −1: none. A horizon was set `delete.retention.ms` before it, and the skips since then count. */
+/**
+ * Whether a delete horizon (−1 if none) has passed. Time that a test has skipped counts from when the horizon was set,
+ * which is `delete.retention.ms` before it.
+ */
 export function hasHorizonPassed(
   horizonMs: number,
   { nowMs, skips, deleteRetentionMs }: Pick<FilterRules, 'nowMs' | 'skips' | 'deleteRetentionMs'>
@@ -44,19 +48,19 @@ export function hasHorizonPassed(
   return horizonMs >= 0 && horizonMs <= nowMs + skippedMs(skips, horizonMs - deleteRetentionMs)
 }
 
-/** Decides batch by batch, record by record what stays, in the order of the log. The rules are Kafka's. */
+/** Decides which batches and records are kept, by Kafka's rules. It must see the batches in offset order. */
 export class BatchFilter {
-  /** The records of the batch of the last verdict. */
-  readonly walk = new RecordWalk()
-  /** 1 for each record that is kept; the first `recordCount` are meant. */
-  keeps = new Uint8Array(1024)
+  /** The records of the batch last passed to `decide`. */
+  readonly record = new RecordIterator()
+  /** Holds 1 for each kept record. Only the first `recordCount` elements are valid. */
+  retainFlags = new Uint8Array(1024)
   recordCount = 0
-  keptCount = 0
+  retainedCount = 0
   /** Largest timestamp of the kept records of a batch with CreateTime. */
   maxTimestamp = -1
-  /** Delete horizon that the batch is to get now; −1: none. */
+  /** The delete horizon to set on the batch, or −1 if none. */
   newHorizonMs = -1
-  /** One past the last tombstone or marker that has expired and was removed so far; 0: none was. */
+  /** One past the last tombstone or marker that has expired and was removed so far, or 0 if there is none. */
   purgedOffset = 0
   readonly #rules: FilterRules
   #hasTombstone = false
@@ -75,82 +79,82 @@ export class BatchFilter {
   }
 
   /** Throws LogCorrupt. */
-  judge(reader: BatchReader): Verdict {
+  decide(reader: BatchReader): BatchAction {
     const { batch, bytes, at } = reader
     const { nowMs, stats, transactions } = this.#rules
     this.recordCount = readRecordCount(bytes, at)
     const horizonMs = (batch.attributes & DELETE_HORIZON_BIT) === 0 ? -1 : readBaseTimestamp(bytes, at)
     const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
-    // The walk has to see every transactional batch.
-    const isPointless = isControl
-      ? transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
+    // The transaction tracker must see every transactional batch.
+    const isDiscardable = isControl
+      ? transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
     stats.recordsRead += this.recordCount
-    if (isPointless && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
+    if (isDiscardable && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
       if (isControl) stats.markersDropped += this.recordCount
       else stats.abortedDropped += this.recordCount
-      return this.#emptied(reader)
+      return this.#actionWhenEmpty(reader)
     }
     this.#select(reader, isExpired)
-    stats.recordsKept += this.keptCount
-    if (this.keptCount === 0) return this.#emptied(reader)
-    const isAwaited = this.#hasTombstone || (isPointless && isControl)
-    // Kafka starts the clock of tombstones that no round has reached yet, too; here a round's end is the start for all.
-    const lacksHorizon = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
-    // A replica that copied an expired horizon would remove a value and its tombstone in one round, and a consumer
-    // that had just read the value would keep it.
+    stats.recordsKept += this.retainedCount
+    if (this.retainedCount === 0) return this.#actionWhenEmpty(reader)
+    const needsHorizon = this.#hasTombstone || (isDiscardable && isControl)
+    // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
+    const lacksHorizon = this.#isPurging && needsHorizon && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
+    // Set no delete horizon at or above the purge limit. A lagging replica could fetch an expired horizon and remove a
+    // value and its tombstone in one round, so a consumer that had just read the value would miss the deletion.
     const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
-    const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
-    if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
-      stats.nextHorizonMs = keptUntilMs
-    return this.keptCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
+    const retainUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
+    if (retainUntilMs >= 0 && (stats.nextHorizonMs < 0 || retainUntilMs < stats.nextHorizonMs))
+      stats.nextHorizonMs = retainUntilMs
+    return this.retainedCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
   }
 
-  #emptied({ batch }: BatchReader): Verdict {
-    if (!this.#staysWhenEmpty(batch)) return 'drop'
+  #actionWhenEmpty({ batch }: BatchReader): BatchAction {
+    if (!this.#isRetainedWhenEmpty(batch)) return 'drop'
     return this.recordCount === 0 ? 'copy' : 'empty'
   }
 
-  #staysWhenEmpty(batch: StoredBatch): boolean {
+  #isRetainedWhenEmpty(batch: StoredBatch): boolean {
     if (batch.lastOffset + 1 === this.#rules.upToOffset) return true
-    const last = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
-    if (last === undefined) return false
-    if (last.lastDataOffset >= 0) return batch.lastOffset === last.lastDataOffset
-    // The marker that brought the epoch keeps fencing older ones.
-    return batch.isControl && batch.producerEpoch === last.producerEpoch
+    const lastRecord = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
+    if (lastRecord === undefined) return false
+    if (lastRecord.lastDataOffset >= 0) return batch.lastOffset === lastRecord.lastDataOffset
+    // Keep the marker that began the producer's epoch, because it fences older epochs.
+    return batch.isControl && batch.producerEpoch === lastRecord.producerEpoch
   }
 
   #select(reader: BatchReader, isExpired: boolean): void {
     const { batch, bytes, at } = reader
-    const { walk } = this
-    walk.begin(reader, this.recordCount)
-    if (this.keeps.length < this.recordCount) this.keeps = new Uint8Array(this.recordCount * 2)
+    const { record } = this
+    record.begin(reader, this.recordCount)
+    if (this.retainFlags.length < this.recordCount) this.retainFlags = new Uint8Array(this.recordCount * 2)
     const baseTimestamp = readBaseTimestamp(bytes, at)
-    this.keptCount = 0
+    this.retainedCount = 0
     this.maxTimestamp = -1
     this.#hasTombstone = false
-    for (let i = 0; walk.next(); i++) {
-      const isKept = batch.isControl || this.#isKept(batch.baseOffset + walk.offsetDelta, isExpired)
-      this.keeps[i] = isKept ? 1 : 0
-      if (!isKept) continue
-      this.keptCount++
-      if (walk.valueBytes < 0) this.#hasTombstone = true
-      this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + walk.timestampDelta)
+    for (let i = 0; record.next(); i++) {
+      const isRetained = batch.isControl || this.#isRetained(batch.baseOffset + record.offsetDelta, isExpired)
+      this.retainFlags[i] = isRetained ? 1 : 0
+      if (!isRetained) continue
+      this.retainedCount++
+      if (record.valueBytes < 0) this.#hasTombstone = true
+      this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + record.timestampDelta)
     }
   }
 
-  #isKept(offset: number, isExpired: boolean): boolean {
+  #isRetained(offset: number, isExpired: boolean): boolean {
     const { map, endOffset, stats } = this.#rules
     if (offset >= endOffset) return true
-    const { walk } = this
-    if (walk.keyBytes < 0) {
+    const { record } = this
+    if (record.keyBytes < 0) {
       stats.keylessDropped++
       return false
     }
-    if (offset < map.get(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes)) return false
-    if (walk.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
+    if (offset < map.get(record.records, record.keyAt, record.keyAt + record.keyBytes)) return false
+    if (record.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
     stats.tombstonesDropped++
     return false
   }
@@ -160,5 +164,49 @@ export class BatchFilter {
     if (!this.#isPurging || offset >= this.#rules.purgeLimit) return false
     this.purgedOffset = offset + 1
     return true
+  }
+}
+
+/** The statistics of one compaction round. They are plain data, because they are sent between threads. */
+export interface CompactionStats {
+  /** The bytes read to build the key map. */
+  mapBytesRead: number
+  keys: number
+  /** The key map was full before the end: the round ended early, and another one is due. */
+  isMapFull: boolean
+  /** The bytes read while rewriting segments. */
+  bytesRead: number
+  bytesWritten: number
+  /** The number of segments left uncompacted for lack of disk space. The record counts include their records. */
+  segmentsSkipped: number
+  recordsRead: number
+  recordsKept: number
+  /** Dropped records that had no key, and so could never be superseded. */
+  keylessDropped: number
+  tombstonesDropped: number
+  abortedDropped: number
+  /** The number of commit and abort markers removed. */
+  markersDropped: number
+  /** The earliest delete horizon of the tombstones and markers that were kept, or −1 if there is none. */
+  nextHorizonMs: number
+  durationMs: number
+}
+
+export function newStats(): CompactionStats {
+  return {
+    mapBytesRead: 0,
+    keys: 0,
+    isMapFull: false,
+    bytesRead: 0,
+    bytesWritten: 0,
+    segmentsSkipped: 0,
+    recordsRead: 0,
+    recordsKept: 0,
+    keylessDropped: 0,
+    tombstonesDropped: 0,
+    abortedDropped: 0,
+    markersDropped: 0,
+    nextHorizonMs: -1,
+    durationMs: 0
   }
 }

@@ -1,25 +1,44 @@
-// Reads whole batches from segment files for compaction, and checks the checksum of each.
+// Reads and verifies batches for compaction, with the hooks that throttle or cancel its I/O.
 import type { DiskFile } from '@streambus/base'
 import { computeCrc, HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
-import { account, type CompactionHooks } from './hooks.ts'
+
+/** Callbacks that throttle or cancel a compaction round. The cleaner thread calls them between chunks. */
+export interface CompactionHooks {
+  /** Reports bytes read or written. May block to enforce log.cleaner.io.max.bytes.per.second. */
+  throttle(bytes: number): void
+  /** Returning true cancels the round, which then deletes its unfinished files. */
+  shouldStop(): boolean
+}
+
+export const NO_HOOKS: CompactionHooks = { throttle() {}, shouldStop: () => false }
+
+/** Thrown between two chunks when `shouldStop` returns true; `compactLog` catches it. */
+export class CompactionStopped extends Error {
+  override readonly name = 'CompactionStopped'
+}
+
+export function throttleOrStop(hooks: CompactionHooks, bytes: number): void {
+  if (hooks.shouldStop()) throw new CompactionStopped('the compaction round was cancelled')
+  hooks.throttle(bytes)
+}
 
 export interface BatchReaderOptions {
-  /** Size of one read; a larger batch gets a buffer of its own for as long as it is looked at. */
+  /** The size of one read. A larger batch gets a temporary buffer of its own. */
   readonly chunkBytes: number
-  /** No batch can be larger; a length field that says more is damage. */
+  /** The maximum batch size. A larger length field is corrupt. */
   readonly batchBytesMax: number
   readonly hooks: CompactionHooks
 }
 
 /**
- * Whole batches of segment files one after the other, each with a valid CRC: what is rewritten gets a new CRC, so
- * damage must not get that far. Batches are views into buffers that the next call overwrites.
+ * Iterates over the batches of segment files and verifies each CRC, because rewriting a batch would give corrupt data a
+ * valid one. A batch is a view of a buffer that the next call overwrites.
  */
 export class BatchReader {
   readonly batch = new StoredBatch()
-  /** The current batch is `bytes` from `at` on, `batch.sizeBytes` long. */
+  /** The buffer that holds the current batch, which starts at `at` and has `batch.sizeBytes` bytes. */
   bytes: Buffer
   at = 0
   /** Where the current batch begins in the file. */
@@ -28,8 +47,8 @@ export class BatchReader {
   readonly #options: BatchReaderOptions
   readonly #chunk: Buffer
   #file: DiskFile | null = null
-  #until = 0
-  #next = 0
+  #endPosition = 0
+  #nextPosition = 0
   #chunkStart = 0
   #chunkBytes = 0
 
@@ -39,33 +58,36 @@ export class BatchReader {
     this.bytes = this.#chunk
   }
 
-  /** Goes on with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
+  /** Continues with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
   begin(file: DiskFile, sizeBytes: number): void {
     this.#file = file
-    this.#until = sizeBytes
-    this.#next = 0
+    this.#endPosition = sizeBytes
+    this.#nextPosition = 0
     this.#chunkStart = 0
     this.#chunkBytes = 0
   }
 
-  /** False at the end of the file. Throws LogCorrupt, DiskError, CompactionStopped. */
+  /**
+   * Advances to the next batch. Returns false at the end of the file. Throws LogCorrupt, DiskError, CompactionStopped.
+   */
   next(): boolean {
-    this.position = this.#next
-    const left = this.#until - this.position
-    if (left === 0) return false
-    if (left < HEADER_BYTES) throw this.corrupt('the bytes are not a whole record batch')
-    if (this.position + HEADER_BYTES > this.#chunkStart + this.#chunkBytes) this.#fill()
+    this.position = this.#nextPosition
+    const remainingBytes = this.#endPosition - this.position
+    if (remainingBytes === 0) return false
+    if (remainingBytes < HEADER_BYTES) throw this.corrupt('the bytes are not a whole record batch')
+    if (this.position + HEADER_BYTES > this.#chunkStart + this.#chunkBytes) this.#fillChunk()
     this.bytes = this.#chunk
     this.at = this.position - this.#chunkStart
     this.batch.read(this.bytes, this.at)
     const { sizeBytes } = this.batch
-    if (!this.batch.isPlausible || sizeBytes > left) throw this.corrupt('the bytes are not a whole record batch')
+    if (!this.batch.isPlausible || sizeBytes > remainingBytes)
+      throw this.corrupt('the bytes are not a whole record batch')
     if (sizeBytes > this.#options.batchBytesMax) throw this.corrupt(`a batch cannot have ${sizeBytes} bytes`)
-    if (this.position + sizeBytes > this.#chunkStart + this.#chunkBytes) this.#loadWhole(sizeBytes)
+    if (this.position + sizeBytes > this.#chunkStart + this.#chunkBytes) this.#loadBatch(sizeBytes)
     if (computeCrc(this.bytes, this.at, this.at + sizeBytes) !== this.batch.crc) {
       throw this.corrupt('the CRC of the batch is wrong')
     }
-    this.#next = this.position + sizeBytes
+    this.#nextPosition = this.position + sizeBytes
     return true
   }
 
@@ -73,22 +95,22 @@ export class BatchReader {
     return new LogCorrupt({ path: this.#file?.path ?? '', position: this.position, reason, quarantined: null })
   }
 
-  #loadWhole(sizeBytes: number): void {
+  #loadBatch(sizeBytes: number): void {
     this.at = 0
-    if (sizeBytes <= this.#chunk.length) return this.#fill()
+    if (sizeBytes <= this.#chunk.length) return this.#fillChunk()
     this.bytes = Buffer.allocUnsafe(sizeBytes)
     this.#read(this.bytes)
   }
 
-  /** Makes the chunk begin at `position`. */
-  #fill(): void {
+  /** Refills the read buffer from the file, starting at `position`. */
+  #fillChunk(): void {
     this.#chunkStart = this.position
-    this.#chunkBytes = Math.min(this.#chunk.length, this.#until - this.position)
+    this.#chunkBytes = Math.min(this.#chunk.length, this.#endPosition - this.position)
     this.#read(this.#chunk.subarray(0, this.#chunkBytes))
   }
 
   #read(target: Buffer): void {
-    account(this.#options.hooks, target.length)
+    throttleOrStop(this.#options.hooks, target.length)
     const count = (this.#file as DiskFile).read(target, this.position)
     if (count !== target.length) throw this.corrupt(`the file ends ${target.length - count} bytes too early`)
     this.bytesRead += count

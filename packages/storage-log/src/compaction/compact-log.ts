@@ -1,28 +1,28 @@
-// Runs one round of compaction on one log, from plain input to plain results, so that it fits a worker thread.
+// Runs one compaction round on one log. Its input and result are serializable, so it can run in a worker thread.
 import { assert, type Clock, type Disk, type TimeSkips } from '@streambus/base'
-import { BatchFilter, type LastRecord } from './batch-filter.ts'
-import { BatchReader } from './batch-reader.ts'
-import { buildKeyMap } from './build-map.ts'
-import { type CompactionHooks, CompactionStopped, NO_HOOKS } from './hooks.ts'
+import { HEADER_BYTES, readRecordCount } from '@streambus/protocol/records'
+import { logFileName } from '../file-names.ts'
+import { readMarker } from '../producer/producer-replay.ts'
+import { BatchFilter, type CompactionStats, type LastRecord, newStats } from './batch-filter.ts'
+import { BatchReader, type CompactionHooks, CompactionStopped, NO_HOOKS } from './batch-reader.ts'
 import type { HashSeed } from './key-hash.ts'
 import { KeyMap } from './key-map.ts'
-import { type CompactionConfig, groupSegments, type SegmentFacts } from './plan.ts'
+import { type CompactionConfig, groupSegments, type SegmentMetadata } from './plan.ts'
+import { RecordIterator } from './record-iterator.ts'
 import { type CleanedGroup, rewriteGroup } from './rewrite.ts'
-import { SpaceBudget } from './space-budget.ts'
-import { type CompactionStats, newStats } from './stats.ts'
 import { dropCleaned } from './swap.ts'
-import { type AbortedRange, findAborted, TransactionWalk } from './transactions.ts'
+import { type AbortedRange, findAborted, TransactionTracker } from './transactions.ts'
 
 /** One cleaning round of one log. Plain data, so that it can be handed to a worker thread. */
 export interface CompactionInput {
   /** The partition's own directory. */
   readonly directory: string
   /** All segments, ascending; the last one is active. */
-  readonly segments: readonly SegmentFacts[]
-  /** From the plan. */
+  readonly segments: readonly SegmentMetadata[]
+  /** The dirty range to compact, from `planCompaction`. */
   readonly firstDirtyOffset: number
   readonly upToOffset: number
-  /** min(high watermark, durable end): a marker below cannot be taken back. */
+  /** The lower of the high watermark and the durable end offset. Markers below it cannot be truncated. */
   readonly decidedOffset: number
   readonly config: Pick<
     CompactionConfig,
@@ -30,24 +30,30 @@ export interface CompactionInput {
   >
   readonly nowMs: number
   readonly skips?: TimeSkips
-  /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
+  /**
+   * Tombstones and markers from this offset on are kept, because another replica may still need them. Default: no
+   * limit.
+   */
   readonly purgeLimit?: number
-  /** Disk space for the round, which then merges no segments and skips those that do not fit. Default: no limit. */
+  /** The disk space that the round may use. If set, segments are not merged, and those that do not fit are skipped. */
   readonly spareBytes?: number | undefined
-  /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
+  /** The key map's size [log.cleaner.dedupe.buffer.size / log.cleaner.threads]: 24 bytes per key, load factor 0.9. */
   readonly keyMapBytes: number
-  /** From a source of chance, new for every round. */
+  /** A random seed, which must be new for every round. */
   readonly hashSeed: HashSeed
   /** Size of one read and of one write [half of log.cleaner.io.buffer.size / log.cleaner.threads]. Default 512 KiB. */
   readonly ioBytes?: number
-  /** The producers of the log at this moment: see `lastRecordsOf`. */
+  /** The last write of each active producer; see `lastRecordsOf`. */
   readonly lastRecords: readonly LastRecord[]
 }
 
 export interface CompactionResult {
-  /** `stopped`: `shouldStop` said so. What `onGroup` took may be swapped in all the same, all other files are gone. */
+  /**
+   * `stopped` means that `shouldStop` cancelled the round. Groups passed to `onGroup` may still be swapped in; all
+   * other cleaned files are deleted.
+   */
   readonly outcome: 'done' | 'stopped'
-  /** To be swapped in, in this order, by `swapIn`. Groups that `onGroup` took are not in here. */
+  /** The cleaned segments to pass to `swapIn`, in order. Excludes those passed to `onGroup`. */
   readonly groups: readonly CleanedGroup[]
   /** The new first dirty offset, once all groups are swapped in. */
   readonly endOffset: number
@@ -59,13 +65,13 @@ export interface CompactionHost {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly hooks?: CompactionHooks
   /**
-   * Takes each group as soon as it is durable, so that the disk holds one group twice and not the whole log. They have
-   * to be swapped in in this order; the round does not wait for it.
+   * Receives each cleaned segment as soon as it is durable, so that compaction needs extra space for one group instead
+   * of the whole log. The caller must swap them in in order. The round does not wait for that.
    */
   readonly onGroup?: (group: CleanedGroup) => void
 }
 
-/** The first dirty batch has more new keys than the map has room; nothing was changed. */
+/** The first dirty batch has more distinct keys than the key map can hold. The log is unchanged. */
 export class KeyMapTooSmall extends Error {
   override readonly name = 'KeyMapTooSmall'
 
@@ -78,23 +84,23 @@ export class KeyMapTooSmall extends Error {
 }
 
 const IO_BYTES_DEFAULT = 512 * 1024
-/** No request is larger, so no batch is, whatever max.message.bytes was when it came. */
+/** The maximum request size, which limits a batch regardless of max.message.bytes at the time of its append. */
 const BATCH_BYTES_MAX = 100 * 1024 * 1024
 
 /**
  * One cleaning round, synchronous: reads the log up to `upToOffset`, leaves cleaned segments beside the old ones and
  * changes nothing else. Memory: the key map, two I/O buffers, one batch decompressed (64 MiB at most) and rebuilt, and
- * 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a damaged batch is never rewritten), DiskError;
+ * 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a corrupt batch is never rewritten), DiskError;
  * then all files that `onGroup` did not take are gone.
  */
 export function compactLog(input: CompactionInput, host: CompactionHost): CompactionResult {
   const stats = newStats()
   const startMs = host.clock.monotonicMs()
   const groups: CleanedGroup[] = []
-  const take = host.onGroup ?? (group => void groups.push(group))
+  const onGroup = host.onGroup ?? (group => void groups.push(group))
   let isDone = false
   try {
-    const endOffset = new Round(input, host, stats).run(take)
+    const endOffset = new Round(input, host, stats).run(onGroup)
     isDone = true
     return { outcome: 'done', groups, endOffset, stats }
   } catch (error) {
@@ -126,7 +132,7 @@ class Round {
   }
 
   /** Returns the new first dirty offset. */
-  run(take: (group: CleanedGroup) => void): number {
+  run(onGroup: (group: CleanedGroup) => void): number {
     const input = this.#input
     const { firstDirtyOffset } = input
     if (input.upToOffset <= firstDirtyOffset) return firstDirtyOffset
@@ -136,13 +142,13 @@ class Round {
     if (upToOffset <= firstDirtyOffset) return firstDirtyOffset
     const map = new KeyMap(input.keyMapBytes, input.hashSeed)
     try {
-      const transactions = new TransactionWalk(aborted)
+      const transactions = new TransactionTracker(aborted)
       const endOffset = buildKeyMap({ ...input, disk, upToOffset, map, reader: this.#reader, transactions })
       if (endOffset === firstDirtyOffset) throw new KeyMapTooSmall(input.directory, firstDirtyOffset, map)
       this.#stats.mapBytesRead = this.#reader.bytesRead
       this.#stats.keys = map.size
       this.#stats.isMapFull = endOffset < upToOffset
-      this.#rewrite({ map, endOffset, upToOffset, aborted }, take)
+      this.#rewrite({ map, endOffset, upToOffset, aborted }, onGroup)
       // A skipped segment still has superseded records, so the dirty section must stay dirty.
       return this.#stats.segmentsSkipped > 0 ? firstDirtyOffset : endOffset
     } finally {
@@ -152,17 +158,17 @@ class Round {
 
   #rewrite(
     range: { map: KeyMap; endOffset: number; upToOffset: number; aborted: readonly AbortedRange[] },
-    take: (group: CleanedGroup) => void
+    onGroup: (group: CleanedGroup) => void
   ): void {
     const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
     const filter = new BatchFilter({
       ...range,
-      transactions: new TransactionWalk(range.aborted),
+      transactions: new TransactionTracker(range.aborted),
       nowMs,
       skips: this.#input.skips,
       purgeLimit,
       deleteRetentionMs: config.deleteRetentionMs,
-      lastRecords: new Map(lastRecords.map(each => [each.producerId, each])),
+      lastRecords: new Map(lastRecords.map(lastRecord => [lastRecord.producerId, lastRecord])),
       stats: this.#stats
     })
     const options = {
@@ -171,26 +177,118 @@ class Round {
       indexIntervalBytes: config.indexIntervalBytes,
       reader: this.#reader,
       filter,
-      writeBuffer: Buffer.allocUnsafe(this.#input.ioBytes ?? IO_BYTES_DEFAULT),
+      buffer: Buffer.allocUnsafe(this.#input.ioBytes ?? IO_BYTES_DEFAULT),
       hooks: this.#hooks
     }
-    const cleanable = segments.filter(segment => segment.baseOffset < range.endOffset)
+    const cleanableSegments = segments.filter(segment => segment.baseOffset < range.endOffset)
     const { spareBytes } = this.#input
     const budget = new SpaceBudget(spareBytes ?? Number.POSITIVE_INFINITY, range.aborted)
-    const groups = spareBytes === undefined ? groupSegments(cleanable, config) : cleanable.map(segment => [segment])
+    const groups =
+      spareBytes === undefined ? groupSegments(cleanableSegments, config) : cleanableSegments.map(segment => [segment])
     for (const group of groups) {
-      const last = group.at(-1) as SegmentFacts
-      const cleaned = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
+      const last = group.at(-1) as SegmentMetadata
+      const cleanedGroup = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
       this.#stats.bytesRead = this.#reader.bytesRead - this.#stats.mapBytesRead
-      if (cleaned === 'skipped') {
+      if (cleanedGroup === 'skipped') {
         this.#stats.segmentsSkipped++
         budget.skippedEndOffset = last.endOffset
         filter.stopPurging()
-      } else if (cleaned !== null) {
-        this.#stats.bytesWritten += cleaned.sizeBytes
-        budget.spend(cleaned)
-        take(cleaned)
+      } else if (cleanedGroup !== null) {
+        this.#stats.bytesWritten += cleanedGroup.sizeBytes
+        budget.spend(cleanedGroup)
+        onGroup(cleanedGroup)
       }
     }
+  }
+}
+
+interface BuildMapOptions extends CompactionInput {
+  readonly disk: Disk
+  readonly map: KeyMap
+  readonly reader: BatchReader
+  readonly transactions: TransactionTracker
+}
+
+/**
+ * Adds the keys of dirty, non-aborted records to the map. Returns the offset below which the map has every key:
+ * `upToOffset`, or the end of the last batch that fit completely. Keys of a partly added batch may stay in the map,
+ * because they do supersede older records. Throws LogCorrupt, DiskError, CompactionStopped.
+ */
+function buildKeyMap(options: BuildMapOptions): number {
+  const { reader, firstDirtyOffset } = options
+  let endOffset = firstDirtyOffset
+  for (const segment of options.segments) {
+    if (segment.endOffset <= firstDirtyOffset || segment.baseOffset >= options.upToOffset) continue
+    if (segment.sizeBytes > 0) {
+      const file = options.disk.open(`${options.directory}/${logFileName(segment.baseOffset, 'log')}`, {
+        readOnly: true
+      })
+      try {
+        reader.begin(file, segment.sizeBytes)
+        while (reader.next()) {
+          if (!addBatch(options)) return endOffset
+          endOffset = Math.max(endOffset, reader.batch.lastOffset + 1)
+        }
+      } finally {
+        file.close()
+      }
+    }
+    // Offsets may be missing at the end of a segment that was cleaned before.
+    endOffset = Math.max(endOffset, segment.endOffset)
+  }
+  return endOffset
+}
+
+/** Returns false if the map is full. */
+function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptions): boolean {
+  const { batch, bytes, at } = reader
+  if (batch.isControl) {
+    transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
+    return true
+  }
+  if (transactions.isAborted(batch) || batch.lastOffset < firstDirtyOffset) return true
+  const record = new RecordIterator()
+  record.begin(reader, readRecordCount(bytes, at))
+  while (record.next()) {
+    if (record.keyBytes < 0) continue
+    const offset = batch.baseOffset + record.offsetDelta
+    if (!map.put(record.records, record.keyAt, record.keyAt + record.keyBytes, offset)) return false
+  }
+  return true
+}
+
+/** Allows one extra filesystem block for each of a cleaned segment's four files and its manifest. */
+const FILE_OVERHEAD_BYTES = 5 * 4096
+
+/**
+ * Limits what a round writes on a nearly full disk; segments that do not fit are skipped. All cleaned segments of the
+ * round count, because it does not wait until the old files are deleted.
+ */
+class SpaceBudget {
+  /** The end offset of the last skipped segment, or −1 if none was skipped. */
+  skippedEndOffset = -1
+  #remainingBytes: number
+  readonly #abortedRanges: readonly AbortedRange[]
+
+  constructor(spareBytes: number, aborted: readonly AbortedRange[]) {
+    this.#remainingBytes = spareBytes
+    this.#abortedRanges = aborted
+  }
+
+  /**
+   * The maximum size of the cleaned segment and its indexes, or a negative number if it must not be rewritten. Cleaning
+   * empties the transaction index, so a segment is not rewritten if it has the abort marker for records that may remain
+   * in a skipped segment.
+   */
+  bytesFor({ baseOffset, endOffset }: SegmentMetadata): number {
+    const abortsSkipped = ({ firstOffset, lastOffset }: AbortedRange): boolean =>
+      firstOffset < this.skippedEndOffset && lastOffset >= baseOffset && lastOffset < endOffset
+    return this.skippedEndOffset >= 0 && this.#abortedRanges.some(abortsSkipped)
+      ? -1
+      : this.#remainingBytes - FILE_OVERHEAD_BYTES
+  }
+
+  spend({ sizeBytes, indexBytes }: CleanedGroup): void {
+    this.#remainingBytes -= sizeBytes + 2 * indexBytes + FILE_OVERHEAD_BYTES
   }
 }

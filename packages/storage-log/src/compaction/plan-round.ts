@@ -2,28 +2,28 @@
 import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from '../config.ts'
 import type { ProducerEntry } from '../producer/producer-state.ts'
+import { type AppendTimes, skippedSinceAppend } from '../retention.ts'
 import type { Segment } from '../segment/segment.ts'
-import { type AppendTimes, skippedSinceAppend } from '../segment/skipped-age.ts'
+import type { LastRecord } from './batch-filter.ts'
 import type { CompactionInput } from './compact-log.ts'
-import { lastRecordsOf } from './last-records.ts'
-import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentFacts, segmentFacts } from './plan.ts'
+import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentMetadata, segmentMetadata } from './plan.ts'
 
-/** What the log does not know itself. */
+/** The inputs of compaction planning that come from outside the log. */
 export interface RoundBounds {
-  /** First dirty offset of the checkpoint; −1: none. */
+  /** The first dirty offset in the cleaner checkpoint, or −1 if there is none. */
   readonly checkpointed: number
   readonly lastStableOffset: number
   readonly highWatermark: number
-  /** Trusted wall time: ages are judged by it. */
+  /** The trusted wall-clock time, against which record ages are measured. */
   readonly nowMs: number
 }
 
-/** What of `CompactionInput` comes from the log; the rest is memory, chance and rate. */
+/** The part of `CompactionInput` that comes from the log. The cleaner adds the buffer sizes and the hash seed. */
 export type RoundInput = Omit<CompactionInput, 'keyMapBytes' | 'hashSeed' | 'ioBytes'>
 
 export interface CompactionRound {
   readonly plan: CompactionPlan
-  /** To be given back with each group, so that a truncation in between is noticed. */
+  /** The log's truncation count. Pass it to `Log.swapIn`, which uses it to detect a truncation during the round. */
   readonly generation: number
   readonly input: () => RoundInput
 }
@@ -42,31 +42,29 @@ export interface PlanRoundOptions extends RoundBounds {
   readonly skips?: TimeSkips
 }
 
-/** Throws LogCorrupt, DiskError: ages of dirty segments may have to be read. */
+/** Plans a compaction round. It may read segment timestamps from disk, so it throws LogCorrupt and DiskError. */
 export function planRound(options: PlanRoundOptions): CompactionRound {
-  const { log, segments, nowMs, lastStableOffset, highWatermark, skips } = options
+  const { log, segments, nowMs, highWatermark, skips } = options
   const { config, durableEndOffset } = log
-  const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
+  const dirtyStart = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
-  const factsFrom = (dirtyOffset: number): SegmentFacts[] =>
+  const metadataFrom = (dirtyOffset: number): SegmentMetadata[] =>
     segments.map(segment =>
-      backdated(segmentFacts(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
+      backdateMetadata(segmentMetadata(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
     )
-  const facts = factsFrom(dirtyFrom)
+  const metadata = metadataFrom(dirtyStart)
   const plan = planCompaction({
-    segments: facts,
-    firstDirtyOffset: dirtyFrom,
-    lastStableOffset,
-    highWatermark,
+    ...options,
+    segments: metadata,
+    firstDirtyOffset: dirtyStart,
     durableEndOffset,
-    nowMs,
     config
   })
   const input = (): RoundInput => ({
     directory: log.directory,
-    // Segments that go by age are not put together over all ages: then those of clean ones count as well.
-    segments: config.retentionMs < 0 ? facts : factsFrom(-1),
-    firstDirtyOffset: dirtyFrom,
+    // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.
+    segments: config.retentionMs < 0 ? metadata : metadataFrom(-1),
+    firstDirtyOffset: dirtyStart,
     upToOffset: plan.upToOffset,
     decidedOffset: Math.min(highWatermark, durableEndOffset),
     config,
@@ -77,15 +75,30 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   return { plan, generation: options.generation, input }
 }
 
-/** Moves the segment's times back by the skips since then, so that the rules of compaction see its age. */
-function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendTimes, skips: TimeSkips): SegmentFacts {
-  if (skips === undefined) return facts
-  const back = (ms: number, appendMs: number | undefined): number =>
+/** Moves the segment's timestamps back by the time that a test has skipped since, so that compaction sees its age. */
+function backdateMetadata(
+  metadata: SegmentMetadata,
+  { firstAppendMs, lastAppendMs }: AppendTimes,
+  skips: TimeSkips
+): SegmentMetadata {
+  if (skips === undefined) return metadata
+  const backdate = (ms: number, appendMs: number | undefined): number =>
     ms < 0 ? ms : Math.max(0, ms - skippedSinceAppend(skips, appendMs, ms))
   return {
-    ...facts,
-    firstTimestampMs: back(facts.firstTimestampMs, firstAppendMs),
-    maxTimestampMs: back(facts.maxTimestampMs, lastAppendMs),
-    lastModifiedMs: back(facts.lastModifiedMs, lastAppendMs)
+    ...metadata,
+    firstTimestampMs: backdate(metadata.firstTimestampMs, firstAppendMs),
+    maxTimestampMs: backdate(metadata.maxTimestampMs, lastAppendMs),
+    lastModifiedMs: backdate(metadata.lastModifiedMs, lastAppendMs)
   }
+}
+
+/** Extracts each producer's last write from the producer state. */
+export function lastRecordsOf(
+  producers: Iterable<Pick<ProducerEntry, 'producerId' | 'epoch' | 'batchCount' | 'lastOffsetOf'>>
+): LastRecord[] {
+  return Array.from(producers, entry => ({
+    producerId: entry.producerId,
+    producerEpoch: entry.epoch,
+    lastDataOffset: entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
+  }))
 }

@@ -1,8 +1,8 @@
 // Rules of compaction: which segments can be compacted, when a round is due, and which segments are merged.
 import type { LogConfig } from '../config.ts'
 
-/** What planning and cleaning need to know of a segment. Plain data: it crosses threads. */
-export interface SegmentFacts {
+/** The segment metadata that compaction needs. It is plain data, because it is sent to a worker thread. */
+export interface SegmentMetadata {
   readonly baseOffset: number
   /** One past the last offset; for all but the active segment the next one's base offset. */
   readonly endOffset: number
@@ -11,9 +11,9 @@ export interface SegmentFacts {
   readonly indexBytes: number
   /** Timestamp of the first batch; −1 when there is none or it is not known. */
   readonly firstTimestampMs: number
-  /** −1 when no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   readonly maxTimestampMs: number
-  /** Stands in for timestamps that records do not have; −1 when it is not known. */
+  /** The time of the last write, used if the records have no timestamps; −1 if unknown. */
   readonly lastModifiedMs: number
 }
 
@@ -23,13 +23,13 @@ const INT32_MAX = 2 ** 31 - 1
 const INDEX_ENTRY_BYTES = 12
 
 /**
- * Facts of one segment of a log. Looks up timestamps, which may cost a read, only above `firstDirtyOffset`: nobody asks
- * for those of clean segments. The index size is an upper bound.
+ * Collects a segment's metadata. Timestamps may cost a read, so they are looked up only for segments above
+ * `firstDirtyOffset`. The index size is an upper bound.
  */
-export function segmentFacts(
-  segment: Omit<SegmentFacts, 'indexBytes' | 'lastModifiedMs'> & { readonly writtenMs: number },
+export function segmentMetadata(
+  segment: Omit<SegmentMetadata, 'indexBytes' | 'lastModifiedMs'> & { readonly writtenMs: number },
   log: { readonly firstDirtyOffset: number; readonly indexIntervalBytes: number }
-): SegmentFacts {
+): SegmentMetadata {
   const { baseOffset, endOffset, sizeBytes, writtenMs } = segment
   const isDirty = endOffset > log.firstDirtyOffset
   return {
@@ -43,7 +43,7 @@ export function segmentFacts(
   }
 }
 
-/** What compaction reads of a log's settings. */
+/** The log settings that compaction uses. */
 export type CompactionConfig = Pick<
   LogConfig,
   | 'minCompactionLagMs'
@@ -58,9 +58,9 @@ export type CompactionConfig = Pick<
   Partial<Pick<LogConfig, 'retentionMs' | 'segmentMs'>>
 
 export interface PlanInput {
-  /** Ascending, without gaps; the last one is active. */
-  readonly segments: readonly SegmentFacts[]
-  /** From `firstDirtyOffset()`. */
+  /** All segments in offset order. The last is the active segment. */
+  readonly segments: readonly SegmentMetadata[]
+  /** The result of `firstDirtyOffset()`. */
   readonly firstDirtyOffset: number
   /** First offset of the oldest transaction that is undecided below the high watermark; the high watermark if none. */
   readonly lastStableOffset: number
@@ -73,13 +73,12 @@ export interface PlanInput {
 export interface CompactionPlan {
   readonly firstDirtyOffset: number
   /**
-   * A round looks at nothing from here on. Base offset of a segment; equal to `firstDirtyOffset` or below: nothing to
-   * do.
+   * The first uncleanable offset, which is a segment's base offset. At or below `firstDirtyOffset`, there is no work.
    */
   readonly upToOffset: number
   readonly cleanBytes: number
   readonly dirtyBytes: number
-  /** dirty / (clean + dirty); 0 when there is neither. Among due logs the one with the highest ratio goes first. */
+  /** Dirty bytes divided by total bytes, or 0 if there are none. The log with the highest ratio is compacted first. */
   readonly dirtyRatio: number
   /** How far the oldest dirty record is beyond max.compaction.lag.ms; 0 when it is not. */
   readonly overdueMs: number
@@ -87,25 +86,25 @@ export interface CompactionPlan {
 }
 
 /**
- * Where dirt begins. A checkpoint below the log start or beyond the log end is of another history: then everything is
- * dirty, which costs work and no data. `checkpointed` −1: there is none.
+ * Returns the first dirty offset. If the checkpoint is missing (−1) or outside the log, the whole log is dirty, which
+ * costs work but loses no data.
  */
 export function firstDirtyOffset(
-  checkpointed: number,
+  checkpointOffset: number,
   log: { readonly logStartOffset: number; readonly logEndOffset: number }
 ): number {
-  const isUsable = checkpointed >= log.logStartOffset && checkpointed <= log.logEndOffset
-  return isUsable ? checkpointed : log.logStartOffset
+  const isUsable = checkpointOffset >= log.logStartOffset && checkpointOffset <= log.logEndOffset
+  return isUsable ? checkpointOffset : log.logStartOffset
 }
 
 /**
- * What a cleaning round may touch and whether it is worth it. Only whole segments below the last stable offset, the
- * high watermark, the durable end and the active segment, up to the first that holds a record younger than
+ * Computes the cleanable range and whether compaction is due. The range has only whole segments below the last stable
+ * offset, the high watermark, the durable end and the active segment, up to the first that holds a record younger than
  * min.compaction.lag.ms.
  */
 export function planCompaction(input: PlanInput): CompactionPlan {
   const { segments, config, nowMs } = input
-  const upToOffset = uncleanableFrom(input)
+  const upToOffset = firstUncleanableOffset(input)
   let cleanBytes = 0
   let dirtyBytes = 0
   let overdueMs = 0
@@ -134,47 +133,47 @@ export function planCompaction(input: PlanInput): CompactionPlan {
   }
 }
 
-/** Rounded down to a segment's base offset. */
-function uncleanableFrom(input: PlanInput): number {
+/** The first uncleanable offset, rounded down to a segment's base offset. */
+function firstUncleanableOffset(input: PlanInput): number {
   const { segments } = input
   const active = segments.at(-1)
   if (active === undefined) return 0
   const bound = Math.min(input.lastStableOffset, input.highWatermark, input.durableEndOffset, active.baseOffset)
-  const youngestMs = input.nowMs - Math.max(input.config.minCompactionLagMs, 0)
+  const cutoffMs = input.nowMs - Math.max(input.config.minCompactionLagMs, 0)
   for (const segment of segments) {
     const isDirty = segment.endOffset > input.firstDirtyOffset
     const newestMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.lastModifiedMs
-    const isTooYoung = input.config.minCompactionLagMs > 0 && isDirty && segment.sizeBytes > 0 && newestMs > youngestMs
+    const isTooYoung = input.config.minCompactionLagMs > 0 && isDirty && segment.sizeBytes > 0 && newestMs > cutoffMs
     if (segment === active || segment.endOffset > bound || isTooYoung) return segment.baseOffset
   }
   return active.baseOffset
 }
 
 /**
- * Splits segments into neighbours that become one each, so that cleaned segments do not dwindle: together at most
- * segment.bytes, indexes at most segment.index.bytes, and no offset farther from the base than an index entry can say.
- * Where records go by age as well, together at most segment.ms: one segment goes only with its newest record.
+ * Groups adjacent segments to be merged, so that compaction does not leave many tiny ones. A group must fit into
+ * segment.bytes and segment.index.bytes, and its relative offsets into an index entry. With time-based retention it
+ * also spans at most segment.ms, because a segment is deleted only when its newest record expires.
  */
 export function groupSegments(
-  segments: readonly SegmentFacts[],
+  segments: readonly SegmentMetadata[],
   config: Pick<CompactionConfig, 'segmentBytes' | 'indexBytesMax' | 'retentionMs' | 'segmentMs'>
-): SegmentFacts[][] {
+): SegmentMetadata[][] {
   const { retentionMs = -1, segmentMs = Number.POSITIVE_INFINITY } = config
   const spanMaxMs = retentionMs < 0 ? Number.POSITIVE_INFINITY : segmentMs
-  const groups: SegmentFacts[][] = []
-  let group: SegmentFacts[] = []
+  const groups: SegmentMetadata[][] = []
+  let group: SegmentMetadata[] = []
   let sizeBytes = 0
   let indexBytes = 0
-  let times = NO_TIMES
+  let timeRange = EMPTY_TIME_RANGE
   for (const segment of segments) {
     const first = group[0]
-    const together = timesOf(segment, times)
+    const mergedRange = extendTimeRange(segment, timeRange)
     const fits =
       first !== undefined &&
       sizeBytes + segment.sizeBytes <= config.segmentBytes &&
       indexBytes + segment.indexBytes <= config.indexBytesMax &&
-      together.newestMs - together.oldestMs <= spanMaxMs &&
-      // An empty segment has no offsets to say, and would otherwise stay for ever.
+      mergedRange.newestMs - mergedRange.oldestMs <= spanMaxMs &&
+      // An empty segment has no offsets to index, and would otherwise never be merged.
       (segment.sizeBytes === 0 || segment.endOffset - 1 - first.baseOffset <= INT32_MAX)
     if (!fits) {
       group = []
@@ -185,23 +184,23 @@ export function groupSegments(
     group.push(segment)
     sizeBytes += segment.sizeBytes
     indexBytes += segment.indexBytes
-    times = fits ? together : timesOf(segment, NO_TIMES)
+    timeRange = fits ? mergedRange : extendTimeRange(segment, EMPTY_TIME_RANGE)
   }
   return groups
 }
 
-interface Times {
+interface TimeRange {
   readonly oldestMs: number
   readonly newestMs: number
 }
 
-const NO_TIMES: Times = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
+const EMPTY_TIME_RANGE: TimeRange = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
 
-function timesOf({ firstTimestampMs, maxTimestampMs }: SegmentFacts, others: Times): Times {
-  if (maxTimestampMs < 0) return others
+function extendTimeRange({ firstTimestampMs, maxTimestampMs }: SegmentMetadata, range: TimeRange): TimeRange {
+  if (maxTimestampMs < 0) return range
   const firstMs = firstTimestampMs < 0 ? maxTimestampMs : firstTimestampMs
   return {
-    oldestMs: Math.min(others.oldestMs, firstMs, maxTimestampMs),
-    newestMs: Math.max(others.newestMs, maxTimestampMs)
+    oldestMs: Math.min(range.oldestMs, firstMs, maxTimestampMs),
+    newestMs: Math.max(range.newestMs, maxTimestampMs)
   }
 }

@@ -22,7 +22,7 @@ import type { BatchFilter } from './batch-filter.ts'
 import type { BatchReader } from './batch-reader.ts'
 
 /** A new timestamp delta has up to ten bytes, and the record's length may grow by as much as four for it. */
-const GROWTH_MAX = 14
+const RECORD_GROWTH_BYTES_MAX = 14
 
 /**
  * The reader's batch with only the records that the filter keeps, in its own codec. Base offset, last offset, producer,
@@ -31,17 +31,19 @@ const GROWTH_MAX = 14
  */
 export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
-  const { walk, newHorizonMs } = filter
+  const { record, newHorizonMs } = filter
   const shift = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
-  const plain = Buffer.allocUnsafe(walk.records.length + (newHorizonMs < 0 ? 0 : filter.keptCount * GROWTH_MAX))
-  let to = 0
-  walk.rewind(filter.recordCount)
-  for (let i = 0; walk.next(); i++) {
-    if (filter.keeps[i] !== 1) continue
-    if (newHorizonMs < 0) to += walk.records.copy(plain, to, walk.start, walk.end)
-    else to = writeShifted(plain, to, walk, shift)
+  const recordBuffer = Buffer.allocUnsafe(
+    record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * RECORD_GROWTH_BYTES_MAX)
+  )
+  let position = 0
+  record.rewind(filter.recordCount)
+  for (let i = 0; record.next(); i++) {
+    if (filter.retainFlags[i] !== 1) continue
+    if (newHorizonMs < 0) position += record.records.copy(recordBuffer, position, record.start, record.end)
+    else position = writeShifted(recordBuffer, position, record, shift)
   }
-  const records = compress(readCodec(bytes, at) ?? 'none', plain.subarray(0, to))
+  const records = compress(readCodec(bytes, at) ?? 'none', recordBuffer.subarray(0, position))
   const result = Buffer.allocUnsafe(HEADER_BYTES + records.length)
   bytes.copy(result, 0, at, at + HEADER_BYTES)
   records.copy(result, HEADER_BYTES)
@@ -51,12 +53,12 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
     writeInt64(result, BASE_TIMESTAMP_AT, newHorizonMs)
   }
   writeInt64(result, MAX_TIMESTAMP_AT, batch.isLogAppendTime ? batch.maxTimestamp : filter.maxTimestamp)
-  result.writeInt32BE(filter.keptCount, RECORD_COUNT_AT)
+  result.writeInt32BE(filter.retainedCount, RECORD_COUNT_AT)
   recomputeCrc(result, 0, result.length)
   return result
 }
 
-/** The reader's batch without its records: what it says of offsets, producer, sequence and epoch stays. */
+/** Returns the current batch without its records. The header keeps its offsets, producer, sequence and epoch. */
 export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   const result = Buffer.from(bytes.subarray(at, at + HEADER_BYTES))
   result.writeInt32BE(HEADER_BYTES - PREFIX_BYTES, LENGTH_AT)
@@ -68,38 +70,38 @@ export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   return result
 }
 
-/** The record at `walk` with `shift` added to its timestamp delta. Returns where it ends. */
-function writeShifted(target: Buffer, at: number, walk: BatchFilter['walk'], shift: number): number {
-  const zigZag = zigZagOf(walk.timestampDelta + shift)
-  const bodyBytes = 1 + varintBytes(zigZag) + walk.end - walk.offsetDeltaAt
-  let to = writeVarint(target, at, bodyBytes * 2)
-  target[to++] = attributesOf(walk)
-  to = writeVarint(target, to, zigZag)
-  return to + walk.records.copy(target, to, walk.offsetDeltaAt, walk.end)
+/** Writes the current record with `shift` added to its timestamp delta. Returns the end position in `target`. */
+function writeShifted(target: Buffer, at: number, record: BatchFilter['record'], shift: number): number {
+  const zigZag = zigZagOf(record.timestampDelta + shift)
+  const bodyBytes = 1 + varintBytes(zigZag) + record.end - record.offsetDeltaAt
+  let position = writeVarint(target, at, bodyBytes * 2)
+  target[position++] = attributesOf(record)
+  position = writeVarint(target, position, zigZag)
+  return position + record.records.copy(target, position, record.offsetDeltaAt, record.end)
 }
 
-/** The byte behind the record's length. */
-function attributesOf({ records, start }: BatchFilter['walk']): number {
+/** Returns the record's attributes byte, which follows its length. */
+function attributesOf({ records, start }: BatchFilter['record']): number {
   let at = start
   while ((records[at] as number) >= 0x80) at++
   return records[at + 1] as number
 }
 
-/** Exact below 2^52, and beyond it for what is not negative. */
+/** Zigzag-encodes a value. The result is exact for magnitudes below 2^52, and for all non-negative values. */
 function zigZagOf(value: number): number {
   return value >= 0 ? value * 2 : -value * 2 - 1
 }
 
-function varintBytes(unsigned: number): number {
+function varintBytes(value: number): number {
   let bytes = 1
-  for (let rest = unsigned; rest >= 128; rest = Math.floor(rest / 128)) bytes++
+  for (let remainder = value; remainder >= 128; remainder = Math.floor(remainder / 128)) bytes++
   return bytes
 }
 
-function writeVarint(target: Buffer, at: number, unsigned: number): number {
-  let rest = unsigned
-  let to = at
-  for (; rest >= 128; rest = Math.floor(rest / 128)) target[to++] = (rest % 128) | 0x80
-  target[to++] = rest
-  return to
+function writeVarint(target: Buffer, at: number, value: number): number {
+  let remainder = value
+  let position = at
+  for (; remainder >= 128; remainder = Math.floor(remainder / 128)) target[position++] = (remainder % 128) | 0x80
+  target[position++] = remainder
+  return position
 }

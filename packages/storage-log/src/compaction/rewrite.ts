@@ -1,35 +1,22 @@
-// Merges neighbouring segments into one compacted `.cleaned` segment.
-import type { Disk } from '@streambus/base'
+// Merges adjacent segments into one compacted `.cleaned` segment.
+import { withFile } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchFilter } from './batch-filter.ts'
 import type { BatchReader } from './batch-reader.ts'
-import { CleanedSegment } from './cleaned-segment.ts'
-import type { CompactionHooks } from './hooks.ts'
-import type { SegmentFacts } from './plan.ts'
+import { CleanedSegment, type CleanedSegmentOptions } from './cleaned-segment.ts'
+import type { SegmentMetadata } from './plan.ts'
 import { emptyBatch, rebuildBatch } from './rebuild-batch.ts'
-import { dropCleaned, writeManifest } from './swap.ts'
+import { dropCleaned, type Replacement, writeManifest } from './swap.ts'
 
-export interface RewriteOptions {
-  readonly disk: Disk
-  readonly directory: string
-  readonly indexIntervalBytes: number
+export interface RewriteOptions extends Omit<CleanedSegmentOptions, 'baseOffset'> {
   readonly reader: BatchReader
   readonly filter: BatchFilter
-  readonly writeBuffer: Buffer
-  readonly hooks: CompactionHooks
-  /** The limit of the cleaned segment with its indexes. */
-  readonly bytesMax: number
 }
 
-/** A cleaned segment that waits for `swapIn`. Plain data: it crosses threads. */
-export interface CleanedGroup {
-  /** Base offsets of the segments that it replaces, ascending; the first is also its own. */
-  readonly replaced: readonly number[]
-  /** Sizes of their data files when they were read. */
-  readonly replacedBytes: readonly number[]
-  /** Facts for the segment that takes their place. */
+/** A cleaned segment that waits for `swapIn`. It is plain data, because it is sent between threads. */
+export interface CleanedGroup extends Replacement {
   readonly baseOffset: number
   readonly endOffset: number
   readonly sizeBytes: number
@@ -40,48 +27,49 @@ export interface CleanedGroup {
 }
 
 /**
- * Copies what the filter keeps of neighbouring segments into one `.cleaned` segment beside them, durable with its
- * indexes and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have
- * to come in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files
- * remain only if it returns a group.
+ * Copies what the filter keeps of adjacent segments into one `.cleaned` segment beside them, durable with its indexes
+ * and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have to come
+ * in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files remain only
+ * if it returns a group.
  */
-export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOptions): CleanedGroup | 'skipped' | null {
+export function rewriteGroup(
+  group: readonly SegmentMetadata[],
+  options: RewriteOptions
+): CleanedGroup | 'skipped' | null {
   const { disk, directory } = options
-  const first = group[0] as SegmentFacts
-  const last = group.at(-1) as SegmentFacts
+  const first = group[0] as SegmentMetadata
+  const last = group.at(-1) as SegmentMetadata
   let isWritten = false
   try {
-    const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset, buffer: options.writeBuffer })
-    const isChanged = copySegments(group, cleaned, options)
-    const isSame = !isChanged && group.length === 1
-    if (isSame || cleaned.isTooLarge) {
-      cleaned.abandon()
-      return isSame ? null : 'skipped'
+    const output = new CleanedSegment({ ...options, baseOffset: first.baseOffset })
+    const isChanged = copySegments(group, output, options)
+    const isUnchanged = !isChanged && group.length === 1
+    if (isUnchanged || output.isTooLarge) {
+      output.abandon()
+      return isUnchanged ? null : 'skipped'
     }
-    cleaned.finish(last.endOffset)
+    output.finish(last.endOffset)
     const replaced = group.map(segment => segment.baseOffset)
     writeManifest(disk, directory, replaced)
     isWritten = true
-    const { sizeBytes, indexBytes, maxTimestampMs } = cleaned
+    const { sizeBytes, indexBytes, maxTimestampMs } = output
     const { baseOffset } = first
     const replacedBytes = group.map(segment => segment.sizeBytes)
-    const facts = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
-    return { replaced, replacedBytes, ...facts, purgedOffset: options.filter.purgedOffset }
+    const metadata = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
+    return { replaced, replacedBytes, ...metadata, purgedOffset: options.filter.purgedOffset }
   } finally {
     if (!isWritten) dropCleaned(disk, directory, first.baseOffset)
   }
 }
 
-/** Whether anything but whole batches was copied. */
-function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
+/** Copies the kept records into `output`. Returns true if any batch was dropped or changed. */
+function copySegments(group: readonly SegmentMetadata[], output: CleanedSegment, options: RewriteOptions): boolean {
   let isChanged = false
-  let isDone = false
   try {
     for (const segment of group) {
       if (segment.sizeBytes === 0) continue
       const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
-      const file = options.disk.open(path, { readOnly: true })
-      try {
+      withFile(options.disk, path, { readOnly: true }, file => {
         options.reader.begin(file, segment.sizeBytes)
         const { batch } = options.reader
         for (let position = 0, nextOffset = segment.baseOffset; options.reader.next(); position += batch.sizeBytes) {
@@ -91,31 +79,29 @@ function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, o
             throw new LogCorrupt({ path, position, reason, quarantined: null })
           }
           nextOffset = batch.lastOffset + 1
-          if (!copyBatch(cleaned, options)) isChanged = true
+          if (!copyBatch(output, options)) isChanged = true
         }
-      } finally {
-        file.close()
-      }
+      })
     }
-    isDone = true
     return isChanged
-  } finally {
-    if (!isDone) cleaned.abandon()
+  } catch (error) {
+    output.abandon()
+    throw error
   }
 }
 
-/** True when the batch went over as it was. */
-function copyBatch(cleaned: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
+/** Returns true if the batch was copied unchanged. */
+function copyBatch(output: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
   const { bytes, at, batch } = reader
-  const verdict = filter.judge(reader)
-  if (verdict === 'drop') return false
-  if (verdict === 'copy') {
-    cleaned.append(bytes, at, at + batch.sizeBytes, batch)
+  const action = filter.decide(reader)
+  if (action === 'drop') return false
+  if (action === 'copy') {
+    output.append(bytes, at, at + batch.sizeBytes, batch)
     return true
   }
-  const rebuilt = verdict === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
-  const stored = new StoredBatch()
-  stored.read(rebuilt, 0)
-  cleaned.append(rebuilt, 0, rebuilt.length, stored)
+  const rebuiltBatch = action === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
+  const batchHeader = new StoredBatch()
+  batchHeader.read(rebuiltBatch, 0)
+  output.append(rebuiltBatch, 0, rebuiltBatch.length, batchHeader)
   return false
 }

@@ -1,16 +1,14 @@
 // Plans how a replacement of segments that a crash interrupted is completed or undone.
 import { crc32c } from '@streambus/base'
 import { parseRows, printRows } from '../directory/checkpoints.ts'
-import { logFileName } from '../file-names.ts'
+import { INDEX_KINDS, logFileName, SEGMENT_KINDS } from '../file-names.ts'
 
-/** What the cleaned segment is called until it is in place. */
+/** The suffix of a cleaned segment's files until they are swapped in. */
 export const CLEANED_SUFFIX = '.cleaned'
 const SWAP_SUFFIX = '.swap'
-/** The files of a segment. */
-export const SEGMENT_KINDS = ['log', 'index', 'timeindex', 'txnindex'] as const
-const CLEANED = /^(\d{20})\.(log|index|timeindex|txnindex|swap)\.cleaned$/
-const SWAPPED = /^(\d{20})\.(log|index|timeindex|txnindex)\.swap$/
-const MANIFEST = /^(\d{20})\.swap$/
+const CLEANED_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|swap)\.cleaned$/
+const SWAP_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex)\.swap$/
+const MANIFEST_PATTERN = /^(\d{20})\.swap$/
 
 export type SwapStep =
   | { readonly do: 'rename'; readonly from: string; readonly to: string }
@@ -20,14 +18,16 @@ export type SwapStep =
 
 export interface SwapRecovery {
   readonly steps: readonly SwapStep[]
-  /** Not null: nothing may be opened and nothing was planned; why, and in which file. */
-  readonly damaged: { readonly name: string; readonly reason: string } | null
+  /**
+   * The corrupt or missing file that prevents recovery, or null. If set, there are no steps and the log must not open.
+   */
+  readonly corrupt: { readonly name: string; readonly reason: string } | null
 }
 
 export interface SwapRecoveryInput {
   /** Names in the partition directory. */
   readonly names: readonly string[]
-  /** Text of every file that `isManifestName` says yes to. */
+  /** The contents of each swap manifest, by file name. */
   readonly manifests: ReadonlyMap<string, string>
 }
 
@@ -36,56 +36,55 @@ export function manifestName(baseOffset: number): string {
 }
 
 export function isManifestName(name: string): boolean {
-  return MANIFEST.test(name)
+  return MANIFEST_PATTERN.test(name)
 }
 
 /**
- * Base offsets of the segments that a cleaned one replaces, ascending; the first is also its own. Kafka's checkpoint
- * format with one line per segment and a CRC-32C in the last.
+ * Formats a swap manifest in Kafka's checkpoint format: one line with the base offset of each replaced segment, in
+ * ascending order, and a last line with a CRC-32C. The cleaned segment takes the first base offset.
  */
-export function printManifest(replaced: readonly number[]): string {
-  const rows = replaced.map(base => `replaces ${base}`)
+export function printManifest(baseOffsets: readonly number[]): string {
+  const rows = baseOffsets.map(base => `replaces ${base}`)
   return printRows([...rows, `crc ${crc32c(Buffer.from(rows.join('\n')))}`])
 }
 
-/** Null when the text is not a whole manifest. */
+/** Returns the base offsets in a manifest, or null if it is incomplete or corrupt. */
 export function parseManifest(text: string): number[] | null {
   const rows = parseRows(text, 2)
   const last = rows?.pop()
   if (rows === null || last === undefined || rows.length === 0) return null
-  const replaced = rows.map(row => Number(row[1]))
-  const isRising = replaced.every((base, i) => Number.isSafeInteger(base) && base > (replaced[i - 1] ?? -1))
-  return isRising && printManifest(replaced) === text ? replaced : null
+  const baseOffsets = rows.map(row => Number(row[1]))
+  const isIncreasing = baseOffsets.every((base, i) => Number.isSafeInteger(base) && base > (baseOffsets[i - 1] ?? -1))
+  return isIncreasing && printManifest(baseOffsets) === text ? baseOffsets : null
 }
 
 /**
- * Brings a directory out of any crash during a swap, to the old or to the new contents. Pure. Steps between two syncs
- * may reach the disk in any order or not at all: planning again after the crash gives the rest.
+ * Plans the steps that complete or undo a swap interrupted by a crash. Does no I/O. Steps between two fsyncs may reach
+ * the disk in any order or not at all; planning again after another crash yields the remaining ones.
  *
- * The manifest is the commit: it appears by one rename after the cleaned files were durable, and goes after the last
- * old file has gone. With it the swap is finished, without it the cleaned files are dropped. A `.swap` data file is not
- * ours (Kafka writes them, without a manifest): it is taken when its segment is missing, as then nothing else has its
- * records.
+ * The manifest is the commit point. It is renamed into place after the cleaned files are durable, and deleted after the
+ * last old file. With a manifest the swap is completed; without one the cleaned files are deleted. Only Kafka writes
+ * `.swap` data files, without a manifest. One is used if its segment is missing, because no other file has its records.
  */
 export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
   const names = new Set(input.names)
   const steps: SwapStep[] = []
   for (const name of [...names].filter(isManifestName).sort()) {
-    const replaced = parseManifest(input.manifests.get(name) ?? '')
-    const damaged = replaced === null ? null : missingSegment(replaced, names)
-    if (damaged !== null) return { steps: [], damaged }
-    const data = name.replace(SWAP_SUFFIX, '.log')
-    if (replaced !== null) finish(replaced, names, steps)
-    else if (names.has(data) && names.has(data + CLEANED_SUFFIX)) undo(name, names, steps)
+    const baseOffsets = parseManifest(input.manifests.get(name) ?? '')
+    const corrupt = baseOffsets === null ? null : missingSegment(baseOffsets, names)
+    if (corrupt !== null) return { steps: [], corrupt }
+    const logName = name.replace(SWAP_SUFFIX, '.log')
+    if (baseOffsets !== null) finish(baseOffsets, names, steps)
+    else if (names.has(logName) && names.has(logName + CLEANED_SUFFIX)) undo(name, names, steps)
     else {
-      return { steps: [], damaged: { name, reason: 'the compaction swap manifest is corrupt' } }
+      return { steps: [], corrupt: { name, reason: 'the compaction swap manifest is corrupt' } }
     }
   }
   dropUncommitted(names, steps)
-  return { steps, damaged: null }
+  return { steps, corrupt: null }
 }
 
-/** Steps from a manifest to the new contents, whatever of them was done before. `names` is kept up to date. */
+/** Adds the remaining steps of a committed swap to `steps`, and updates `names` to match. */
 export function finish(replaced: readonly number[], names: Set<string>, steps: SwapStep[]): void {
   const base = replaced[0] as number
   for (const kind of SEGMENT_KINDS) {
@@ -94,52 +93,52 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
   }
   steps.push({ do: 'sync' })
   if (replaced.length > 1) {
-    for (const old of replaced.slice(1)) {
-      for (const kind of SEGMENT_KINDS) remove(logFileName(old, kind), names, steps)
+    for (const oldBaseOffset of replaced.slice(1)) {
+      for (const kind of SEGMENT_KINDS) remove(logFileName(oldBaseOffset, kind), names, steps)
     }
     steps.push({ do: 'sync' })
   }
   remove(manifestName(base), names, steps)
-  // A manifest that comes back would remove segments that were created since under the same names.
+  // If the manifest reappeared after a power loss, recovery would delete newer segments with the same names.
   steps.push({ do: 'sync' })
 }
 
-function missingSegment(replaced: readonly number[], names: ReadonlySet<string>): SwapRecovery['damaged'] {
-  const name = logFileName(replaced[0] as number, 'log')
-  const isThere = names.has(name) || names.has(name + CLEANED_SUFFIX)
-  return isThere
+function missingSegment(baseOffsets: readonly number[], names: ReadonlySet<string>): SwapRecovery['corrupt'] {
+  const name = logFileName(baseOffsets[0] as number, 'log')
+  const exists = names.has(name) || names.has(name + CLEANED_SUFFIX)
+  return exists
     ? null
     : { name, reason: 'a segment swap was interrupted, and both the old and the cleaned file are missing' }
 }
 
 /**
- * The manifest cannot be read, but the data file was not renamed yet, and old files go after that. The indexes may have
- * been renamed: they are caches.
+ * Undoes a swap whose manifest is corrupt. That is safe while the data file is not renamed, because old segments are
+ * deleted only afterwards. The indexes may already be renamed, so they are deleted and later rebuilt.
  */
 function undo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
   const base = Number.parseInt(manifest, 10)
-  for (const kind of ['index', 'timeindex', 'txnindex'] as const) remove(logFileName(base, kind), names, steps)
+  for (const kind of INDEX_KINDS) remove(logFileName(base, kind), names, steps)
   for (const kind of SEGMENT_KINDS) remove(logFileName(base, kind) + CLEANED_SUFFIX, names, steps)
   remove(manifest, names, steps)
   steps.push({ do: 'sync' })
 }
 
 function dropUncommitted(names: Set<string>, steps: SwapStep[]): void {
-  const before = steps.length
+  const initialStepCount = steps.length
   for (const name of [...names].sort()) {
-    if (CLEANED.test(name)) remove(name, names, steps)
-    const [, base = '', kind] = SWAPPED.exec(name) ?? []
+    if (CLEANED_FILE_PATTERN.test(name)) remove(name, names, steps)
+    const [, base = '', kind] = SWAP_FILE_PATTERN.exec(name) ?? []
     if (kind !== 'log') continue
     const isMissing = !names.has(`${base}.log`)
-    for (const each of SEGMENT_KINDS) {
-      const swapped = `${base}.${each}${SWAP_SUFFIX}`
-      if (!isMissing) remove(swapped, names, steps)
-      else if (names.has(swapped)) rename(swapped, `${base}.${each}`, names, steps)
-      else remove(`${base}.${each}`, names, steps)
+    for (const fileKind of SEGMENT_KINDS) {
+      const swapName = `${base}.${fileKind}${SWAP_SUFFIX}`
+      if (!isMissing) remove(swapName, names, steps)
+      else if (names.has(swapName)) rename(swapName, `${base}.${fileKind}`, names, steps)
+      else remove(`${base}.${fileKind}`, names, steps)
     }
   }
-  for (const name of names) if (SWAPPED.test(name)) remove(name, names, steps)
-  if (steps.length > before) steps.push({ do: 'sync' })
+  for (const name of names) if (SWAP_FILE_PATTERN.test(name)) remove(name, names, steps)
+  if (steps.length > initialStepCount) steps.push({ do: 'sync' })
 }
 
 function rename(from: string, to: string, names: Set<string>, steps: SwapStep[]): void {

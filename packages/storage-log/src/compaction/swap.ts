@@ -1,7 +1,7 @@
-// Replaces segments by their compacted version so that a crash at any moment does no harm.
-import { type Disk, mayBeInUse, readWhole } from '@streambus/base'
+// Replaces segments by their compacted version in a crash-safe way.
+import { type Disk, mayBeInUse, readWhole, withFile } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
-import { logFileName } from '../file-names.ts'
+import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import {
   CLEANED_SUFFIX,
   finish,
@@ -9,67 +9,65 @@ import {
   manifestName,
   planSwapRecovery,
   printManifest,
-  SEGMENT_KINDS,
   type SwapStep
 } from './swap-plan.ts'
 
-/** Which segments become one; the cleaned files lie beside them under the first one's base offset. */
+/** The segments that a cleaned segment replaces. Its files are named after the first one's base offset. */
 export interface Replacement {
-  /** Base offsets, ascending. */
+  /** The base offsets of the replaced segments, ascending. */
   readonly replaced: readonly number[]
-  /** Sizes of their data files when they were read. */
+  /** The sizes of the replaced data files when compaction read them. */
   readonly replacedBytes: readonly number[]
 }
 
 /**
- * The manifest as the cleaner leaves it, not yet in force; the files it is about must be synced. Durable with its name
- * when it returns, and with it the names of the cleaned files. Throws DiskError.
+ * Writes the uncommitted manifest. The cleaned files must already be fsynced. When it returns, the manifest and the
+ * names of all these files are durable. Throws DiskError.
  */
-export function writeManifest(disk: Disk, directory: string, replaced: readonly number[]): void {
-  const path = `${directory}/${manifestName(replaced[0] as number)}${CLEANED_SUFFIX}`
-  const file = disk.open(path, { create: true })
-  try {
-    const bytes = Buffer.from(printManifest(replaced))
+export function writeManifest(disk: Disk, directory: string, baseOffsets: readonly number[]): void {
+  const path = `${directory}/${manifestName(baseOffsets[0] as number)}${CLEANED_SUFFIX}`
+  withFile(disk, path, { create: true }, file => {
+    const bytes = Buffer.from(printManifest(baseOffsets))
     file.write([bytes], 0)
     file.truncate(bytes.length)
     file.syncNow()
-  } finally {
-    file.close()
-  }
+  })
   disk.syncDirectory(directory)
 }
 
 /**
- * Puts a cleaned segment in the place of those it replaces, in one synchronous step with three or four syncs of the
- * directory. Close their handles before and open new ones after.
+ * Replaces segments with their cleaned segment, synchronously, with three or four directory fsyncs. The caller closes
+ * their handles before, and opens new ones afterwards.
  *
- * False, and the cleaned files are gone, when one of the replaced segments is no longer there (retention was faster) or
- * has another size. A log that was cut back must not come here with what was cleaned before: its segments may have the
- * same names and sizes again.
+ * Returns false and deletes the cleaned files if a replaced segment has changed size or was deleted by retention. Never
+ * swap in a segment that was cleaned before a truncation: new segments may have the same names and sizes.
  *
- * Throws DiskError: the segments on disk may be the old or the new ones, and only `recoverSwaps` makes that certain, so
- * the log must not be used any more.
+ * After a DiskError the log must not be used until `recoverSwaps` has run, because the disk may have the old or the new
+ * segments.
  */
 export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes }: Replacement): boolean {
   const base = replaced[0] as number
-  const areThere =
-    replaced.every((each, i) => disk.sizeOf(`${directory}/${logFileName(each, 'log')}`) === replacedBytes[i]) &&
+  const areUnchanged =
+    replaced.every((offset, i) => disk.sizeOf(`${directory}/${logFileName(offset, 'log')}`) === replacedBytes[i]) &&
     cleanedPaths(directory, base).every(path => disk.exists(path))
-  if (!areThere) {
+  if (!areUnchanged) {
     dropCleaned(disk, directory, base)
     return false
   }
   disk.rename(`${directory}/${manifestName(base)}${CLEANED_SUFFIX}`, `${directory}/${manifestName(base)}`)
   disk.syncDirectory(directory)
   const steps: SwapStep[] = []
-  const names = [manifestName(base), ...replaced.flatMap(each => SEGMENT_KINDS.map(kind => logFileName(each, kind)))]
-  const all = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
-  finish(replaced, new Set(all.filter(name => disk.exists(`${directory}/${name}`))), steps)
-  run(disk, directory, steps)
+  const names = [
+    manifestName(base),
+    ...replaced.flatMap(offset => SEGMENT_KINDS.map(kind => logFileName(offset, kind)))
+  ]
+  const candidateNames = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
+  finish(replaced, new Set(candidateNames.filter(name => disk.exists(`${directory}/${name}`))), steps)
+  executeSteps(disk, directory, steps)
   return true
 }
 
-/** Removes what a round has left behind that is not going to be swapped in. Throws DiskError. */
+/** Deletes the files of a cleaned segment that will not be swapped in. Throws DiskError. */
 export function dropCleaned(disk: Disk, directory: string, baseOffset: number): void {
   for (const path of cleanedPaths(directory, baseOffset)) if (disk.exists(path)) disk.unlink(path)
 }
@@ -80,20 +78,20 @@ function cleanedPaths(directory: string, baseOffset: number): string[] {
 }
 
 /**
- * To be called at the start of a partition before anything else looks at its directory; `names` are in it now. Returns
- * how many steps it took; 0 after a normal stop. Throws LogCorrupt, DiskError.
+ * Completes or undoes interrupted swaps. It must be the first step of log recovery; `names` is the directory listing.
+ * Returns the number of steps executed, which is 0 after a clean shutdown. Throws LogCorrupt, DiskError.
  */
 export function recoverSwaps(disk: Disk, directory: string, names = namesIn(disk, directory)): number {
   const manifests = new Map<string, string>()
   for (const name of names.filter(isManifestName)) {
     manifests.set(name, readWhole(disk, `${directory}/${name}`).toString('utf8'))
   }
-  const { steps, damaged } = planSwapRecovery({ names, manifests })
-  if (damaged !== null) {
-    const path = `${directory}/${damaged.name}`
-    throw new LogCorrupt({ path, position: 0, reason: damaged.reason, quarantined: null })
+  const { steps, corrupt } = planSwapRecovery({ names, manifests })
+  if (corrupt !== null) {
+    const path = `${directory}/${corrupt.name}`
+    throw new LogCorrupt({ path, position: 0, reason: corrupt.reason, quarantined: null })
   }
-  run(disk, directory, steps)
+  executeSteps(disk, directory, steps)
   return steps.length
 }
 
@@ -115,7 +113,7 @@ function replace(disk: Disk, from: string, to: string): void {
   }
 }
 
-function run(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
+function executeSteps(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
   for (const step of steps) {
     if (step.do === 'rename') replace(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
     else if (step.do === 'remove') disk.unlink(`${directory}/${step.name}`)

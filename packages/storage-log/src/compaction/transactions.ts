@@ -1,68 +1,72 @@
 // Finds aborted transactions in a log, and transaction markers that are no longer needed, for compaction.
-import type { Disk, DiskFile } from '@streambus/base'
+import { type Disk, type DiskFile, withFile } from '@streambus/base'
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { type EndMarker, readMarker } from '../producer/producer-replay.ts'
-import { BatchScanner } from '../segment/batch-scanner.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { account, type CompactionHooks } from './hooks.ts'
-import type { SegmentFacts } from './plan.ts'
+import { type CompactionHooks, throttleOrStop } from './batch-reader.ts'
+import type { SegmentMetadata } from './plan.ts'
 
 export interface AbortedRange {
   readonly producerId: number
-  /** First offset of its data that is still in the log. */
+  /** The first offset of the transaction's data that is still in the log. */
   readonly firstOffset: number
   /** Offset of the abort marker. */
   readonly lastOffset: number
 }
 
-const SCAN_CHUNK_BYTES = 256 * 1024
-/** A marker has 78 bytes. */
+/** The read limit for a control batch. A normal transaction marker has 78 bytes. */
 const MARKER_BYTES_MAX = 1024
-/** About 60 MB. A round that finds more ends before the segment after; a segment always fits, or nothing would move. */
-const ABORTED_MAX = 1 << 20
+/**
+ * Limits a round's aborted transactions to about 60 MB. Beyond it, the round ends at the next segment boundary, but it
+ * always includes one dirty segment so that compaction makes progress.
+ */
+const ABORTED_TRANSACTIONS_MAX = 1 << 20
 
 export interface TransactionScanOptions {
   readonly disk: Disk
   readonly directory: string
   /** The whole log, with the active segment: the marker of a cleanable transaction may lie beyond what is cleanable. */
-  readonly segments: readonly SegmentFacts[]
+  readonly segments: readonly SegmentMetadata[]
   readonly firstDirtyOffset: number
   readonly upToOffset: number
-  /** A marker counts below here: it is on disk and will not be taken back. */
+  /** Only markers below this offset count, because they are durable and cannot be truncated. */
   readonly decidedOffset: number
   readonly hooks: CompactionHooks
 }
 
 /**
- * The aborted transactions with data below `upToOffset`, by first offset. Read from the log and not from an index: an
- * aborted record that passes for a committed one deletes the value it never replaced. Looks at headers and markers
- * only.
+ * Finds the aborted transactions with data below `upToOffset`, sorted by first offset. It reads batch headers and
+ * markers instead of trusting an index: an aborted record mistaken for a committed one would delete a valid value.
  *
- * Returns a lower `upToOffset`, a base offset of a segment again, when a transaction below it is not decided.
- * Throws LogCorrupt, DiskError, CompactionStopped.
+ * If a transaction in the range is undecided, the returned `upToOffset` is lowered to its segment's base offset. Throws
+ * LogCorrupt, DiskError, CompactionStopped.
  */
 export function findAborted(options: TransactionScanOptions): { aborted: AbortedRange[]; upToOffset: number } {
   const scan = new TransactionScan(options.upToOffset, options.decidedOffset)
   for (const segment of options.segments) {
     if (segment.baseOffset >= scan.upToOffset && scan.isSettled) break
-    const isTooMuch = scan.aborted.length >= ABORTED_MAX && segment.baseOffset > options.firstDirtyOffset
-    if (isTooMuch && segment.baseOffset < scan.upToOffset) scan.upToOffset = segment.baseOffset
+    const isOverLimit = scan.aborted.length >= ABORTED_TRANSACTIONS_MAX && segment.baseOffset > options.firstDirtyOffset
+    if (isOverLimit && segment.baseOffset < scan.upToOffset) scan.upToOffset = segment.baseOffset
     if (segment.sizeBytes > 0 && !scanFile(options, segment, scan)) break
   }
-  const undecided = scan.firstUndecided
-  const cut = options.segments.find(segment => segment.endOffset > undecided)
+  const undecidedOffset = scan.firstUndecided
+  const undecidedSegment = options.segments.find(segment => segment.endOffset > undecidedOffset)
   scan.aborted.sort((a, b) => a.firstOffset - b.firstOffset)
-  return { aborted: scan.aborted, upToOffset: Math.min(scan.upToOffset, cut?.baseOffset ?? Number.MAX_SAFE_INTEGER) }
+  return {
+    aborted: scan.aborted,
+    upToOffset: Math.min(scan.upToOffset, undecidedSegment?.baseOffset ?? Number.MAX_SAFE_INTEGER)
+  }
 }
 
 class TransactionScan {
   readonly aborted: AbortedRange[] = []
   upToOffset: number
   readonly decidedOffset: number
-  /** Producer → first offset of the transaction that has data and no marker so far. */
-  readonly #open = new Map<number, number>()
+  /** The first offset of each open transaction, by producer id. */
+  readonly #openTransactions = new Map<number, number>()
 
   constructor(upToOffset: number, decidedOffset: number) {
     this.upToOffset = upToOffset
@@ -70,42 +74,41 @@ class TransactionScan {
   }
 
   get isSettled(): boolean {
-    return this.#open.size === 0
+    return this.#openTransactions.size === 0
   }
 
   get firstUndecided(): number {
     let first = Number.MAX_SAFE_INTEGER
-    for (const offset of this.#open.values()) first = Math.min(first, offset)
+    for (const offset of this.#openTransactions.values()) first = Math.min(first, offset)
     return first
   }
 
   data(batch: StoredBatch): void {
-    const isNew = batch.baseOffset < this.upToOffset && !this.#open.has(batch.producerId)
-    if (isNew) this.#open.set(batch.producerId, batch.baseOffset)
+    const isNew = batch.baseOffset < this.upToOffset && !this.#openTransactions.has(batch.producerId)
+    if (isNew) this.#openTransactions.set(batch.producerId, batch.baseOffset)
   }
 
   marker(batch: StoredBatch, marker: EndMarker | null): void {
     const { producerId, lastOffset } = batch
-    const firstOffset = this.#open.get(producerId)
+    const firstOffset = this.#openTransactions.get(producerId)
     if (marker === null || firstOffset === undefined) return
-    this.#open.delete(producerId)
+    this.#openTransactions.delete(producerId)
     if (marker.isAbort) this.aborted.push({ producerId, firstOffset, lastOffset })
   }
 }
 
-/** False when everything from here on is undecided. */
-function scanFile(options: TransactionScanOptions, segment: SegmentFacts, scan: TransactionScan): boolean {
+/** Scans one segment. Returns false once the scan has reached `decidedOffset`. */
+function scanFile(options: TransactionScanOptions, segment: SegmentMetadata, scan: TransactionScan): boolean {
   const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
-  const file = options.disk.open(path, { readOnly: true })
-  try {
+  return withFile(options.disk, path, { readOnly: true }, file => {
     const scanner = new BatchScanner(file, { from: 0, until: segment.sizeBytes, chunkBytes: SCAN_CHUNK_BYTES })
     const { batch } = scanner
-    let accounted = 0
+    let throttledPosition = 0
     for (let step = scanner.next(); step !== 'end'; step = scanner.next()) {
       const { position } = scanner
-      if (position - accounted >= SCAN_CHUNK_BYTES) {
-        account(options.hooks, position - accounted)
-        accounted = position
+      if (position - throttledPosition >= SCAN_CHUNK_BYTES) {
+        throttleOrStop(options.hooks, position - throttledPosition)
+        throttledPosition = position
       }
       if (step === 'bad') {
         throw new LogCorrupt({ path, position, reason: 'the bytes are not a record batch', quarantined: null })
@@ -116,9 +119,7 @@ function scanFile(options: TransactionScanOptions, segment: SegmentFacts, scan: 
       else scan.data(batch)
     }
     return true
-  } finally {
-    file.close()
-  }
+  })
 }
 
 function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndMarker | null {
@@ -128,41 +129,41 @@ function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndM
 }
 
 /**
- * Walks the log's batches in order and says which data is of an aborted transaction, and which markers have no data in
- * front of them any more (KIP-98, KIP-534).
+ * Follows the log's batches in order, to identify aborted data and the markers whose transaction has no data left
+ * (KIP-98, KIP-534).
  */
-export class TransactionWalk {
-  readonly #aborted: readonly AbortedRange[]
-  #next = 0
+export class TransactionTracker {
+  readonly #abortedRanges: readonly AbortedRange[]
+  #nextAbortedIndex = 0
   /** Producers in the middle of an aborted transaction, and those whose transaction has data. */
   readonly #ongoing = new Set<number>()
-  readonly #withData = new Set<number>()
+  readonly #producersWithData = new Set<number>()
 
-  /** By first offset, as `findAborted` returns them. */
+  /** `aborted` must be sorted by first offset, as `findAborted` returns it. */
   constructor(aborted: readonly AbortedRange[]) {
-    this.#aborted = aborted
+    this.#abortedRanges = aborted
   }
 
-  /** Whether the data batch is of an aborted transaction. */
+  /** Whether the data batch belongs to an aborted transaction. */
   isAborted(batch: StoredBatch): boolean {
     if (!batch.isTransactional) return false
-    this.#beginUpTo(batch)
-    this.#withData.add(batch.producerId)
+    this.#consumeAbortedUpTo(batch)
+    this.#producersWithData.add(batch.producerId)
     return this.#ongoing.has(batch.producerId)
   }
 
   /** Whether the marker's transaction has no data left in the log. */
-  isMarkerOfNothing(batch: StoredBatch, marker: EndMarker | null): boolean {
+  isMarkerWithoutData(batch: StoredBatch, marker: EndMarker | null): boolean {
     if (marker === null) return false
     this.#ongoing.delete(batch.producerId)
-    return !this.#withData.delete(batch.producerId)
+    return !this.#producersWithData.delete(batch.producerId)
   }
 
-  #beginUpTo(batch: StoredBatch): void {
-    for (; this.#next < this.#aborted.length; this.#next++) {
-      const transaction = this.#aborted[this.#next] as AbortedRange
+  #consumeAbortedUpTo(batch: StoredBatch): void {
+    for (; this.#nextAbortedIndex < this.#abortedRanges.length; this.#nextAbortedIndex++) {
+      const transaction = this.#abortedRanges[this.#nextAbortedIndex] as AbortedRange
       if (transaction.firstOffset > batch.baseOffset) return
-      // A walk may begin behind transactions that have ended.
+      // Skip transactions that ended before the first batch of this pass.
       if (transaction.lastOffset >= batch.baseOffset) this.#ongoing.add(transaction.producerId)
     }
   }

@@ -1,83 +1,83 @@
 // A reserve file that is deleted when the disk is full, to leave space for deletions, startup and shutdown.
 import { createCipheriv } from 'node:crypto'
 import { type Disk, DiskError, type DiskFile, scaledBytes } from '@streambus/base'
-import { isDiskFull, isShortage } from '../errors.ts'
+import { isDiskFull, isResourceExhausted } from '../errors.ts'
 
-const FILE = '.ballast'
+const BALLAST_FILE = '.ballast'
 export const BALLAST_BYTES = 1024 * 1024
 
 /**
- * Room on a full disk for what must be written there: a file that is for nothing but to be dropped. Deleting records
- * and topics writes a few kilobytes first, and so do checkpoints, a start and a stop; without it a broker that filled
- * its disk could neither free it nor come back. Whoever drops it must keep producers away until it is taken on again:
- * they would eat the room, and the next start would find none.
+ * The ballast file reserves space for essential writes on a full disk. Deleting records or topics first writes a few
+ * kilobytes, as do checkpoints, startup and shutdown. Without it, a broker with a full disk could neither free space
+ * nor restart. After releasing it, the broker must reject producers until it is allocated again, or they would use up
+ * the space.
  */
 export class Ballast {
   readonly #disk: Disk
   readonly #directory: string
-  #isThere: boolean
-  #onGiven: () => void = () => {}
+  #isAllocated: boolean
+  #onReleased: () => void = () => {}
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory
-    this.#isThere = disk.exists(this.#path)
+    this.#isAllocated = disk.exists(this.#path)
   }
 
-  /** False from a drop until it was taken on again. */
-  get isThere(): boolean {
-    return this.#isThere
+  /** Whether the ballast file exists. */
+  get isAllocated(): boolean {
+    return this.#isAllocated
   }
 
-  /** `listener` hears at once when it was given, before anything else can be written. */
-  onGiven(listener: () => void): void {
-    this.#onGiven = listener
+  /** Sets the listener that `release` calls synchronously, before any other write can use the freed space. */
+  onReleased(listener: () => void): void {
+    this.#onReleased = listener
   }
 
   /**
-   * Runs `change`; if the disk is full, once more without the ballast. Only for what keeps the broker operable, is
-   * small, and can be run again after it found no room. Throws what `change` throws, and DiskError.
+   * Runs `change`. If the disk is full, releases the ballast and retries once. Use it only for small, essential writes
+   * that are safe to retry. Throws the errors of `change`, and DiskError.
    */
-  withRoom<T>(change: () => T): T {
+  withReserve<T>(change: () => T): T {
     try {
       return change()
     } catch (error) {
-      if (!isDiskFull(error) || !this.give()) throw error
+      if (!isDiskFull(error) || !this.release()) throw error
       return change()
     }
   }
 
-  /** The disk is full: drops it. False when it is not there: then there is no more room to be had. Throws DiskError. */
-  give(): boolean {
-    if (!this.#isThere) return false
+  /** Deletes the ballast to free space on a full disk. Returns false if it is already released. Throws DiskError. */
+  release(): boolean {
+    if (!this.#isAllocated) return false
     this.drop()
-    // Journaling filesystems give blocks back with the commit of what freed them.
+    // A journaling file system frees the blocks only when the deletion is committed.
     this.#disk.syncDirectory(this.#directory)
-    this.#onGiven()
+    this.#onReleased()
     return true
   }
 
   drop(): void {
-    this.#isThere = false
+    this.#isAllocated = false
     if (this.#disk.exists(this.#path)) this.#disk.unlink(this.#path)
   }
 
-  /** False when there is no room for it now. Throws any other DiskError. */
-  takeOn(): boolean {
-    if (this.#isThere && this.#disk.exists(this.#path)) return true
-    this.#isThere = this.#write()
-    if (!this.#isThere) this.drop()
-    return this.#isThere
+  /** Creates the ballast file. Returns false if disk space or descriptors are exhausted. Throws any other DiskError. */
+  allocate(): boolean {
+    if (this.#isAllocated && this.#disk.exists(this.#path)) return true
+    this.#isAllocated = this.#write()
+    if (!this.#isAllocated) this.drop()
+    return this.#isAllocated
   }
 
   #write(): boolean {
     let file: DiskFile | null = null
     try {
       file = this.#disk.open(this.#path, { create: true })
-      file.write([incompressible(scaledBytes(BALLAST_BYTES))], 0)
+      file.write([incompressibleBytes(scaledBytes(BALLAST_BYTES))], 0)
       return true
     } catch (error) {
-      if (!(error instanceof DiskError) || !isShortage(error)) throw error
+      if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
       return false
     } finally {
       file?.close()
@@ -85,12 +85,40 @@ export class Ballast {
   }
 
   get #path(): string {
-    return `${this.#directory}/${FILE}`
+    return `${this.#directory}/${BALLAST_FILE}`
+  }
+
+  /** @deprecated Use `isAllocated`. */
+  get isThere(): boolean {
+    return this.isAllocated
+  }
+
+  /** @deprecated Use `onReleased`. */
+  onGiven(listener: () => void): void {
+    this.onReleased(listener)
+  }
+
+  /** @deprecated Use `withReserve`. */
+  withRoom<T>(change: () => T): T {
+    return this.withReserve(change)
+  }
+
+  /** @deprecated Use `release`. */
+  give(): boolean {
+    return this.release()
+  }
+
+  /** @deprecated Use `allocate`. */
+  takeOn(): boolean {
+    return this.allocate()
   }
 }
 
-/** A hole reserves nothing, nor do zeros where the filesystem compresses. One native call: every start needs it. */
-function incompressible(sizeBytes: number): Uint8Array {
-  const fixed = new Uint8Array(16)
-  return createCipheriv('aes-128-ctr', fixed, fixed).update(new Uint8Array(sizeBytes))
+/**
+ * Pseudorandom bytes, because a sparse file reserves no space, nor do zeros on a compressing file system. A single
+ * native call generates them, to keep startup fast.
+ */
+function incompressibleBytes(sizeBytes: number): Uint8Array {
+  const zeroKey = new Uint8Array(16)
+  return createCipheriv('aes-128-ctr', zeroKey, zeroKey).update(new Uint8Array(sizeBytes))
 }

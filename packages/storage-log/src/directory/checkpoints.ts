@@ -1,10 +1,19 @@
 // Reads and writes checkpoint files in Kafka's format, with a checksum added.
-import { type Disk, readWhole, replaceWhole } from '@streambus/base'
-import { splitChecksumLine, withChecksumLine } from './checksum-line.ts'
+
+import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { partitionDirectoryName } from '../file-names.ts'
+import type { Ballast } from './ballast.ts'
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint'
 export const LOG_START_CHECKPOINT = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARK_CHECKPOINT = 'replication-offset-checkpoint'
+
+/**
+ * Kafka's checkpoint of each partition's first dirty offset. Without it the whole log is dirty, which only costs a
+ * compaction round. An offset that is too high would let compaction remove a tombstone but keep the value it deleted.
+ * So the file is written only after a round's segments are swapped in.
+ */
+export const CLEANER_CHECKPOINT = 'cleaner-offset-checkpoint'
 
 export interface OffsetEntry {
   readonly topic: string
@@ -27,13 +36,13 @@ export function printRows(rows: readonly string[]): string {
   return `0\n${rows.length}\n${rows.map(row => `${row}\n`).join('')}`
 }
 
-/** What a file says; `problem` is why it is not believed, and then there are no rows. */
+/** The rows of a checkpoint file. If the file is invalid, `problem` is the reason and there are no rows. */
 export interface CheckpointRows {
   readonly rows: readonly (readonly string[])[]
   readonly problem: string | null
 }
 
-/** The rows of a checkpoint and the checksum line behind them. A missing file has no rows and no problem. */
+/** Reads a checkpoint and verifies its checksum line. A missing file has no rows and no problem. */
 export function readCheckpoint(disk: Disk, path: string, fieldsPerLine: number): CheckpointRows {
   return disk.exists(path) ? parseCheckpoint(readWhole(disk, path), fieldsPerLine) : { rows: [], problem: null }
 }
@@ -49,14 +58,14 @@ export function checkpointBytes(rows: readonly string[]): Buffer {
   return Buffer.from(withChecksumLine(printRows(rows)))
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeCheckpoint(disk: Disk, path: string, rows: readonly string[]): void {
   replaceWhole(disk, path, checkpointBytes(rows))
 }
 
 /**
- * Reads a checkpoint of a log directory. A damaged file gives an empty list, as a missing one does: every offset in it
- * only saves work, so forgetting one is safe. The caller says so aloud.
+ * Reads an offset checkpoint of a log directory. A corrupt or missing file yields no entries. That is safe, because the
+ * offsets only save work. The caller logs `problem`.
  */
 export function readOffsetCheckpoint(
   disk: Disk,
@@ -73,8 +82,89 @@ export function readOffsetCheckpoint(
   return { entries, problem }
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly OffsetEntry[]): void {
   const rows = entries.map(entry => `${entry.topic} ${entry.partition} ${entry.offset}`)
   writeCheckpoint(disk, path, rows)
+}
+
+/** An offset checkpoint file and its entries in memory. Changes are durable when they return, and throw DiskError. */
+export class OffsetCheckpoint {
+  /** Why the file was ignored at open; null if it was intact or missing. */
+  readonly problem: string | null
+  readonly #write: (entries: readonly OffsetEntry[]) => void
+  #entries: ReadonlyMap<string, OffsetEntry>
+
+  constructor(disk: Disk, path: string, ballast: Ballast) {
+    const { entries, problem } = readOffsetCheckpoint(disk, path)
+    this.problem = problem
+    this.#entries = byPartition(entries)
+    this.#write = newEntries => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, newEntries))
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  get(topic: string, partition: number): number | undefined {
+    return this.#entries.get(partitionDirectoryName(topic, partition))?.offset
+  }
+
+  set(topic: string, partition: number, offset: number): void {
+    this.#save(new Map(this.#entries).set(partitionDirectoryName(topic, partition), { topic, partition, offset }))
+  }
+
+  /** Removes the matching entries, if there are any. `name` is the name of the partition's directory. */
+  remove(matches: (entry: OffsetEntry, name: string) => boolean): void {
+    const remainingEntries = [...this.#entries].filter(([name, entry]) => !matches(entry, name))
+    if (remainingEntries.length < this.size) this.#save(new Map(remainingEntries))
+  }
+
+  replace(entries: readonly OffsetEntry[]): void {
+    this.#save(byPartition(entries))
+  }
+
+  /** Updates memory only after the write succeeds, so that a change that failed on a full disk can be retried. */
+  #save(entries: ReadonlyMap<string, OffsetEntry>): void {
+    this.#write([...entries.values()])
+    this.#entries = entries
+  }
+}
+
+function byPartition(entries: readonly OffsetEntry[]): Map<string, OffsetEntry> {
+  return new Map(entries.map(entry => [partitionDirectoryName(entry.topic, entry.partition), entry]))
+}
+
+const CRC_PREFIX = '# crc32c '
+const CRC_LINE = /^# crc32c ([0-9a-f]{8})\n$/
+const CRC_LINE_BYTES = CRC_PREFIX.length + 9
+
+/**
+ * Appends the line `# crc32c <8 hex digits>`, which covers all preceding bytes. The offsets in checkpoint files decide
+ * what is deleted, truncated or compacted, so a flipped bit must be detected. Kafka's tools reject the extra line, and
+ * must not be run on these files.
+ */
+export function withChecksumLine(text: string): string {
+  const crc = crc32c(Buffer.from(text)).toString(16).padStart(8, '0')
+  return `${text}${CRC_PREFIX}${crc}\n`
+}
+
+/**
+ * Separates the text from its checksum line; `problem` is null if the checksum matches. A file without the line is also
+ * invalid, because a flipped bit may have made the line unrecognizable.
+ */
+export function splitChecksumLine(bytes: Buffer): {
+  readonly text: string
+  readonly problem: string | null
+  readonly hasLine: boolean
+} {
+  const lineStart = bytes.length - CRC_LINE_BYTES
+  const line = CRC_LINE.exec(bytes.toString('latin1', Math.max(0, lineStart)))
+  if (line === null) {
+    const problem = `it does not end with a line "${CRC_PREFIX}<8 hex digits>": corrupt, or written by another version`
+    return { text: bytes.toString('utf8'), problem, hasLine: false }
+  }
+  const crc = crc32c(bytes.subarray(0, lineStart)).toString(16).padStart(8, '0')
+  const problem = crc === line[1] ? null : `its CRC-32C is ${crc}, but its last line has ${line[1]}: it is corrupt`
+  return { text: bytes.toString('utf8', 0, lineStart), problem, hasLine: true }
 }

@@ -1,23 +1,23 @@
 // The clean shutdown marker, which records that a log directory was completely flushed.
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
-const FILE = '.kafka_cleanshutdown'
+const MARKER_FILE = '.kafka_cleanshutdown'
 
 /**
- * The file that says "everything in this log directory was synced and its checkpoints are true". Written last at a
- * clean stop; taken away, durably, before the first write after a start: otherwise a crash would look clean.
+ * The marker file shows that all logs of the directory are fsynced and its checkpoints are exact. It is the last write
+ * of a clean shutdown. Startup deletes it durably before the first write, or a later crash would look clean.
  */
 export class CleanShutdownMarker {
   readonly #disk: Disk
   readonly #directory: string
-  #wasDamaged = false
+  #wasCorrupt = false
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory
   }
 
-  /** The marker's broker epoch, or null after an unclean stop. Deletes the marker and syncs the directory. */
+  /** The marker's broker epoch, or null after an unclean shutdown. Deletes the marker and fsyncs the directory. */
   take(): { brokerEpoch: number } | null {
     const path = this.path
     if (!this.#disk.exists(path)) return null
@@ -25,38 +25,38 @@ export class CleanShutdownMarker {
     this.#disk.unlink(path)
     this.#disk.syncDirectory(this.#directory)
     const marker = parseCleanMarker(text)
-    this.#wasDamaged = marker === null
+    this.#wasCorrupt = marker === null
     return marker
   }
 
-  /** Whether `take` found a marker that is not to be believed. */
+  /** Whether `take` found a corrupt marker. */
   get wasDamaged(): boolean {
-    return this.#wasDamaged
+    return this.#wasCorrupt
   }
 
-  /** Durable when it returns. Only after all logs were closed clean and all checkpoints were written. */
+  /** Writes the marker durably. Call it only after all logs are closed cleanly and all checkpoints are written. */
   write(brokerEpoch: number): void {
-    replaceWhole(this.#disk, this.path, Buffer.from(print(brokerEpoch)))
+    replaceWhole(this.#disk, this.path, Buffer.from(formatMarker(brokerEpoch)))
   }
 
   get path(): string {
-    return `${this.#directory}/${FILE}`
+    return `${this.#directory}/${MARKER_FILE}`
   }
 }
 
-/** Kafka's JSON, with a checksum that its readers pass over. */
-function print(brokerEpoch: number): string {
+/** Formats the marker as Kafka's JSON, plus a checksum field that Kafka ignores. */
+function formatMarker(brokerEpoch: number): string {
   const crc = crc32c(Buffer.from(JSON.stringify({ version: 0, brokerEpoch })))
   return JSON.stringify({ version: 0, brokerEpoch, crc32c: crc.toString(16).padStart(8, '0') })
 }
 
-/** Null for a text that no clean stop of ours has left as it is. */
+/** Returns null unless the text is an intact marker written by StreamBus. */
 export function parseCleanMarker(text: string): { brokerEpoch: number } | null {
   try {
     const value: unknown = JSON.parse(text)
     if (typeof value !== 'object' || value === null || !('brokerEpoch' in value)) return null
     const brokerEpoch = Number(value.brokerEpoch)
-    return Number.isSafeInteger(brokerEpoch) && print(brokerEpoch) === text ? { brokerEpoch } : null
+    return Number.isSafeInteger(brokerEpoch) && formatMarker(brokerEpoch) === text ? { brokerEpoch } : null
   } catch {
     return null
   }

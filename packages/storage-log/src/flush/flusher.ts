@@ -1,11 +1,12 @@
 // Fsyncs a log, one fsync at a time, each covering all records that were waiting for it (group commit).
 import type { Clock, DiskError } from '@streambus/base'
+import type { LogConfig } from '../config.ts'
 import type { Journal } from '../journal/journal.ts'
-import type { JournaledLog } from '../journal/journaled-log.ts'
+import type { JournaledLog } from '../journal/journal-file.ts'
 import type { FlushTrigger, LogProbe } from '../log-probe.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** The log's present end; functions, because both change. */
+/** Accessors for the log's current end offset and active segment. */
 export interface FlushSource {
   readonly logEndOffset: () => number
   readonly activeSegment: () => Segment
@@ -23,13 +24,13 @@ export interface FlusherOptions {
 }
 
 /**
- * Group commit of one log: at most one sync is under way, and it covers exactly what was written before it began.
- * What was written meanwhile waits for the next one, which starts at once if somebody asked. Any error is final: after
- * a failed fdatasync the page cache may call lost pages clean, so a second one that succeeds would prove nothing.
+ * The group commit of one log. At most one fsync is in flight, and it covers exactly the writes made before it began.
+ * Later writes wait for the next fsync, which follows immediately if requested. Any error is fatal: after a failed
+ * fdatasync the kernel may mark lost pages clean, so a successful retry would prove nothing.
  */
 export class Flusher implements JournaledLog {
   readonly name: string
-  /** What the sync under way covers of the segment's file. */
+  /** The fsync in flight covers bytes [fromBytes, untilBytes) of this segment. */
   segment: Segment
   fromBytes = 0
   untilBytes = 0
@@ -41,21 +42,21 @@ export class Flusher implements JournaledLog {
   readonly #listeners: ((durableEndOffset: number) => void)[] = []
   readonly #fileSynced = (error: DiskError | null): void => {
     this.synced(error)
-    this.tell()
+    this.notifyListeners()
   }
   #durable: number
   #notified: number
   #isRunning = false
-  /** So much of the active segment's file is durable, there or in the journal; −1: not known. */
+  /** How many bytes of the active segment are durable, in its file or in the journal; −1 if unknown. */
   #coveredBytes = -1
   #target = 0
   #startedMs = 0
   #trigger: FlushTrigger = 'append'
   /** The trigger of the fsync that follows the one in flight. */
   #nextTrigger: FlushTrigger = 'append'
-  /** When the oldest write that is not durable was made, and the oldest that the sync under way does not cover. */
-  #sinceMs = -1
-  #nextSinceMs = -1
+  /** The times of the oldest unsynced write, and of the oldest write that the fsync in flight does not cover. */
+  #unsyncedSinceMs = -1
+  #nextUnsyncedSinceMs = -1
   #isRequested = false
   #isStopped = false
 
@@ -69,30 +70,30 @@ export class Flusher implements JournaledLog {
     this.name = options.name
     this.#journal = options.journal
     this.segment = options.source.activeSegment()
-    if (options.durableEndOffset === options.source.logEndOffset()) this.#allDurable()
-    // What was put back after a crash is not on the device yet.
-    if (this.#journal?.join(this) === true) this.segment.wroteAgain()
+    if (options.durableEndOffset === options.source.logEndOffset()) this.#markAllDurable()
+    // Bytes replayed from the journal are not fsynced in the segment file yet.
+    if (this.#journal?.join(this) === true) this.segment.markUnsynced()
   }
 
-  /** Everything below was covered by a completed fdatasync that began after it was written. */
+  /** All records below this offset are covered by a completed fdatasync that began after they were written. */
   get durableEndOffset(): number {
     return this.#durable
   }
 
-  /** How long the sync under way has taken so far; 0 when none is. For whoever watches for stalled disks. */
+  /** How long the fsync in flight has been running, or 0 if there is none. Used to detect stalled disks. */
   syncRunningMs(nowMonotonicMs: number): number {
     return !this.#isRunning ? 0 : Math.max(0, nowMonotonicMs - this.#startedMs)
   }
 
-  /** −1: everything is durable. */
+  /** The time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
-    return this.#sinceMs
+    return this.#unsyncedSinceMs
   }
 
-  /** To be told of each write, after it. */
+  /** Must be called after each write to the log. */
   wrote(nowMonotonicMs: number): void {
-    if (this.#sinceMs < 0) this.#sinceMs = nowMonotonicMs
-    if (this.#isRunning && this.#nextSinceMs < 0) this.#nextSinceMs = nowMonotonicMs
+    if (this.#unsyncedSinceMs < 0) this.#unsyncedSinceMs = nowMonotonicMs
+    if (this.#isRunning && this.#nextUnsyncedSinceMs < 0) this.#nextUnsyncedSinceMs = nowMonotonicMs
   }
 
   request(trigger: FlushTrigger): void {
@@ -101,55 +102,57 @@ export class Flusher implements JournaledLog {
       this.#isRequested = true
     } else if (this.#isStopped) return
     else if (this.#durable < this.#source.logEndOffset()) this.#start(trigger)
-    // A roll has synced everything meanwhile: there is nothing to sync, but something to tell.
-    else if (this.#notified < this.#durable) void Promise.resolve().then(() => this.tell())
+    // A segment roll has already fsynced everything, but the listeners have not been notified yet.
+    else if (this.#notified < this.#durable) void Promise.resolve().then(() => this.notifyListeners())
   }
 
   onDurable(listener: (durableEndOffset: number) => void): void {
     this.#listeners.push(listener)
   }
 
-  /** Blocks until the active segment is durable. Listeners hear of it with the next group commit. Throws DiskError. */
+  /**
+   * Blocks until the active segment is durable. Listeners are notified with the next group commit. Throws DiskError.
+   */
   syncNow(): void {
-    const target = this.#source.logEndOffset()
+    const targetOffset = this.#source.logEndOffset()
     const segment = this.#source.activeSegment()
-    if (this.#durable >= target && segment.isSynced) return
+    if (this.#durable >= targetOffset && segment.isSynced) return
     try {
       segment.syncNow()
     } catch (error) {
       this.#isStopped = true
       throw error
     }
-    this.#durable = target
-    this.#allDurable()
+    this.#durable = targetOffset
+    this.#markAllDurable()
   }
 
-  /** The log was cut, or begun anew, and ends at `endOffset` now. All of it is durable. */
+  /** Called after the log was durably truncated or reset to `endOffset`. */
   truncatedTo(endOffset: number): void {
     this.#durable = endOffset
     this.#notified = Math.min(this.#notified, endOffset)
-    // A sync under way must not announce what no longer exists.
+    // An fsync in flight must not report truncated offsets as durable.
     this.#target = Math.min(this.#target, endOffset)
     this.untilBytes = -1
-    this.#allDurable()
+    this.#markAllDurable()
   }
 
-  /** Before anything is cut: what the journal has of it must not come back after a crash. Throws DiskError. */
-  leaveJournal(): void {
+  /** Invalidates the log's journal entries before a truncation, so that a replay cannot undo it. Throws DiskError. */
+  invalidateJournal(): void {
     if (this.#journal?.has(this.name) === true) this.syncNow()
-    this.#journal?.forget([this.name])
+    this.#journal?.invalidate([this.name])
   }
 
-  /** A new segment has begun, and the old one is durable. */
+  /** Called after a segment roll, which has made the old segment durable. */
   rolled(): void {
-    // A sync that still waits for the journal has nothing left to read there, and the old file may be deleted first.
+    // A flush queued in the journal must not read the old segment, whose file may be deleted before the flush runs.
     this.segment = this.#source.activeSegment()
     this.fromBytes = 0
     this.untilBytes = 0
-    this.#allDurable()
+    this.#markAllDurable()
   }
 
-  /** No sync begins and no listener is called any more. */
+  /** Stops starting fsyncs and notifying listeners. */
   stop(): void {
     this.#isStopped = true
     this.#journal?.leave(this)
@@ -158,14 +161,14 @@ export class Flusher implements JournaledLog {
   extend(): void {
     if (!this.#isRequested) return
     this.#coverAll()
-    this.#nextSinceMs = -1
+    this.#nextUnsyncedSinceMs = -1
   }
 
   syncFile(): void {
     this.segment.sync(this.#fileSynced)
   }
 
-  settle(done: (error: DiskError | null) => void): boolean {
+  flushSegment(done: (error: DiskError | null) => void): boolean {
     const segment = this.#source.activeSegment()
     if (segment.isSynced) return false
     segment.sync(error => {
@@ -188,23 +191,23 @@ export class Flusher implements JournaledLog {
     if (this.segment === this.#source.activeSegment()) {
       this.#coveredBytes = Math.max(this.#coveredBytes, this.untilBytes)
     }
-    this.#sinceMs = this.#nextSinceMs
-    this.#nextSinceMs = -1
-    // The next one goes to the device while the listeners answer for this one.
+    this.#unsyncedSinceMs = this.#nextUnsyncedSinceMs
+    this.#nextUnsyncedSinceMs = -1
+    // Start the next fsync first, so that it runs while the listeners send their responses.
     if (this.#isRequested) this.request(this.#nextTrigger)
   }
 
-  tell(): void {
-    const durable = this.#durable
-    if (this.#isStopped || durable <= this.#notified) return
-    this.#notified = durable
-    for (const listener of this.#listeners) listener(durable)
+  notifyListeners(): void {
+    const durableEndOffset = this.#durable
+    if (this.#isStopped || durableEndOffset <= this.#notified) return
+    this.#notified = durableEndOffset
+    for (const listener of this.#listeners) listener(durableEndOffset)
   }
 
-  #allDurable(): void {
+  #markAllDurable(): void {
     this.#coveredBytes = this.#source.activeSegment().sizeBytes
-    this.#sinceMs = -1
-    this.#nextSinceMs = -1
+    this.#unsyncedSinceMs = -1
+    this.#nextUnsyncedSinceMs = -1
   }
 
   #coverAll(): void {
@@ -220,6 +223,34 @@ export class Flusher implements JournaledLog {
     this.#coverAll()
     this.#isRunning = true
     this.#startedMs = this.#clock.monotonicMs()
-    if (this.#journal?.take(this) !== true) this.syncFile()
+    if (this.#journal?.enqueue(this) !== true) this.syncFile()
+  }
+}
+
+/** This much unsynced data triggers a background fsync, to shorten the blocking fsync at the next segment roll. */
+const FLUSH_BEHIND_BYTES = 64 * 1024 * 1024
+
+/** Counts the writes since the last fsync request, to enforce `flush.messages` and `flush.ms`. */
+export class UnsyncedWrites {
+  #records = 0
+  #bytes = 0
+  #unsyncedSinceMs = -1
+
+  /** Counts a write. Returns true if a limit now requires an fsync. */
+  add(records: number, bytes: number, nowMs: number, config: LogConfig): boolean {
+    if (this.#unsyncedSinceMs < 0) this.#unsyncedSinceMs = nowMs
+    this.#records += records
+    this.#bytes += bytes
+    return this.#records >= config.flushMessages || this.#bytes >= FLUSH_BEHIND_BYTES || this.isDue(nowMs, config)
+  }
+
+  isDue(nowMs: number, config: LogConfig): boolean {
+    return this.#unsyncedSinceMs >= 0 && nowMs - this.#unsyncedSinceMs >= config.flushMs
+  }
+
+  reset(): void {
+    this.#records = 0
+    this.#bytes = 0
+    this.#unsyncedSinceMs = -1
   }
 }

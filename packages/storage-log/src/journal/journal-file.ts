@@ -1,74 +1,97 @@
 // One of the journal's two files: a generation of consecutive frames, which the next generation overwrites.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
-import type { FillingEnd, FrameBuilder } from './journal-frame.ts'
-import type { JournaledLog } from './journaled-log.ts'
-import type { FoundFile } from './replay-journal.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { FrameBuilder, GenerationEnd } from './journal-frame.ts'
+import type { RecoveredJournalFile } from './replay-journal.ts'
 
-/** So much is taken at once, at first less: a sync within it changes no size, and waits for its own few blocks only. */
-const ROOM_BYTES_MAX = 256 * 1024
-const ROOM_BYTES_MIN = 2 * 1024
-/** So many logs at a time: what producers wait for goes through the same threads. */
-const SETTLED_AT_ONCE = 4
-const ZEROS = Buffer.alloc(ROOM_BYTES_MAX)
+/** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
+const PREALLOCATE_BYTES_MAX = 256 * 1024
+const PREALLOCATE_BYTES_MIN = 2 * 1024
+/** Limits the concurrent background fsyncs of segments, because they share the thread pool with producers' fsyncs. */
+const CONCURRENT_FSYNCS_MAX = 4
+const ZEROS = Buffer.alloc(PREALLOCATE_BYTES_MAX)
+
+/** The journal's view of a log with unsynced writes. */
+export interface JournaledLog {
+  /** Name of the log's directory. */
+  readonly name: string
+  readonly segment: Segment
+  /** The byte range of the segment to make durable. If it is unknown (−1), the segment file itself must be fsynced. */
+  readonly fromBytes: number
+  readonly untilBytes: number
+  /** Called just before the frame is written, to extend the range by later writes that also requested an fsync. */
+  extend(): void
+  /** Called when the range is durable or the fsync has failed. The log may queue its next range immediately. */
+  synced(error: DiskError | null): void
+  /** Called after `synced`, to notify the log's listeners. */
+  notifyListeners(): void
+  /** Called instead of `synced` if the log must fsync its own segment. */
+  syncFile(): void
+  /**
+   * Fsyncs the segment, so that its journal entries are no longer needed, and then calls `done`. Returns false without
+   * calling `done` if the segment is already fsynced.
+   */
+  flushSegment(done: (error: DiskError | null) => void): boolean
+}
 
 export class JournalFile {
-  /** Logs with entries here that their own files may not have on the device. */
-  readonly unsettled = new Set<JournaledLog>()
-  /** The same, of logs that nobody has opened since the last start. */
+  /** The logs that have entries in this file and whose segments may not be fsynced yet. */
+  readonly unflushed = new Set<JournaledLog>()
+  /** The names of the logs that have entries in this file but have not been opened since startup. */
   readonly unopened: Set<string>
   readonly #disk: Disk
   readonly #directory: string
   readonly #name: string
   #handle: DiskFile | null = null
-  /** Its name is durable. */
-  #isNamed: boolean
-  #end: FillingEnd
-  #roomBytes: number
-  /** Logs with entries in this filling, and in the one before it until that is replaced. */
-  #names: Set<string>
-  #formerNames: ReadonlySet<string> = new Set()
+  /** Whether the file's directory entry is durable. */
+  #isDirectoryEntryDurable: boolean
+  #end: GenerationEnd
+  #allocatedBytes: number
+  /** The logs with entries in this generation, and those in the previous one, which counts until it is overwritten. */
+  #logNames: Set<string>
+  #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
-  #settlingCount = 0
+  #flushingCount = 0
 
-  constructor(disk: Disk, directory: string, found: FoundFile) {
+  constructor(disk: Disk, directory: string, recoveredFile: RecoveredJournalFile) {
     this.#disk = disk
     this.#directory = directory
-    this.#name = found.file
-    this.#isNamed = found.endBytes > 0
-    this.#end = found
-    this.#roomBytes = found.endBytes
-    this.#names = new Set(found.names)
-    this.unopened = new Set(found.names)
-    this.#isReplaced = found.endBytes > 0
+    this.#name = recoveredFile.file
+    this.#isDirectoryEntryDurable = recoveredFile.endBytes > 0
+    this.#end = recoveredFile
+    this.#allocatedBytes = recoveredFile.endBytes
+    this.#logNames = new Set(recoveredFile.names)
+    this.unopened = new Set(recoveredFile.names)
+    this.#isReplaced = recoveredFile.endBytes > 0
   }
 
   /**
-   * Lets the logs that have entries here sync their own files, some at a time. Nothing new begins before all are done:
-   * who asks again later has those that came meanwhile.
+   * Fsyncs the segments of the logs with entries in this file, a few at a time. Does nothing while an earlier pass is
+   * running; a later call picks up the logs added meanwhile.
    */
-  settle(): void {
-    if (this.#settlingCount > 0) return
-    const logs = [...this.unsettled].values()
-    for (let i = 0; i < SETTLED_AT_ONCE; i++) this.#settleNext(logs)
+  flushLogs(): void {
+    if (this.#flushingCount > 0) return
+    const logs = [...this.unflushed].values()
+    for (let i = 0; i < CONCURRENT_FSYNCS_MAX; i++) this.#flushNext(logs)
   }
 
-  #settleNext(logs: Iterator<JournaledLog>): void {
+  #flushNext(logs: Iterator<JournaledLog>): void {
     for (let next = logs.next(); next.done !== true; next = logs.next()) {
       const log = next.value
-      // It was closed meanwhile, and its file may be gone.
-      if (!this.unsettled.has(log)) continue
+      // The log was closed meanwhile, and its file may be deleted.
+      if (!this.unflushed.has(log)) continue
       const done = (error: DiskError | null): void => {
-        // For ever: the next sync would say that all is well, and without the journal it would not be.
+        // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.
         if (error !== null) return
-        this.#settlingCount--
-        this.unsettled.delete(log)
-        this.#settleNext(logs)
+        this.#flushingCount--
+        this.unflushed.delete(log)
+        this.#flushNext(logs)
       }
-      if (log.settle(done)) {
-        this.#settlingCount++
+      if (log.flushSegment(done)) {
+        this.#flushingCount++
         return
       }
-      this.unsettled.delete(log)
+      this.unflushed.delete(log)
     }
   }
 
@@ -80,74 +103,74 @@ export class JournalFile {
     return this.#end.endBytes
   }
 
-  /** The first frame of this filling is on the device: nothing of an older one counts any more. */
+  /** Whether this generation's first frame is durable, which invalidates the file's older generations. */
   get isReplaced(): boolean {
     return this.#isReplaced
   }
 
-  /** Whether this filling has entries of the log. */
-  hasInFilling(name: string): boolean {
-    return this.#names.has(name)
+  /** Whether the current generation has entries of the log. */
+  hasInGeneration(name: string): boolean {
+    return this.#logNames.has(name)
   }
 
   has(name: string): boolean {
-    return this.#names.has(name) || (!this.#isReplaced && this.#formerNames.has(name))
+    return this.#logNames.has(name) || (!this.#isReplaced && this.#previousLogNames.has(name))
   }
 
-  /** These logs have nothing here any more that counts. */
-  forget(names: readonly string[]): void {
+  /** Stops tracking these logs, whose entries were invalidated. */
+  invalidate(names: readonly string[]): void {
     for (const name of names) {
-      this.#names.delete(name)
+      this.#logNames.delete(name)
       this.unopened.delete(name)
     }
-    for (const log of this.unsettled) if (names.includes(log.name)) this.unsettled.delete(log)
+    for (const log of this.unflushed) if (names.includes(log.name)) this.unflushed.delete(log)
   }
 
-  /** Begins a filling. */
+  /** Starts a new generation, which overwrites the file from its beginning. */
   begin(generation: number): void {
     this.#end = { generation, endBytes: 0, lastCrc: 0 }
-    this.#formerNames = this.#names
+    this.#previousLogNames = this.#logNames
     this.#isReplaced = false
-    this.#names = new Set()
+    this.#logNames = new Set()
   }
 
-  /** Throws DiskError; then the next frame takes the place of this one. */
+  /** Appends a frame. After a DiskError, the next frame is written at the same position. */
   write(frame: FrameBuilder, logs: readonly JournaledLog[]): void {
     const handle = this.#open()
     const { generation, endBytes } = this.#end
     const { bytes, crc } = frame.finish(this.#end)
-    const until = endBytes + bytes.length
-    while (this.#roomBytes < until) {
-      const room = Math.min(Math.max(this.#roomBytes, ROOM_BYTES_MIN), ROOM_BYTES_MAX)
-      handle.write([ZEROS.subarray(0, room)], this.#roomBytes)
-      this.#roomBytes += room
+    const frameEnd = endBytes + bytes.length
+    while (this.#allocatedBytes < frameEnd) {
+      const stepBytes = Math.min(Math.max(this.#allocatedBytes, PREALLOCATE_BYTES_MIN), PREALLOCATE_BYTES_MAX)
+      handle.write([ZEROS.subarray(0, stepBytes)], this.#allocatedBytes)
+      this.#allocatedBytes += stepBytes
     }
     handle.write([bytes], endBytes)
-    this.#end = { generation, endBytes: until, lastCrc: crc }
+    this.#end = { generation, endBytes: frameEnd, lastCrc: crc }
     for (const log of logs) {
-      this.#names.add(log.name)
-      this.unsettled.add(log)
+      this.#logNames.add(log.name)
+      this.unflushed.add(log)
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    const isNamed = this.#isNamed
-    let [left, failed] = [isNamed ? 1 : 2, null as DiskError | null]
-    const ended = (error: DiskError | null): void => {
-      failed ??= error
-      if (--left > 0) return
-      this.#isNamed = true
-      this.#isReplaced = failed === null
-      done(failed)
+    const isDirectoryEntryDurable = this.#isDirectoryEntryDurable
+    let [pendingFsyncs, firstError] = [isDirectoryEntryDurable ? 1 : 2, null as DiskError | null]
+    const onSynced = (error: DiskError | null): void => {
+      firstError ??= error
+      if (--pendingFsyncs > 0) return
+      this.#isDirectoryEntryDurable = true
+      this.#isReplaced = firstError === null
+      done(firstError)
     }
-    this.#open().sync(ended)
-    if (!isNamed) this.#disk.syncDirectorySoon(this.#directory, ended)
+    this.#open().sync(onSynced)
+    if (!isDirectoryEntryDurable) this.#disk.syncDirectorySoon(this.#directory, onSynced)
   }
 
   syncNow(): void {
     this.#open().syncNow()
-    if (!this.#isNamed) this.#disk.syncDirectory(this.#directory)
-    this.#isNamed = true
+    if (!this.#isDirectoryEntryDurable) this.#disk.syncDirectory(this.#directory)
+    this.#isDirectoryEntryDurable = true
     this.#isReplaced = true
   }
 

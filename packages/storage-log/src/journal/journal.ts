@@ -1,42 +1,41 @@
 // The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
 import { type Disk, DiskError } from '@streambus/base'
-import { isShortage } from '../errors.ts'
-import { JournalFile } from './journal-file.ts'
+import { isResourceExhausted } from '../errors.ts'
+import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
-import type { JournaledLog } from './journaled-log.ts'
-import { type FoundFiles, syncLastSegment } from './replay-journal.ts'
-import { readIdentity } from './stale-entries.ts'
+import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
+import { readTopicIdBytes } from './stale-entries.ts'
 
 /** Size at which the journal switches to its other file. */
 const FILE_BYTES = 8 * 1024 * 1024
-/** A log that has written more syncs its own file: writing twice costs more than a sync. */
+/** A log with more unsynced bytes fsyncs its own segment, because writing them twice would cost more than the fsync. */
 const ENTRY_BYTES_MAX = 32 * 1024
 const FRAME_BYTES_MAX = 1024 * 1024
 
 /**
- * A sync takes as long for a few bytes as for many, and file systems let syncs of different files wait for each other.
- * So small writes go here as well, all with one sync, and the logs' own files are synced later: when it is the other
- * file's turn. A start after a crash first puts back what the logs' files lack (`replayJournal`). What is here must
- * never overwrite newer bytes then, so whoever cuts a log or begins it anew calls `forget` first.
+ * An fsync takes about as long for a few bytes as for many, and file systems serialize the fsyncs of different files.
+ * So small writes are also copied to the journal and share one fsync. The segments are fsynced later, when the journal
+ * rotates to its other file. Crash recovery first replays the journal into the segments (`replayJournal`). A replay
+ * must never overwrite newer bytes, so call `invalidate` before truncating or resetting a log.
  */
 export class Journal {
   readonly #disk: Disk
   readonly #directory: string
   readonly #onBegin: () => void
   readonly #frame = new FrameBuilder()
-  readonly #identities = new WeakMap<JournaledLog, Buffer>()
+  readonly #topicIds = new WeakMap<JournaledLog, Buffer>()
   #current: JournalFile
   #other: JournalFile
-  #waiting: JournaledLog[] = []
+  #queuedLogs: JournaledLog[] = []
   #defer = (write: () => void): void => write()
   /** A frame is scheduled or being fsynced. */
   #isBusy = false
-  #isTurnDue = false
+  #isRotationDue = false
   #logsMax = Number.POSITIVE_INFINITY
   #isBegun = false
 
-  /** `onBegin` is called before the first file is there. */
-  constructor(disk: Disk, directory: string, [older, newer]: FoundFiles, onBegin: () => void) {
+  /** `onBegin` is called before the first frame is written. */
+  constructor(disk: Disk, directory: string, [older, newer]: RecoveredJournalFiles, onBegin: () => void) {
     this.#disk = disk
     this.#directory = directory
     this.#onBegin = onBegin
@@ -45,7 +44,7 @@ export class Journal {
     if (newer.generation === 0) this.#current.begin(1)
   }
 
-  /** The file of a log whose writes are only here stays open: so many at most. */
+  /** Limits the number of logs whose writes are durable only in the journal, because each keeps a file open. */
   limitTo(logs: number): void {
     this.#logsMax = logs
   }
@@ -55,97 +54,105 @@ export class Journal {
     this.#defer = defer
   }
 
-  /** A log is open. True: the last start has put back what its file may lack. */
+  /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
   join(log: JournaledLog): boolean {
     const files = [this.#current, this.#other].filter(file => file.unopened.delete(log.name))
-    for (const file of files) file.unsettled.add(log)
+    for (const file of files) file.unflushed.add(log)
     return files.length > 0
   }
 
-  /** True: `synced` or `syncFile` of the log will be called. False: its own file has to be synced. */
-  take(log: JournaledLog): boolean {
+  /**
+   * Queues a log for the next frame; its `synced` or `syncFile` is called later. Returns false if the log must fsync
+   * its own segment instead.
+   */
+  enqueue(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
-    const isNew = !this.#current.unsettled.has(log)
-    const heldCount = this.#current.unsettled.size + this.#other.unsettled.size + this.#waiting.length
-    if (isNew && heldCount >= this.#logsMax) {
-      this.turn()
+    const isNew = !this.#current.unflushed.has(log)
+    const journaledLogCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#queuedLogs.length
+    if (isNew && journaledLogCount >= this.#logsMax) {
+      this.rotate()
       return false
     }
-    this.#waiting.push(log)
+    this.#queuedLogs.push(log)
     if (this.#isBusy) return true
     this.#isBusy = true
     this.#defer(() => this.#write())
     return true
   }
 
-  /** The log is closed: nothing of it is to be synced any more. */
+  /** Unregisters a closed log, and cancels its queued flush. */
   leave(log: JournaledLog): void {
-    this.#waiting = this.#waiting.filter(each => each !== log)
-    this.#current.unsettled.delete(log)
-    this.#other.unsettled.delete(log)
+    this.#queuedLogs = this.#queuedLogs.filter(queuedLog => queuedLog !== log)
+    this.#current.unflushed.delete(log)
+    this.#other.unflushed.delete(log)
   }
 
-  /** Whether a start after a crash would put back anything of the log in this directory. */
+  /** Whether crash recovery would replay any entry of the log with this directory name. */
   has(name: string): boolean {
     return this.#current.has(name) || this.#other.has(name)
   }
 
   /**
-   * What the journal has of the logs in these directories is void when this returns: they may be cut, and begin anew.
+   * Durably invalidates the entries of the logs with these directory names, so that the logs can be truncated or reset.
    * Throws DiskError.
    */
-  forget(names: readonly string[]): void {
-    const held = this.#waiting.filter(({ name }) => names.includes(name))
-    this.#waiting = this.#waiting.filter(log => !held.includes(log))
-    for (const log of held) log.syncFile()
-    const known = names.filter(name => this.has(name))
-    if (known.length === 0) return
-    this.#frame.begin(known.reduce((sum, name) => sum + entryBytes(name, 0), 0))
-    for (const name of known) this.#frame.addVoid(name)
+  invalidate(names: readonly string[]): void {
+    const queuedLogs = this.#queuedLogs.filter(({ name }) => names.includes(name))
+    this.#queuedLogs = this.#queuedLogs.filter(log => !queuedLogs.includes(log))
+    for (const log of queuedLogs) log.syncFile()
+    const journaledNames = names.filter(name => this.has(name))
+    if (journaledNames.length === 0) return
+    this.#frame.begin(journaledNames.reduce((sum, name) => sum + entryBytes(name, 0), 0))
+    for (const name of journaledNames) this.#frame.addInvalidation(name)
     this.#current.write(this.#frame, [])
     this.#current.syncNow()
-    for (const file of [this.#current, this.#other]) file.forget(known)
+    for (const file of [this.#current, this.#other]) file.invalidate(journaledNames)
   }
 
-  /** To be called about once a minute, so that a start after a crash has little to put back. */
-  turn(): void {
-    this.#isTurnDue = this.#isBusy
-    if (!this.#isBusy) this.#turn()
-  }
-
-  /** Before the logs are closed, which would sync one by one. Resolves when their own files have everything. */
-  async settle(): Promise<void> {
-    const logs = new Set([...this.#current.unsettled, ...this.#other.unsettled])
-    const settled = Array.from(logs, log => new Promise<void>(resolve => log.settle(() => resolve()) || resolve()))
-    await Promise.all(settled)
+  /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
+  rotate(): void {
+    this.#isRotationDue = this.#isBusy
+    if (!this.#isBusy) this.#rotate()
   }
 
   /**
-   * All logs are closed. False: the file of one that nobody has opened cannot be synced, and needs the journal.
+   * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
+   */
+  async flushLogs(): Promise<void> {
+    const logs = new Set([...this.#current.unflushed, ...this.#other.unflushed])
+    const flushes = Array.from(
+      logs,
+      log => new Promise<void>(resolve => log.flushSegment(() => resolve()) || resolve())
+    )
+    await Promise.all(flushes)
+  }
+
+  /**
+   * Call after all logs are closed. Returns false if the journal must be kept, because an unopened log's fsync failed.
    */
   close(): boolean {
-    this.#isTurnDue = false
-    const isSettled = this.#settleUnopened(this.#current) && this.#settleUnopened(this.#other)
+    this.#isRotationDue = false
+    const isFlushed = this.#flushUnopened(this.#current) && this.#flushUnopened(this.#other)
     this.#current.close()
     this.#other.close()
-    return isSettled
+    return isFlushed
   }
 
-  /** While no frame is on its way to the device. Nothing happens while logs of the other file are not synced. */
-  #turn(): void {
-    this.#isTurnDue = false
-    this.#other.settle()
-    // What the other file says void is in this one as well, until its first frame has been replaced.
-    if (!this.#current.isReplaced || this.#other.unsettled.size > 0 || !this.#settleUnopened(this.#other)) return
-    const full = this.#current
+  /** Rotates, unless the other file still has unflushed logs. No frame may be in flight. */
+  #rotate(): void {
+    this.#isRotationDue = false
+    this.#other.flushLogs()
+    // The other file may invalidate entries of this file's old generation, so it must stay until that is overwritten.
+    if (!this.#current.isReplaced || this.#other.unflushed.size > 0 || !this.#flushUnopened(this.#other)) return
+    const previousFile = this.#current
     this.#current = this.#other
-    this.#other = full
-    this.#current.begin(full.generation + 1)
-    full.settle()
+    this.#other = previousFile
+    this.#current.begin(previousFile.generation + 1)
+    previousFile.flushLogs()
   }
 
-  /** False: one of them cannot be synced, now at least. */
-  #settleUnopened({ unopened }: JournalFile): boolean {
+  /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
+  #flushUnopened({ unopened }: JournalFile): boolean {
     try {
       for (const name of unopened) {
         syncLastSegment(this.#disk, `${this.#directory}/${name}`)
@@ -159,51 +166,51 @@ export class Journal {
   }
 
   #write(): void {
-    if (this.#isTurnDue) this.#turn()
-    this.#extendWaiting()
-    const logs = this.#waiting.splice(0, this.#countForFrame())
+    if (this.#isRotationDue) this.#rotate()
+    this.#extendQueuedEntries()
+    const logs = this.#queuedLogs.splice(0, this.#countForFrame())
     this.#isBusy = logs.length > 0
     if (logs.length === 0) return
     try {
-      if (!this.#put(logs)) return this.#giveBack(logs)
+      if (!this.#writeFrame(logs)) return this.#fallBackToSegmentSync(logs)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      if (isShortage(error)) return this.#giveBack(logs)
+      if (isResourceExhausted(error)) return this.#fallBackToSegmentSync(logs)
       for (const log of logs) log.synced(error)
       return
     }
     this.#current.sync(error => {
       for (const log of logs) log.synced(error)
-      // After an error nothing is written any more: the process ends.
+      // An fsync error is fatal to the process, so no further frame is written.
       if (error !== null) return
-      // The next frame goes to the device while the logs answer for this one.
+      // Write the next frame first, so that its fsync runs while the logs' listeners send their responses.
       this.#write()
-      for (const log of logs) log.tell()
+      for (const log of logs) log.notifyListeners()
     })
   }
 
-  /** What a log has written while it waited joins its entry. One that has outgrown an entry fsyncs its own file. */
-  #extendWaiting(): void {
-    for (const log of this.#waiting) log.extend()
-    if (this.#waiting.every(fitsEntry)) return
-    const large = this.#waiting.filter(log => !fitsEntry(log))
-    this.#waiting = this.#waiting.filter(fitsEntry)
+  /** Extends each queued entry by its log's newer writes. A log that exceeds the entry limit fsyncs its own segment. */
+  #extendQueuedEntries(): void {
+    for (const log of this.#queuedLogs) log.extend()
+    if (this.#queuedLogs.every(fitsEntry)) return
+    const large = this.#queuedLogs.filter(log => !fitsEntry(log))
+    this.#queuedLogs = this.#queuedLogs.filter(fitsEntry)
     for (const log of large) log.syncFile()
   }
 
   #countForFrame(): number {
     let bytes = 0
-    const over = this.#waiting.findIndex(log => (bytes += bytesOf(log)) > FRAME_BYTES_MAX)
-    return over < 0 ? this.#waiting.length : over
+    const overflowIndex = this.#queuedLogs.findIndex(log => (bytes += bytesOf(log)) > FRAME_BYTES_MAX)
+    return overflowIndex < 0 ? this.#queuedLogs.length : overflowIndex
   }
 
-  /** False: there is no room, because logs of the other file have not been synced yet. Throws DiskError. */
-  #put(logs: readonly JournaledLog[]): boolean {
-    this.#build(logs)
+  /** Writes a frame. Returns false if this file is full and the other cannot be reused yet. Throws DiskError. */
+  #writeFrame(logs: readonly JournaledLog[]): boolean {
+    this.#buildFrame(logs)
     if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
-      this.#turn()
+      this.#rotate()
       if (this.#current.endBytes > 0) return false
-      this.#build(logs)
+      this.#buildFrame(logs)
     }
     if (!this.#isBegun) this.#onBegin()
     this.#isBegun = true
@@ -211,31 +218,31 @@ export class Journal {
     return true
   }
 
-  /** A log's first entry in a filling follows its identity. Throws DiskError. */
-  #build(logs: readonly JournaledLog[]): void {
-    const identities = new Map<string, Buffer>()
+  /** Builds a frame. A log's first entry in a generation is preceded by its topic id. Throws DiskError. */
+  #buildFrame(logs: readonly JournaledLog[]): void {
+    const topicIds = new Map<string, Buffer>()
     let bytes = 0
     for (const log of logs) {
       const { name } = log
-      const identity = this.#current.hasInFilling(name) ? null : this.#identityOf(log)
-      if (identity !== null) identities.set(name, identity)
-      bytes += bytesOf(log) + (identity === null ? 0 : entryBytes(name, identity.length))
+      const topicId = this.#current.hasInGeneration(name) ? null : this.#topicIdOf(log)
+      if (topicId !== null) topicIds.set(name, topicId)
+      bytes += bytesOf(log) + (topicId === null ? 0 : entryBytes(name, topicId.length))
     }
     this.#frame.begin(bytes)
-    for (const [name, identity] of identities) this.#frame.addIdentity(name, identity)
+    for (const [name, topicId] of topicIds) this.#frame.addIdentity(name, topicId)
     for (const { name, segment, fromBytes: from, untilBytes: until } of logs) {
       this.#frame.add(name, segment.baseOffset, { file: segment.handle, from, until })
     }
   }
 
-  /** A log keeps its topic id while it is open. Throws DiskError. */
-  #identityOf(log: JournaledLog): Buffer | null {
-    const identity = this.#identities.get(log) ?? readIdentity(this.#disk, `${this.#directory}/${log.name}`)
-    if (identity !== null) this.#identities.set(log, identity)
-    return identity
+  /** Returns the log's topic id, which is cached because it cannot change while the log is open. Throws DiskError. */
+  #topicIdOf(log: JournaledLog): Buffer | null {
+    const topicId = this.#topicIds.get(log) ?? readTopicIdBytes(this.#disk, `${this.#directory}/${log.name}`)
+    if (topicId !== null) this.#topicIds.set(log, topicId)
+    return topicId
   }
 
-  #giveBack(logs: readonly JournaledLog[]): void {
+  #fallBackToSegmentSync(logs: readonly JournaledLog[]): void {
     for (const log of logs) log.syncFile()
     this.#write()
   }

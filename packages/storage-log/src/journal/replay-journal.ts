@@ -1,11 +1,17 @@
 // Replays the journal into the segment files after a crash, before the logs are opened.
-import { type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
-import { isShortage } from '../errors.ts'
+import { type Disk, DiskError, type DiskFile, readWhole, withFile } from '@streambus/base'
+import { isResourceExhausted } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
-import { type Filling, type FillingEnd, IDENTITY, type JournalEntry, readFilling } from './journal-frame.ts'
+import {
+  type Generation,
+  type GenerationEnd,
+  type JournalEntry,
+  readGeneration,
+  TOPIC_ID_ENTRY_OFFSET
+} from './journal-frame.ts'
 import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
-/** Their names in the log directory. */
+/** The names of the journal files in the log directory. */
 const JOURNAL_FILES = ['.journal-0', '.journal-1'] as const
 
 export function hasJournal(disk: Disk, directory: string): boolean {
@@ -13,115 +19,112 @@ export function hasJournal(disk: Disk, directory: string): boolean {
 }
 
 /** A journal file as the last process left it. */
-export interface FoundFile extends FillingEnd {
-  /** Its name. */
+export interface RecoveredJournalFile extends GenerationEnd {
+  /** The file name. */
   readonly file: string
-  /** Logs with entries that count. */
+  /** The names of the logs with valid entries in this file. */
   readonly names: Set<string>
-  readonly isDamaged: boolean
+  readonly isCorrupt: boolean
 }
 
-/** The older one first. None of them may exist. */
-export type FoundFiles = readonly [FoundFile, FoundFile]
+/** Both journal files, the older first. Either may be absent from the disk. */
+export type RecoveredJournalFiles = readonly [RecoveredJournalFile, RecoveredJournalFile]
 
 /**
- * Logs have all that they had called durable when it returns, but not on the device: the journal is to be kept until
- * their own files are synced. Throws DiskError.
+ * Writes the journaled bytes back into the segments, without fsyncing them. The journal must therefore be kept until
+ * the segments are fsynced. Throws DiskError.
  */
-export function replayJournal(disk: Disk, directory: string): FoundFiles {
+export function replayJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const { files, parts } = readJournal(disk, directory)
-  for (const [name, entries] of parts) restore(disk, `${directory}/${name}`, entries)
+  for (const [name, entries] of parts) replayEntries(disk, `${directory}/${name}`, entries)
   const [, newer] = files
-  // After a failed sync the page cache may have frames that the device has not, and the next one would be behind them.
-  if (newer.endBytes > 0) writeAgain(disk, `${directory}/${newer.file}`, newer.endBytes)
+  // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
+  if (newer.endBytes > 0) rewriteAndSync(disk, `${directory}/${newer.file}`, newer.endBytes)
   return files
 }
 
-function writeAgain(disk: Disk, path: string, untilBytes: number): void {
-  const file = disk.open(path)
-  try {
+function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
+  withFile(disk, path, {}, file => {
     const bytes = Buffer.alloc(untilBytes)
     file.read(bytes, 0)
     file.write([bytes], 0)
-    // A torn frame must not look like one that follows.
+    // Remove a torn frame, so that it cannot be mistaken for a later one.
     file.truncate(untilBytes)
-    // Before anything is written to the other file: this one says what is void there.
+    // Fsync before the other file is written, because this file may invalidate entries in it.
     file.syncNow()
-  } finally {
-    file.close()
-  }
+  })
 }
 
-/** What a start would put back, by log; and in which files it is. Throws DiskError. */
+/** Reads both journal files, and returns the entries to replay for each log. Throws DiskError. */
 export function readJournal(
   disk: Disk,
   directory: string
-): { readonly files: FoundFiles; readonly parts: ReadonlyMap<string, readonly JournalEntry[]> } {
+): { readonly files: RecoveredJournalFiles; readonly parts: ReadonlyMap<string, readonly JournalEntry[]> } {
   const [first, second] = JOURNAL_FILES.map(file => {
     const path = `${directory}/${file}`
-    return { file, names: new Set<string>(), ...readFilling(disk.exists(path) ? readWhole(disk, path) : EMPTY) }
-  }) as [FoundFile & Filling, FoundFile & Filling]
+    return { file, names: new Set<string>(), ...readGeneration(disk.exists(path) ? readWhole(disk, path) : EMPTY) }
+  }) as [RecoveredJournalFile & Generation, RecoveredJournalFile & Generation]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
-  /** Logs whose entries at this point of the journal are of another topic than their directory. */
-  const replaced = new Set<string>()
+  /** Logs whose entries at this point of the journal belong to another topic than their directory. */
+  const replacedLogs = new Set<string>()
   for (const { entries, names } of files) {
     for (const entry of entries) {
       const { name, bytes } = entry
       if (bytes === null) {
         parts.delete(name)
-        replaced.delete(name)
-        for (const each of files) each.names.delete(name)
+        replacedLogs.delete(name)
+        for (const journalFile of files) journalFile.names.delete(name)
         continue
       }
       names.add(name)
-      if (entry.baseOffset !== IDENTITY) {
-        if (!replaced.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
+      if (entry.baseOffset !== TOPIC_ID_ENTRY_OFFSET) {
+        if (!replacedLogs.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
       } else if (isOtherTopic(disk, `${directory}/${name}`, bytes)) {
         parts.delete(name)
-        replaced.add(name)
-      } else replaced.delete(name)
+        replacedLogs.add(name)
+      } else replacedLogs.delete(name)
     }
   }
   // On a case-insensitive file system, the name of a deleted topic may lead to the directory of another one.
-  const present = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
-  for (const name of parts.keys()) if (!present.has(name)) parts.delete(name)
+  const existingNames = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
+  for (const name of parts.keys()) if (!existingNames.has(name)) parts.delete(name)
   return { files, parts }
 }
 
 const EMPTY = Buffer.alloc(0)
 
-/** For a directory whose logs need nothing of it. Durable when it returns. Throws DiskError. */
-export function removeJournal(disk: Disk, directory: string): FoundFiles {
-  const found = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
-  const generationOf = (path: string): number => readFilling(readWhole(disk, path)).generation
-  // What is newer says what is void in what is older, so it goes last.
-  if (found.length > 1) found.sort((a, b) => generationOf(a) - generationOf(b))
-  for (const path of found) {
+/** Deletes the journal files once no log needs them. Durable when it returns. Throws DiskError. */
+export function removeJournal(disk: Disk, directory: string): RecoveredJournalFiles {
+  const existingPaths = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
+  const generationOf = (path: string): number => readGeneration(readWhole(disk, path)).generation
+  // Delete the newer file last, because it may invalidate entries in the older one.
+  if (existingPaths.length > 1) existingPaths.sort((a, b) => generationOf(a) - generationOf(b))
+  for (const path of existingPaths) {
     disk.unlink(path)
     disk.syncDirectory(directory)
   }
   const [first, second] = JOURNAL_FILES
-  const nothing = { generation: 0, endBytes: 0, lastCrc: 0, isDamaged: false }
+  const emptyGeneration = { generation: 0, endBytes: 0, lastCrc: 0, isCorrupt: false }
   return [
-    { ...nothing, file: first, names: new Set() },
-    { ...nothing, file: second, names: new Set() }
+    { ...emptyGeneration, file: first, names: new Set() },
+    { ...emptyGeneration, file: second, names: new Set() }
   ]
 }
 
 /**
- * Only the last segment can lack anything: an earlier one was synced before the next began. A directory that is not
- * there any more was deleted. When it is the last segment that is gone, the log is damaged, and stays as it is.
+ * Replays one log's entries into its last segment; earlier segments were fsynced when they rolled. A missing directory
+ * means that the partition was deleted. If the last segment is missing, the log is corrupt and is left unchanged.
  */
-function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
+function replayEntries(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
   const last = lastSegment(disk, directory)
   if (last === null || entries.some(({ baseOffset }) => baseOffset > last.baseOffset)) return
-  const parts = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
-  if (parts.length === 0) return
+  const segmentEntries = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
+  if (segmentEntries.length === 0) return
   const file = openForReplay(disk, last.path)
   try {
-    for (const { bytes, position } of withoutStale(file, parts)) {
-      // A part is behind what was durable. Else the file is another one than it was, and not ours to judge.
+    for (const { bytes, position } of withoutStale(file, segmentEntries)) {
+      // An entry always starts within or right after durable data. A shorter file was replaced, so skip the entry.
       if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
     }
   } finally {
@@ -129,28 +132,26 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   }
 }
 
-/** Skipping the file would lose its journaled records: the journal is reused, and a later attempt may open the log. */
+/**
+ * Opens a segment for replay, or throws. Skipping the segment would lose its journaled records, because the journal is
+ * reused and a later attempt may open the log.
+ */
 function openForReplay(disk: Disk, path: string): DiskFile {
   try {
     return disk.open(path)
   } catch (error) {
-    if (!(error instanceof DiskError) || isShortage(error)) throw error
+    if (!(error instanceof DiskError) || isResourceExhausted(error)) throw error
     const remedy = 'make it writable, or move its directory away to give up this replica'
     const message = `the journal has acknowledged records for ${path}, which cannot be opened (${error.code}): ${remedy}`
     throw new DiskError({ code: error.code, operation: 'open', path, cause: error, message })
   }
 }
 
-/** For a log that nobody has opened. Throws DiskError. */
+/** Fsyncs the last segment of a log that is not open. Throws DiskError. */
 export function syncLastSegment(disk: Disk, directory: string): void {
   const last = lastSegment(disk, directory)
   if (last === null) return
-  const file = disk.open(last.path)
-  try {
-    file.syncNow()
-  } finally {
-    file.close()
-  }
+  withFile(disk, last.path, {}, file => file.syncNow())
 }
 
 function lastSegment(disk: Disk, directory: string): { readonly path: string; readonly baseOffset: number } | null {

@@ -1,16 +1,15 @@
-// Finds the first record from an offset on that a consumer can still receive, for measuring consumer lag.
+// Finds the first consumer-visible record at or after an offset, for measuring consumer lag.
 import type { BatchScanner } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { AbortedRanges } from './aborted-ranges.ts'
-import { firstRecordSince, type RecordTime } from './record-times.ts'
-import type { AbortedTransaction } from './transaction-index.ts'
+import { firstRecordSince, type RecordTime } from './time-lookup.ts'
+import { AbortedRanges, type AbortedTransaction } from './transaction-index.ts'
 
-/** So many batch headers are looked at in one call, a few milliseconds; the next call goes on where it ended. */
-const BATCHES_MAX = 1_000
+/** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
+export const BATCHES_MAX = 1_000
 
-/** The part of a segment list that look-ups need. */
+/** The part of a segment list that lookups need. */
 export type SegmentView = Pick<SegmentList, 'all' | 'count' | 'floorIndex' | 'use'>
 
 /** The part of `Log` that a search needs. */
@@ -22,62 +21,72 @@ export interface SearchedLog {
 
 export interface UnreadSearch {
   readonly fromOffset: number
-  /** Exclusive: the high watermark. Markers at or above it do not count yet. */
+  /** The exclusive upper bound, which is the high watermark. Markers at or above it are ignored. */
   readonly untilOffset: number
-  /** Every transaction below it has ended. */
   readonly lastStableOffset: number
   readonly batchesMax?: number
 }
 
-/** What a search has found; given to the next one, it spares it what is still known. */
+/** The result of a search. Pass it to the next search, which then skips the range already scanned. */
 export interface Unread {
-  /** The search began here … */
+  /** The offset at which the search began. */
   readonly fromOffset: number
-  /** … and nothing in between is ever handed to a consumer: the offset of `record`, or where the search ended. */
+  /**
+   * The offset of `record`, or where the search stopped. No record in [fromOffset, nextOffset) is visible to consumers.
+   */
   readonly nextOffset: number
   readonly untilOffset: number
-  /** Null: nothing to read, if the search came to `untilOffset`. */
+  /** The record found, or null. Null means that there is none only if the search reached `untilOffset`. */
   readonly record: RecordTime | null
   /** False while the transaction of `record` may still be aborted. */
   readonly isDecided: boolean
-  /** The search came upon a marker or a record of a transaction. */
+  /** Whether the search encountered a marker or a transactional record. */
   readonly sawTransactions: boolean
-  /** Where `record` is: compaction puts other segments in the place of those it reads. */
+  /** The segment that holds `record`, to detect that compaction has replaced it. */
   readonly segment: Segment | null
 }
 
 /**
- * The first record in [fromOffset, untilOffset) that a consumer can be handed: none that was deleted or compacted away,
- * no marker, none of an aborted transaction. Costs an index look-up and one batch, unless `earlier` still holds: then
- * nothing is read. Throws LogCorrupt, DiskError, SegmentOffline.
+ * Finds the first consumer-visible record in [fromOffset, untilOffset), skipping markers and aborted records. It costs
+ * an index lookup and one batch read, or no read if `previousResult` is still valid. Throws LogCorrupt, DiskError,
+ * SegmentOffline.
  */
-export function findUnread(log: SearchedLog, search: UnreadSearch, earlier: Unread | null = null): Unread {
-  const known = earlier !== null && isAbout(earlier, search) ? earlier : null
-  const from = Math.max(search.fromOffset, known?.nextOffset ?? 0, log.logStartOffset)
+export function findUnread(log: SearchedLog, search: UnreadSearch, previousResult: Unread | null = null): Unread {
+  const cachedResult = previousResult !== null && coversStart(previousResult, search) ? previousResult : null
+  const from = Math.max(search.fromOffset, cachedResult?.nextOffset ?? 0, log.logStartOffset)
   return log.lookUp(segments => {
-    if (known !== null && holds(known, search, { segments, logStartOffset: log.logStartOffset })) return known
-    return new UnreadWalk(log, segments, search).run(from)
+    if (cachedResult !== null && isStillValid(cachedResult, search, { segments, logStartOffset: log.logStartOffset }))
+      return cachedResult
+    return new UnreadScan(log, segments, search).run(from)
   })
 }
 
-/** Whether the range that was searched has the new beginning in it; a watermark that fell means other records. */
-function isAbout(earlier: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
-  return fromOffset >= earlier.fromOffset && fromOffset <= earlier.nextOffset && untilOffset >= earlier.untilOffset
+/** Whether the earlier search covers the new start offset. If the high watermark fell, the records may differ. */
+function coversStart(previousResult: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
+  return (
+    fromOffset >= previousResult.fromOffset &&
+    fromOffset <= previousResult.nextOffset &&
+    untilOffset >= previousResult.untilOffset
+  )
 }
 
-function holds(known: Unread, search: UnreadSearch, now: { segments: SegmentView; logStartOffset: number }): boolean {
-  const { record, untilOffset } = known
-  if (record === null) return known.nextOffset === search.untilOffset
-  if (record.offset < now.logStartOffset) return false
-  if (now.segments.all[now.segments.floorIndex(record.offset)] !== known.segment) return false
-  return known.isDecided || untilOffset === search.untilOffset
+function isStillValid(
+  cachedResult: Unread,
+  search: UnreadSearch,
+  logState: { segments: SegmentView; logStartOffset: number }
+): boolean {
+  const { record, untilOffset } = cachedResult
+  if (record === null) return cachedResult.nextOffset === search.untilOffset
+  if (record.offset < logState.logStartOffset) return false
+  if (logState.segments.all[logState.segments.floorIndex(record.offset)] !== cachedResult.segment) return false
+  return cachedResult.isDecided || untilOffset === search.untilOffset
 }
 
-class UnreadWalk {
+class UnreadScan {
   readonly #log: SearchedLog
   readonly #segments: SegmentView
   readonly #search: UnreadSearch
-  #aborted: AbortedRanges | null = null
+  #abortedRanges: AbortedRanges | null = null
   #batchesLeft: number
   #sawTransactions = false
 
@@ -92,24 +101,24 @@ class UnreadWalk {
     const { untilOffset } = this.#search
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       if ((this.#segments.all[i] as Segment).baseOffset >= untilOffset) break
-      const found = this.#walk(this.#segments.use(i), from)
-      if (found !== null) return found
+      const result = this.#scanSegment(this.#segments.use(i), from)
+      if (result !== null) return result
     }
-    return this.#nothingBelow(untilOffset)
+    return this.#notFoundBelow(untilOffset)
   }
 
-  /** Null: there is nothing in this segment. */
-  #walk(segment: Segment, from: number): Unread | null {
+  /** Searches one segment. Returns null if the search must continue in the next. */
+  #scanSegment(segment: Segment, from: number): Unread | null {
     const { untilOffset, lastStableOffset, fromOffset } = this.#search
     const scanner = segment.scanBefore(from)
     while (segment.advance(scanner)) {
       const { batch } = scanner
       if (batch.lastOffset < from) continue
-      if (batch.baseOffset >= untilOffset) return this.#nothingBelow(untilOffset)
-      if (this.#batchesLeft-- <= 0) return this.#nothingBelow(Math.max(from, batch.baseOffset))
-      const record = this.#isReadable(batch) ? firstSince(segment, scanner, from) : null
+      if (batch.baseOffset >= untilOffset) return this.#notFoundBelow(untilOffset)
+      if (this.#batchesLeft-- <= 0) return this.#notFoundBelow(Math.max(from, batch.baseOffset))
+      const record = this.#isReadable(batch) ? firstRecordFrom(segment, scanner, from) : null
       if (record === null) continue
-      if (record.offset >= untilOffset) return this.#nothingBelow(untilOffset)
+      if (record.offset >= untilOffset) return this.#notFoundBelow(untilOffset)
       const isDecided = !batch.isTransactional || batch.lastOffset < lastStableOffset
       const sawTransactions = this.#sawTransactions
       return { fromOffset, nextOffset: record.offset, untilOffset, record, isDecided, sawTransactions, segment }
@@ -122,18 +131,26 @@ class UnreadWalk {
     if (batch.isControl || batch.recordCount === 0) return false
     if (!batch.isTransactional) return true
     const { untilOffset } = this.#search
-    this.#aborted ??= new AbortedRanges(this.#log.abortedTransactions(batch.baseOffset, untilOffset), untilOffset)
-    return !this.#aborted.has(batch)
+    this.#abortedRanges ??= new AbortedRanges(this.#log.abortedTransactions(batch.baseOffset, untilOffset), untilOffset)
+    return !this.#abortedRanges.has(batch)
   }
 
-  #nothingBelow(nextOffset: number): Unread {
+  #notFoundBelow(nextOffset: number): Unread {
     const { fromOffset, untilOffset } = this.#search
-    const next = Math.max(fromOffset, nextOffset)
+    const resumeOffset = Math.max(fromOffset, nextOffset)
     const sawTransactions = this.#sawTransactions
-    return { fromOffset, nextOffset: next, untilOffset, record: null, isDecided: true, sawTransactions, segment: null }
+    return {
+      fromOffset,
+      nextOffset: resumeOffset,
+      untilOffset,
+      record: null,
+      isDecided: true,
+      sawTransactions,
+      segment: null
+    }
   }
 }
 
-function firstSince(segment: Segment, scanner: BatchScanner, fromOffset: number): RecordTime | null {
+function firstRecordFrom(segment: Segment, scanner: BatchScanner, fromOffset: number): RecordTime | null {
   return firstRecordSince(segment, scanner, { fromOffset, timestamp: Number.NEGATIVE_INFINITY })
 }

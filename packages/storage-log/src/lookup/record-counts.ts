@@ -1,57 +1,50 @@
 // Counts the consumer-visible records from an offset on, reading each batch only once.
 import type { Segment } from '../segment/segment.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { AbortedRanges } from './aborted-ranges.ts'
-import { CountedRun } from './counted-run.ts'
-import type { SearchedLog, SegmentView } from './record-after.ts'
+import { BATCHES_MAX, type SearchedLog, type SegmentView, type UnreadSearch } from './record-after.ts'
+import { AbortedRanges } from './transaction-index.ts'
 
-/** So many batch headers are looked at in one call, a few milliseconds; the next call goes on where it ended. */
-const BATCHES_MAX = 1_000
-/** From an open transaction on nothing is final, so so many batches are looked at again when the log has grown. */
-const UNDECIDED_MAX = 1_000
-/** In one segment. The one that nobody has asked for the longest makes room. */
+/**
+ * Limits the batches scanned above the last stable offset. Their counts are not final, and are redone as the log grows.
+ */
+const UNSTABLE_BATCHES_MAX = 1_000
+/** The maximum number of `CountedRun` objects cached per segment. The least recently used one is evicted. */
 const RUNS_MAX = 16
 
-export interface CountSearch {
-  readonly fromOffset: number
-  /** Exclusive: the high watermark. */
-  readonly untilOffset: number
-  /** Every transaction below it has ended. */
-  readonly lastStableOffset: number
-  readonly batchesMax?: number
-}
+export type CountSearch = UnreadSearch
 
 export interface RecordCount {
-  /** Never too few: of what was not looked at each offset counts. */
+  /** An upper bound of the count: each offset that was not scanned counts as one record. */
   readonly records: number
-  /** False: the next call goes on. */
+  /** False if the scan reached its batch limit. The next call resumes it. */
   readonly isDone: boolean
 }
 
 /**
- * How many records of one log consumers are given from an offset on: no markers, none of aborted transactions. Records
- * of open transactions count, because nobody knows yet that they will be aborted. What has been counted is kept with
- * the segment, for all who ask; so each batch header is read once, and what is known costs no read.
+ * Counts a log's consumer-visible records from an offset on, which excludes markers and aborted records. Records of
+ * open transactions count, because they may still commit. Counts are cached per segment for all callers, so each batch
+ * header is read once.
  */
 export class RecordCounts {
-  readonly #known = new Known()
+  readonly #cache = new CountCache()
 
   /** Records in [fromOffset, untilOffset). Throws LogCorrupt, DiskError, SegmentOffline. */
   count(log: SearchedLog, search: CountSearch): RecordCount {
-    const count = log.lookUp(segments => new CountWalk(this.#known, { log, segments, search }).run())
-    if (count.isDone) this.#known.dropAborted()
+    const count = log.lookUp(segments => new CountScan(this.#cache, log, segments, search).run())
+    if (count.isDone) this.#cache.dropAborted()
     return count
   }
 }
 
-class Known {
+class CountCache {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
-  /** Counts from an open transaction on, by their first offset; they hold between these two. */
-  readonly #undecided = new Map<number, number>()
+  /** Counts above the last stable offset, by start offset. They are valid while the next two fields are unchanged. */
+  readonly #unstableCounts = new Map<number, number>()
   #untilOffset = -1
   #lastStableOffset = -1
-  #uses = 0
-  #aborted: { readonly fromOffset: number; readonly untilOffset: number; readonly ranges: AbortedRanges } | null = null
+  #useCount = 0
+  #abortedCache: { readonly fromOffset: number; readonly untilOffset: number; readonly ranges: AbortedRanges } | null =
+    null
 
   runsOf(segment: Segment): CountedRun[] {
     let runs = this.#runs.get(segment)
@@ -60,54 +53,58 @@ class Known {
   }
 
   use(run: CountedRun): void {
-    run.used = ++this.#uses
+    run.used = ++this.#useCount
   }
 
-  /** Aborted transactions with records between two offsets below the last stable one: kept for the next step. */
+  /** The aborted transactions in a range below the last stable offset. They are cached for the next call. */
   abortedBetween(log: SearchedLog, fromOffset: number, untilOffset: number): AbortedRanges {
-    const known = this.#aborted
-    if (known !== null && fromOffset >= known.fromOffset && untilOffset <= known.untilOffset) return known.ranges
+    const cachedRanges = this.#abortedCache
+    if (cachedRanges !== null && fromOffset >= cachedRanges.fromOffset && untilOffset <= cachedRanges.untilOffset)
+      return cachedRanges.ranges
     const ranges = new AbortedRanges(log.abortedTransactions(fromOffset, untilOffset), Number.POSITIVE_INFINITY)
-    this.#aborted = { fromOffset, untilOffset, ranges }
+    this.#abortedCache = { fromOffset, untilOffset, ranges }
     return ranges
   }
 
-  /** No step follows. */
+  /** Frees the cached aborted transactions once the count is complete. */
   dropAborted(): void {
-    this.#aborted = null
+    this.#abortedCache = null
   }
 
   undecidedFor({ untilOffset, lastStableOffset }: CountSearch): Map<number, number> {
     const isSame = untilOffset === this.#untilOffset && lastStableOffset === this.#lastStableOffset
-    if (!isSame) this.#undecided.clear()
+    if (!isSame) this.#unstableCounts.clear()
     this.#untilOffset = untilOffset
     this.#lastStableOffset = lastStableOffset
-    return this.#undecided
+    return this.#unstableCounts
   }
 }
 
-interface Counted {
+interface SegmentCount {
   readonly records: number
-  /** `decided`: no batch of the segment is left; `open`: the next one is not final; `later`: there was no time left. */
+  /**
+   * Why counting stopped: at the segment's end (`decided`), the last stable offset (`open`) or the batch limit
+   * (`later`).
+   */
   readonly end: 'decided' | 'open' | 'later'
   /** File position of the next batch. */
   readonly position: number
   readonly endOffset: number
 }
 
-class CountWalk {
-  readonly #known: Known
+class CountScan {
+  readonly #cache: CountCache
   readonly #log: SearchedLog
   readonly #segments: SegmentView
   readonly #search: CountSearch
   #batchesLeft: number
 
-  constructor(known: Known, of: { log: SearchedLog; segments: SegmentView; search: CountSearch }) {
-    this.#known = known
-    this.#log = of.log
-    this.#segments = of.segments
-    this.#search = of.search
-    this.#batchesLeft = of.search.batchesMax ?? BATCHES_MAX
+  constructor(cache: CountCache, log: SearchedLog, segments: SegmentView, search: CountSearch) {
+    this.#cache = cache
+    this.#log = log
+    this.#segments = segments
+    this.#search = search
+    this.#batchesLeft = search.batchesMax ?? BATCHES_MAX
   }
 
   run(): RecordCount {
@@ -117,73 +114,76 @@ class CountWalk {
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       const segment = this.#segments.use(i)
       if (segment.baseOffset >= untilOffset) break
-      const counted = this.#countIn(i, Math.max(from, segment.baseOffset))
-      records += counted.records
-      from = Math.max(from, counted.endOffset)
+      const segmentCount = this.#countIn(i, Math.max(from, segment.baseOffset))
+      records += segmentCount.records
+      from = Math.max(from, segmentCount.endOffset)
       if (from >= untilOffset) break
-      if (counted.end === 'open') return { records: records + this.#undecided(i, counted.position, from), isDone: true }
-      if (counted.end === 'later') return { records: records + untilOffset - from, isDone: false }
+      if (segmentCount.end === 'open')
+        return { records: records + this.#countUnstable(i, segmentCount.position, from), isDone: true }
+      if (segmentCount.end === 'later') return { records: records + untilOffset - from, isDone: false }
     }
     return { records, isDone: true }
   }
 
-  /** Counts the final records of the segment at `index`, starting at `offset`. */
-  #countIn(index: number, offset: number): Counted {
+  /** Counts the records below the last stable offset in the segment at `index`, starting at `offset`. */
+  #countIn(index: number, offset: number): SegmentCount {
     const segment = this.#segments.use(index)
-    const nothing = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
-    if (segment.endOffset >= 0 && offset >= segment.endOffset) return nothing
-    const runs = this.#known.runsOf(segment)
-    const run = runs.find(each => each.has(offset)) ?? this.#begin(segment, runs, offset)
-    if (run === null) return nothing
-    this.#known.use(run)
+    const emptyCount = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
+    if (segment.endOffset >= 0 && offset >= segment.endOffset) return emptyCount
+    const runs = this.#cache.runsOf(segment)
+    const run = runs.find(candidate => candidate.has(offset)) ?? this.#beginRun(segment, runs, offset)
+    if (run === null) return emptyCount
+    this.#cache.use(run)
     let end = this.#extend(index, runs, run)
     while (end === 'joined') end = this.#extend(index, runs, run)
-    // Somebody who saw a later end may have counted further.
+    // An earlier caller with a higher `untilOffset` may have extended the run beyond this search.
     const recordsBelowEnd = this.#recordsBefore(segment, run, this.#search.untilOffset)
     const records = recordsBelowEnd - this.#recordsBefore(segment, run, offset)
     return { records, end, position: run.position, endOffset: run.endOffset }
   }
 
-  /** Null: no batch follows in the segment. */
-  #begin(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
+  /** Starts a run at `offset`. Returns null if the segment has no batch at or after it. */
+  #beginRun(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
     const position = offset <= segment.baseOffset ? 0 : segment.positionOf(offset)
     if (position < 0 || position >= segment.sizeBytes) return null
     const scanner = segment.scanNear(position)
     if (!segment.advance(scanner)) return null
     const run = new CountedRun(Math.min(offset, scanner.batch.baseOffset), position)
     if (runs.length >= RUNS_MAX) {
-      const oldest = runs.reduce((found, each) => (each.used < found.used ? each : found))
+      const oldest = runs.reduce((oldestSoFar, candidate) =>
+        candidate.used < oldestSoFar.used ? candidate : oldestSoFar
+      )
       runs.splice(runs.indexOf(oldest), 1)
     }
-    const after = runs.findIndex(each => each.startPosition >= position)
-    runs.splice(after < 0 ? runs.length : after, 0, run)
+    const nextRunIndex = runs.findIndex(candidate => candidate.startPosition >= position)
+    runs.splice(nextRunIndex < 0 ? runs.length : nextRunIndex, 0, run)
     return run
   }
 
-  /** Adds the batches that follow a run: up to one that is not final, or to the next run, which becomes part of it. */
-  #extend(index: number, runs: CountedRun[], run: CountedRun): Counted['end'] | 'joined' {
+  /** Extends a run of counted batches up to the last stable offset, or up to the next run, which is then merged. */
+  #extend(index: number, runs: CountedRun[], run: CountedRun): SegmentCount['end'] | 'joined' {
     const segment = this.#segments.use(index)
     const { lastStableOffset } = this.#search
-    const next = runs[runs.indexOf(run) + 1]
-    if (next !== undefined && run.position >= next.startPosition) {
-      run.join(next)
-      runs.splice(runs.indexOf(next), 1)
+    const nextRun = runs[runs.indexOf(run) + 1]
+    if (nextRun !== undefined && run.position >= nextRun.startPosition) {
+      run.join(nextRun)
+      runs.splice(runs.indexOf(nextRun), 1)
       return 'joined'
     }
     if (run.undecidedOffset >= lastStableOffset) return 'open'
     if (run.position >= segment.sizeBytes) return 'decided'
     const untilOffset = Math.min(lastStableOffset, this.#segments.all[index + 1]?.baseOffset ?? lastStableOffset)
-    const readable = this.#readableBelow(untilOffset)
+    const countVisibleRecords = this.#visibleRecordCounter(untilOffset)
     const scanner = segment.scanNear(run.position)
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      if (next !== undefined && scanner.position >= next.startPosition) return this.#extend(index, runs, run)
+      if (nextRun !== undefined && scanner.position >= nextRun.startPosition) return this.#extend(index, runs, run)
       if (batch.lastOffset >= lastStableOffset) {
         run.undecidedOffset = batch.lastOffset
         return 'open'
       }
       if (this.#batchesLeft-- <= 0) return 'later'
-      run.add(batch, readable(batch))
+      run.add(batch, countVisibleRecords(batch))
     }
     return 'decided'
   }
@@ -191,31 +191,33 @@ class CountWalk {
   /** Counts the records of a run that precede `offset`. */
   #recordsBefore(segment: Segment, run: CountedRun, offset: number): number {
     if (offset >= run.endOffset) return run.records
-    const known = run.asked.get(offset)
-    if (known !== undefined) return known
+    const cachedCount = run.countsByOffset.get(offset)
+    if (cachedCount !== undefined) return cachedCount
     const mark = offset <= run.fromOffset ? null : run.markBefore(offset)
     if (mark === null) return 0
     let { records } = mark
-    const readable = this.#readableBelow(offset)
+    const countVisibleRecords = this.#visibleRecordCounter(offset)
     const scanner = segment.scanNear(mark.position)
     const { batch } = scanner
     while (segment.advance(scanner) && batch.baseOffset < offset) {
-      const count = readable(batch)
+      const count = countVisibleRecords(batch)
       records += count - Math.min(count, Math.max(0, batch.lastOffset + 1 - offset))
     }
     run.remember(offset, records)
     return records
   }
 
-  /** From an open transaction on: `position` is that of a batch in the segment at `first`. */
-  #undecided(first: number, position: number, fromOffset: number): number {
+  /** Counts the records above the last stable offset, starting at byte `position` of the segment with index `first`. */
+  #countUnstable(first: number, position: number, fromOffset: number): number {
     const { untilOffset } = this.#search
-    const known = this.#known.undecidedFor(this.#search)
-    const before = known.get(fromOffset)
-    if (before !== undefined) return before
-    const readable = readableBy(at => new AbortedRanges(this.#log.abortedTransactions(at, untilOffset), untilOffset))
+    const cachedCounts = this.#cache.undecidedFor(this.#search)
+    const cachedCount = cachedCounts.get(fromOffset)
+    if (cachedCount !== undefined) return cachedCount
+    const countVisibleRecords = createRecordCounter(
+      offset => new AbortedRanges(this.#log.abortedTransactions(offset, untilOffset), untilOffset)
+    )
     let records = 0
-    let batchesLeft = UNDECIDED_MAX
+    let batchesLeft = UNSTABLE_BATCHES_MAX
     let from = fromOffset
     for (let i = first; from < untilOffset && batchesLeft >= 0 && i < this.#segments.count; i++) {
       const segment = this.#segments.use(i)
@@ -224,28 +226,111 @@ class CountWalk {
       while (segment.advance(scanner) && batch.baseOffset < untilOffset) {
         if (batchesLeft-- <= 0) break
         const endOffset = Math.min(batch.lastOffset + 1, untilOffset)
-        records += Math.min(readable(batch), Math.max(0, endOffset - Math.max(batch.baseOffset, from)))
+        records += Math.min(countVisibleRecords(batch), Math.max(0, endOffset - Math.max(batch.baseOffset, from)))
         from = Math.max(from, endOffset)
       }
     }
     if (batchesLeft < 0) records += untilOffset - from
-    known.set(fromOffset, records)
+    cachedCounts.set(fromOffset, records)
     return records
   }
 
-  /** How many records of a batch below `untilOffset`, which is at most the last stable offset, consumers are given. */
-  #readableBelow(untilOffset: number): (batch: StoredBatch) => number {
-    return readableBy(from => this.#known.abortedBetween(this.#log, from, untilOffset))
+  /** Returns a function that counts a batch's visible records. `untilOffset` is at most the last stable offset. */
+  #visibleRecordCounter(untilOffset: number): (batch: StoredBatch) => number {
+    return createRecordCounter(from => this.#cache.abortedBetween(this.#log, from, untilOffset))
   }
 }
 
-/** `abortedFrom` is asked once, for the first batch of a transaction. */
-function readableBy(abortedFrom: (offset: number) => AbortedRanges): (batch: StoredBatch) => number {
-  let aborted: AbortedRanges | null = null
+/** Returns a function that counts a batch's visible records. It calls `abortedFrom` lazily, at most once. */
+function createRecordCounter(abortedFrom: (offset: number) => AbortedRanges): (batch: StoredBatch) => number {
+  let abortedRanges: AbortedRanges | null = null
   return batch => {
     if (batch.isControl) return 0
     if (!batch.isTransactional) return batch.recordCount
-    aborted ??= abortedFrom(batch.baseOffset)
-    return aborted.has(batch) ? 0 : batch.recordCount
+    abortedRanges ??= abortedFrom(batch.baseOffset)
+    return abortedRanges.has(batch) ? 0 : batch.recordCount
+  }
+}
+
+/** The number of batches between two sparse index entries, which bounds the headers that a lookup scans. */
+const MARK_BATCHES = 128
+/** The maximum number of offsets whose record count is cached. */
+const CACHED_OFFSETS_MAX = 1_000
+
+/** A sparse index entry: `records` is the count before the batch at `position`. */
+interface Mark {
+  readonly offset: number
+  readonly position: number
+  readonly records: number
+}
+
+/** Consecutive batches below the last stable offset, whose count of consumer-visible records is therefore final. */
+class CountedRun {
+  readonly startPosition: number
+  /** The run covers the offsets [fromOffset, endOffset). */
+  readonly fromOffset: number
+  endOffset: number
+  /** The file position of the next batch. */
+  position: number
+  records = 0
+  /** Last offset of the next batch, if its transaction was open when it was examined; else −1. */
+  undecidedOffset = -1
+  /** A sequence number of the last use, for LRU eviction. */
+  used = 0
+  /** Caches the number of records before each requested offset. */
+  readonly countsByOffset = new Map<number, number>()
+  #marks: Mark[] = []
+  #batchesSinceMark = MARK_BATCHES
+
+  constructor(fromOffset: number, position: number) {
+    this.startPosition = position
+    this.position = position
+    this.fromOffset = fromOffset
+    this.endOffset = fromOffset
+  }
+
+  has(offset: number): boolean {
+    return offset >= this.fromOffset && offset <= this.endOffset
+  }
+
+  /** Adds the next batch, which has `records` consumer-visible records. */
+  add({ baseOffset, lastOffset, sizeBytes }: StoredBatch, records: number): void {
+    if (this.#batchesSinceMark >= MARK_BATCHES) {
+      this.#marks.push({ offset: baseOffset, position: this.position, records: this.records })
+      this.#batchesSinceMark = 0
+    }
+    this.#batchesSinceMark++
+    this.records += records
+    this.position += sizeBytes
+    this.endOffset = lastOffset + 1
+  }
+
+  /** Merges the run that begins where this one ends. */
+  join(nextRun: CountedRun): void {
+    for (const { offset, position, records } of nextRun.#marks) {
+      this.#marks.push({ offset, position, records: this.records + records })
+    }
+    this.#batchesSinceMark = nextRun.#batchesSinceMark
+    this.records += nextRun.records
+    this.position = nextRun.position
+    this.endOffset = Math.max(this.endOffset, nextRun.endOffset)
+    this.undecidedOffset = nextRun.undecidedOffset
+  }
+
+  /** The last mark at or before `offset`, or null if the first batch starts after it. */
+  markBefore(offset: number): Mark | null {
+    let low = 0
+    let high = this.#marks.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#marks[middle] as Mark).offset <= offset) low = middle + 1
+      else high = middle
+    }
+    return this.#marks[low - 1] ?? null
+  }
+
+  remember(offset: number, records: number): void {
+    if (this.countsByOffset.size >= CACHED_OFFSETS_MAX) this.countsByOffset.clear()
+    this.countsByOffset.set(offset, records)
   }
 }

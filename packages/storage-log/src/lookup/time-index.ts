@@ -1,13 +1,13 @@
 // The time index of a segment: maps timestamps to offsets, in Kafka's `.timeindex` format.
 const ENTRY_BYTES = 12
-const FIRST_CAPACITY = 8
+const INITIAL_CAPACITY = 8
 
 /**
  * Sparse map from timestamps to offsets of one segment, held in memory and written out when the segment closes.
  *
  * File `<base offset>.timeindex`, Kafka's format, big-endian: int64 timestamp in ms, int32 (offset − base offset). An
- * entry (T, O) says: the batch that ends in O has the maximum timestamp T, and no record up to O has a later one.
- * Timestamps rise strictly, offsets rise. A cache without checksum, like the offset index.
+ * entry (T, O) means that the batch that ends in O has the maximum timestamp T, and no record up to O has a later one.
+ * Timestamps and offsets increase. A cache without checksum, like the offset index.
  */
 export class TimeIndex {
   #count = 0
@@ -52,7 +52,7 @@ export class TimeIndex {
     return low - 1
   }
 
-  /** The largest timestamp that an entry before `relativeOffset` knows; −1 when there is none. */
+  /** The largest indexed timestamp before `relativeOffset`, or −1 if there is none. */
   maximumBefore(relativeOffset: number): number {
     let entry = this.#count - 1
     while (entry >= 0 && this.relativeOffset(entry) >= relativeOffset) entry--
@@ -68,40 +68,41 @@ export class TimeIndex {
     this.#count = 0
   }
 
-  /** The entries from `first` on, as the file has them. */
-  encode(first = 0): Buffer {
-    const bytes = Buffer.allocUnsafe((this.#count - first) * ENTRY_BYTES)
-    for (let i = first; i < this.#count; i++) {
-      bytes.writeBigInt64BE(BigInt(this.timestamp(i)), (i - first) * ENTRY_BYTES)
-      bytes.writeInt32BE(this.relativeOffset(i), (i - first) * ENTRY_BYTES + 8)
+  /** Encodes the entries from `firstEntry` on in the file format. */
+  encode(firstEntry = 0): Buffer {
+    const bytes = Buffer.allocUnsafe((this.#count - firstEntry) * ENTRY_BYTES)
+    for (let i = firstEntry; i < this.#count; i++) {
+      bytes.writeBigInt64BE(BigInt(this.timestamp(i)), (i - firstEntry) * ENTRY_BYTES)
+      bytes.writeInt32BE(this.relativeOffset(i), (i - firstEntry) * ENTRY_BYTES + 8)
     }
     return bytes
   }
 
-  /** Takes the entries up to the first that cannot follow the one before. */
+  /** Loads the entries up to the first that is invalid or out of order. */
   decode(bytes: Buffer): void {
     const count = Math.floor(bytes.length / ENTRY_BYTES)
     const timestamps = new Float64Array(count)
     const relativeOffsets = new Int32Array(count)
-    let used = 0
-    for (; used < count; used++) {
-      // Two halves: a BigInt for each entry would take ten times as long.
-      const at = used * ENTRY_BYTES
-      const timestamp = bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
-      const offset = bytes.readInt32BE(used * ENTRY_BYTES + 8)
-      const rises =
-        used === 0 || (timestamp > (timestamps[used - 1] as number) && offset > (relativeOffsets[used - 1] as number))
-      if (!rises || timestamp < 0 || offset < 0 || !Number.isSafeInteger(timestamp)) break
-      timestamps[used] = timestamp
-      relativeOffsets[used] = offset
+    let validCount = 0
+    for (; validCount < count; validCount++) {
+      // Read the timestamp as two 32-bit halves, because a BigInt per entry would take ten times as long.
+      const position = validCount * ENTRY_BYTES
+      const timestamp = bytes.readInt32BE(position) * 2 ** 32 + bytes.readUInt32BE(position + 4)
+      const offset = bytes.readInt32BE(validCount * ENTRY_BYTES + 8)
+      const isIncreasing =
+        validCount === 0 ||
+        (timestamp > (timestamps[validCount - 1] as number) && offset > (relativeOffsets[validCount - 1] as number))
+      if (!isIncreasing || timestamp < 0 || offset < 0 || !Number.isSafeInteger(timestamp)) break
+      timestamps[validCount] = timestamp
+      relativeOffsets[validCount] = offset
     }
     this.#timestamps = timestamps
     this.#relativeOffsets = relativeOffsets
-    this.#count = used
+    this.#count = validCount
   }
 
   #grow(): void {
-    const capacity = Math.max(FIRST_CAPACITY, this.#count * 2)
+    const capacity = Math.max(INITIAL_CAPACITY, this.#count * 2)
     const timestamps = new Float64Array(capacity)
     const relativeOffsets = new Int32Array(capacity)
     timestamps.set(this.#timestamps)

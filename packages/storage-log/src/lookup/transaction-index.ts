@@ -1,8 +1,9 @@
-// The `.txnindex` file format: the aborted transactions of a segment, protected by a checksum.
+// The aborted transactions of a segment: the checksummed `.txnindex` file format, and lookups by batch.
 import { crc32c } from '@streambus/base'
+import type { StoredBatch } from '../segment/stored-batch.ts'
 
 const ENTRY_BYTES = 34
-const SEAL_BYTES = 32
+const FOOTER_BYTES = 32
 const VERSION = 0
 
 /** One aborted transaction of a partition (KIP-98): consumers with read_committed drop its records. */
@@ -15,68 +16,93 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number
 }
 
-/** What is known of the batches of a segment below `endOffset`, so that nobody has to walk them again. */
-export interface IndexSeal {
+/** The footer of `.txnindex`. It summarizes the segment below `endOffset`, which saves a scan. */
+export interface IndexFooter {
   readonly endOffset: number
-  /** −1: none of them has a timestamp. */
+  /** The largest timestamp of the summarized batches, or −1 if none has one. */
   readonly maxTimestampMs: number
-  /** Last offset of the first batch that has it, or −1. */
+  /** The last offset of the first batch with that timestamp, or −1. */
   readonly maxTimestampOffset: number
-  /** Size of the data file with them: one that is shorter has lost some. */
+  /** The size of the data file up to `endOffset`. A shorter file has lost batches. */
   readonly logBytes: number
 }
 
 export interface TransactionIndexFile {
-  /** The transactions that were aborted by markers below `seal.endOffset`, by marker offset. */
+  /** The transactions that were aborted by markers below `footer.endOffset`, by marker offset. */
   readonly aborted: readonly AbortedTransaction[]
-  readonly seal: IndexSeal
+  readonly footer: IndexFooter
 }
 
 /**
  * File `<base offset>.txnindex`: Kafka's entries, big-endian (int16 version 0, int64 producer id, int64 first offset,
- * int64 last offset, int64 last stable offset), then our seal: int64 end offset, int64 maximum timestamp, int64 its
+ * int64 last offset, int64 last stable offset), then our footer: int64 end offset, int64 maximum timestamp, int64 its
  * offset, int32 size of the data file, uint32 CRC-32C of everything before it. A missing entry would show aborted
- * records to consumers, so the file needs the seal to be believed; it is shorter than an entry, and Kafka's readers
- * ignore it.
+ * records to consumers, so the file is trusted only with a valid footer. The footer is shorter than an entry, and
+ * Kafka's readers ignore it.
  */
-export function encodeTransactionIndex({ aborted, seal }: TransactionIndexFile): Buffer {
-  const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + SEAL_BYTES)
-  let at = 0
+export function encodeTransactionIndex({ aborted, footer }: TransactionIndexFile): Buffer {
+  const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + FOOTER_BYTES)
+  let position = 0
   for (const entry of aborted) {
-    at = bytes.writeInt16BE(VERSION, at)
-    at = bytes.writeBigInt64BE(BigInt(entry.producerId), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.firstOffset), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.lastOffset), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.lastStableOffset), at)
+    position = bytes.writeInt16BE(VERSION, position)
+    position = bytes.writeBigInt64BE(BigInt(entry.producerId), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.firstOffset), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.lastOffset), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.lastStableOffset), position)
   }
-  at = bytes.writeBigInt64BE(BigInt(seal.endOffset), at)
-  at = bytes.writeBigInt64BE(BigInt(seal.maxTimestampMs), at)
-  at = bytes.writeBigInt64BE(BigInt(seal.maxTimestampOffset), at)
-  at = bytes.writeInt32BE(seal.logBytes, at)
-  bytes.writeUInt32BE(crc32c(bytes.subarray(0, at)), at)
+  position = bytes.writeBigInt64BE(BigInt(footer.endOffset), position)
+  position = bytes.writeBigInt64BE(BigInt(footer.maxTimestampMs), position)
+  position = bytes.writeBigInt64BE(BigInt(footer.maxTimestampOffset), position)
+  position = bytes.writeInt32BE(footer.logBytes, position)
+  bytes.writeUInt32BE(crc32c(bytes.subarray(0, position)), position)
   return bytes
 }
 
-/** Null when the bytes are not a whole file with a valid seal. */
+/** Decodes a `.txnindex` file. Returns null if it is incomplete or fails its checksum. */
 export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | null {
-  const sealAt = bytes.length - SEAL_BYTES
-  if (sealAt < 0 || sealAt % ENTRY_BYTES !== 0) return null
+  const footerAt = bytes.length - FOOTER_BYTES
+  if (footerAt < 0 || footerAt % ENTRY_BYTES !== 0) return null
   const crcAt = bytes.length - 4
   if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) return null
   const aborted: AbortedTransaction[] = []
-  for (let at = 0; at < sealAt; at += ENTRY_BYTES) {
+  for (let position = 0; position < footerAt; position += ENTRY_BYTES) {
     aborted.push({
-      producerId: Number(bytes.readBigInt64BE(at + 2)),
-      firstOffset: Number(bytes.readBigInt64BE(at + 10)),
-      lastOffset: Number(bytes.readBigInt64BE(at + 18)),
-      lastStableOffset: Number(bytes.readBigInt64BE(at + 26))
+      producerId: Number(bytes.readBigInt64BE(position + 2)),
+      firstOffset: Number(bytes.readBigInt64BE(position + 10)),
+      lastOffset: Number(bytes.readBigInt64BE(position + 18)),
+      lastStableOffset: Number(bytes.readBigInt64BE(position + 26))
     })
   }
-  const seal = {
-    endOffset: Number(bytes.readBigInt64BE(sealAt)),
-    maxTimestampMs: Number(bytes.readBigInt64BE(sealAt + 8)),
-    maxTimestampOffset: Number(bytes.readBigInt64BE(sealAt + 16)),
-    logBytes: bytes.readInt32BE(sealAt + 24)
+  const footer = {
+    endOffset: Number(bytes.readBigInt64BE(footerAt)),
+    maxTimestampMs: Number(bytes.readBigInt64BE(footerAt + 8)),
+    maxTimestampOffset: Number(bytes.readBigInt64BE(footerAt + 16)),
+    logBytes: bytes.readInt32BE(footerAt + 24)
   }
-  return { aborted, seal }
+  return { aborted, footer }
+}
+
+/** Aborted transactions by producer. */
+export class AbortedRanges {
+  /** Each list is sorted by marker offset, and so also by first offset: a producer has one transaction at a time. */
+  readonly #byProducer: Map<number, AbortedTransaction[]>
+
+  /** Ignores transactions whose marker is at or above `untilOffset`. */
+  constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
+    const completedTransactions = transactions.filter(({ lastOffset }) => lastOffset < untilOffset)
+    this.#byProducer = Map.groupBy(completedTransactions, ({ producerId }) => producerId)
+  }
+
+  has({ producerId, baseOffset }: StoredBatch): boolean {
+    const transactions = this.#byProducer.get(producerId)
+    if (transactions === undefined) return false
+    let low = 0
+    let high = transactions.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((transactions[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
+      else high = middle
+    }
+    return (transactions[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
+  }
 }

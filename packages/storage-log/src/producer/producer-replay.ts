@@ -2,10 +2,9 @@
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { StoredBatch } from '../segment/stored-batch.ts'
-import { VarintCursor } from '../segment/varint-cursor.ts'
-import type { ProducerState } from './producer-state.ts'
-import type { SnapshotFiles, SnapshotRestore } from './snapshot-files.ts'
+import { type StoredBatch, VarintCursor } from '../segment/stored-batch.ts'
+import type { SnapshotFiles, SnapshotRestore } from './producer-snapshot.ts'
+import type { ProducerState, SequencedBatch, TransactionMarker } from './producer-state.ts'
 
 export interface ReplayOptions {
   readonly segments: readonly Segment[]
@@ -28,17 +27,18 @@ export function loadProducerState(options: ReplayOptions, endOffset: number): Pr
 }
 
 /**
- * The transactions that were aborted by the markers of `segment`, for when its index cannot tell. They may have begun
- * in earlier segments, so the replay begins at the newest snapshot below it. Throws DiskError, LogCorrupt.
+ * The transactions that were aborted by the markers of `segment`, for when its index is missing or incomplete. They may
+ * have begun in earlier segments, so the replay begins at the newest snapshot below it. Throws DiskError, LogCorrupt.
  */
 export function findAborted(options: ReplayOptions, segment: Segment): AbortedTransaction[] {
   const { state, offset } = restoreSnapshot(options, segment.baseOffset)
   const aborted: AbortedTransaction[] = []
-  for (const each of options.segments) {
-    if (each.baseOffset > segment.baseOffset) break
-    if (each.endOffset <= offset || each.sizeBytes === 0) continue
-    const onAborted = each === segment ? (found: AbortedTransaction) => void aborted.push(found) : undefined
-    replaySegment(each, { ...options, from: offset, state, onAborted })
+  for (const replayedSegment of options.segments) {
+    if (replayedSegment.baseOffset > segment.baseOffset) break
+    if (replayedSegment.endOffset <= offset || replayedSegment.sizeBytes === 0) continue
+    const onAborted =
+      replayedSegment === segment ? (transaction: AbortedTransaction) => void aborted.push(transaction) : undefined
+    replaySegment(replayedSegment, { ...options, from: offset, state, onAborted })
   }
   return aborted
 }
@@ -50,7 +50,7 @@ function restoreSnapshot(options: ReplayOptions, until: number): SnapshotRestore
 
 interface SegmentReplay {
   readonly from: number
-  /** Exclusive. Default: the end of the segment. */
+  /** The exclusive end offset. Default: the end of the segment. */
   readonly until?: number
   readonly state: ProducerState
   readonly nowMs: number
@@ -74,14 +74,17 @@ function replaySegment(segment: Segment, options: SegmentReplay): void {
 function applyMarkerAt(segment: Segment, position: number, batch: StoredBatch, options: SegmentReplay): void {
   const bytes = Buffer.allocUnsafe(batch.sizeBytes)
   segment.handle.read(bytes, position)
-  const marker = readMarker(bytes, HEADER_BYTES)
+  const marker = markerIn(bytes, 0, batch)
   if (marker === null) return
-  const aborted = options.state.applyMarker({ ...markerOf(batch), ...marker }, batch.lastOffset, options.nowMs)
+  const aborted = options.state.applyMarker(marker, batch.lastOffset, options.nowMs)
   if (aborted !== null) options.onAborted?.(aborted)
 }
 
-function markerOf(batch: StoredBatch): { producerId: number; producerEpoch: number; timestampMs: number } {
-  return { producerId: batch.producerId, producerEpoch: batch.producerEpoch, timestampMs: batch.maxTimestamp }
+/** Decodes the transaction marker whose batch begins at `start`. Returns null for any other control batch. */
+export function markerIn(bytes: Buffer, start: number, batch: SequencedBatch): TransactionMarker | null {
+  const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
+  const endMarker = readMarker(bytes, start + HEADER_BYTES)
+  return endMarker === null ? null : { producerId, producerEpoch, timestampMs, ...endMarker }
 }
 
 export interface EndMarker {
@@ -90,11 +93,11 @@ export interface EndMarker {
 }
 
 /**
- * The first record of a control batch, whose records begin at `at`. Null when it is not an end-of-transaction marker.
+ * Decodes the control record at `position`. Returns null if it is not an end-of-transaction marker.
  * Key: int16 version, int16 type (0 abort, 1 commit); value: int16 version, int32 coordinator epoch.
  */
-export function readMarker(bytes: Buffer, at: number): EndMarker | null {
-  const cursor = new VarintCursor(bytes, at)
+export function readMarker(bytes: Buffer, position: number): EndMarker | null {
+  const cursor = new VarintCursor(bytes, position)
   cursor.varint() // record length
   cursor.at++ // attributes
   cursor.varint() // timestamp delta

@@ -1,6 +1,7 @@
 // Reads and writes `.snapshot` files, which hold the state of idempotent and transactional producers.
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
-import type { ProducerState } from './producer-state.ts'
+import { logFileName } from '../file-names.ts'
+import { ProducerState } from './producer-state.ts'
 
 const VERSION = 1
 const HEADER_BYTES = 10
@@ -22,27 +23,27 @@ export function encodeSnapshot(state: ProducerState): Buffer {
   const bytes = Buffer.alloc(HEADER_BYTES + count * ENTRY_BYTES)
   bytes.writeInt16BE(VERSION, 0)
   bytes.writeInt32BE(count, ENTRIES_START)
-  let at = HEADER_BYTES
+  let position = HEADER_BYTES
   for (const entry of state.values()) {
-    const batches = entry.batchCount
-    for (let batch = 0; batch < Math.max(1, batches); batch++) {
-      const isEmpty = batches === 0
-      const isLast = batch >= batches - 1
-      at = bytes.writeBigInt64BE(BigInt(entry.producerId), at)
-      at = bytes.writeInt16BE(entry.epoch, at)
-      at = bytes.writeInt32BE(isEmpty ? -1 : entry.lastSequenceOf(batch), at)
-      at = bytes.writeBigInt64BE(BigInt(isEmpty ? -1 : entry.lastOffsetOf(batch)), at)
-      at = bytes.writeInt32BE(isEmpty ? 0 : entry.offsetDeltaOf(batch), at)
-      at = bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestampMs : entry.timestampOf(batch)), at)
-      at = bytes.writeInt32BE(entry.coordinatorEpoch, at)
-      at = bytes.writeBigInt64BE(BigInt(entry.txnFirstOffset), at)
+    const batchCount = entry.batchCount
+    for (let batch = 0; batch < Math.max(1, batchCount); batch++) {
+      const isEmpty = batchCount === 0
+      const isLast = batch >= batchCount - 1
+      position = bytes.writeBigInt64BE(BigInt(entry.producerId), position)
+      position = bytes.writeInt16BE(entry.epoch, position)
+      position = bytes.writeInt32BE(isEmpty ? -1 : entry.lastSequenceOf(batch), position)
+      position = bytes.writeBigInt64BE(BigInt(isEmpty ? -1 : entry.lastOffsetOf(batch)), position)
+      position = bytes.writeInt32BE(isEmpty ? 0 : entry.offsetDeltaOf(batch), position)
+      position = bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestampMs : entry.timestampOf(batch)), position)
+      position = bytes.writeInt32BE(entry.coordinatorEpoch, position)
+      position = bytes.writeBigInt64BE(BigInt(entry.txnFirstOffset), position)
     }
   }
   bytes.writeUInt32BE(crc32c(bytes.subarray(ENTRIES_START)), 2)
   return bytes
 }
 
-/** Fills the empty `state`; false (and still empty) when the bytes are not a whole, valid snapshot. */
+/** Decodes a snapshot into the empty `state`. Returns false and leaves it empty if the snapshot is invalid. */
 export function decodeSnapshot(
   bytes: Buffer,
   state: ProducerState,
@@ -51,30 +52,93 @@ export function decodeSnapshot(
   if (bytes.length < HEADER_BYTES || bytes.readInt16BE(0) !== VERSION) return false
   if (bytes.readUInt32BE(2) !== crc32c(bytes.subarray(ENTRIES_START))) return false
   if (bytes.length !== HEADER_BYTES + bytes.readInt32BE(ENTRIES_START) * ENTRY_BYTES) return false
-  for (let at = HEADER_BYTES; at < bytes.length; at += ENTRY_BYTES) {
-    const timestampMs = Number(bytes.readBigInt64BE(at + 26))
-    const entry = state.restore(Number(bytes.readBigInt64BE(at)), bytes.readInt16BE(at + 8), options.nowMs)
-    const lastOffset = Number(bytes.readBigInt64BE(at + 14))
-    if (lastOffset >= 0) entry.addBatch(bytes.readInt32BE(at + 10), lastOffset, bytes.readInt32BE(at + 22), timestampMs)
+  for (let position = HEADER_BYTES; position < bytes.length; position += ENTRY_BYTES) {
+    const timestampMs = Number(bytes.readBigInt64BE(position + 26))
+    const entry = state.restore(Number(bytes.readBigInt64BE(position)), bytes.readInt16BE(position + 8), options.nowMs)
+    const lastOffset = Number(bytes.readBigInt64BE(position + 14))
+    if (lastOffset >= 0)
+      entry.addBatch(bytes.readInt32BE(position + 10), lastOffset, bytes.readInt32BE(position + 22), timestampMs)
     entry.lastTimestampMs = timestampMs
-    entry.coordinatorEpoch = bytes.readInt32BE(at + 34)
-    entry.txnFirstOffset = Number(bytes.readBigInt64BE(at + 38))
-    // The file has record timestamps, which may be far older than the write: half the time is left in any case.
+    entry.coordinatorEpoch = bytes.readInt32BE(position + 34)
+    entry.txnFirstOffset = Number(bytes.readBigInt64BE(position + 38))
+    // The file has only record timestamps, which may be far older than the write. So a restored producer keeps at least
+    // half of its expiration time.
     entry.lastActiveMs = Math.min(options.nowMs, Math.max(timestampMs, options.nowMs - options.expirationMs / 2))
   }
   state.reopenTransactions()
   return true
 }
 
-/** Durable when it returns. Throws DiskError. */
-export function writeSnapshot(disk: Disk, path: string, state: ProducerState): void {
-  replaceWhole(disk, path, encodeSnapshot(state))
+/** A second snapshot is kept, so that a corrupt one only causes a longer replay and loses no state. */
+const RETAINED_SNAPSHOTS = 2
+
+export interface SnapshotRestore {
+  /** The producer state after all records below `offset`. */
+  readonly state: ProducerState
+  readonly offset: number
 }
 
-export function readSnapshot(
-  disk: Disk,
-  path: string,
-  options: { state: ProducerState; nowMs: number; expirationMs: number }
-): boolean {
-  return decodeSnapshot(readWhole(disk, path), options.state, options)
+/** The producer snapshots of one partition directory. Changes are durable when they return. Throws DiskError. */
+export class SnapshotFiles {
+  readonly #disk: Disk
+  readonly #directory: string
+  #offsets: readonly number[]
+
+  constructor(disk: Disk, directory: string, offsets: readonly number[]) {
+    this.#disk = disk
+    this.#directory = directory
+    this.#offsets = offsets
+  }
+
+  /** The offsets of the snapshots, newest first. */
+  get offsets(): readonly number[] {
+    return this.#offsets
+  }
+
+  /**
+   * Writes a snapshot of the producer state below `offset`. Retains the two newest snapshots and the snapshot at
+   * `activeBaseOffset`, so that the active segment can be replayed without reading older segments.
+   */
+  save(offset: number, producers: ProducerState, activeBaseOffset: number): void {
+    if (this.#offsets[0] === offset) return
+    replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
+    const allOffsets = [offset, ...this.#offsets]
+    const retainedOffsets = allOffsets.filter(
+      (snapshotOffset, i) => i < RETAINED_SNAPSHOTS || snapshotOffset === activeBaseOffset
+    )
+    for (const oldOffset of allOffsets)
+      if (!retainedOffsets.includes(oldOffset)) this.#disk.unlink(this.#path(oldOffset))
+    this.#offsets = retainedOffsets
+  }
+
+  /**
+   * Deletes the snapshots above `endOffset`: one that reappeared after a power loss would describe records that were
+   * truncated, once the log has grown past its offset again.
+   */
+  dropAbove(endOffset: number): void {
+    const retainedOffsets = this.#offsets.filter(offset => offset <= endOffset)
+    if (retainedOffsets.length === this.#offsets.length) return
+    for (const offset of this.#offsets) if (offset > endOffset) this.#disk.unlink(this.#path(offset))
+    this.#disk.syncDirectory(this.#directory)
+    this.#offsets = retainedOffsets
+  }
+
+  /**
+   * The newest valid snapshot in [from, until], where `from` is the first offset that is still stored; an empty state
+   * at 0 when there is none. An older snapshot is unusable, because the markers of its open transactions may be
+   * deleted.
+   */
+  restore(range: { from: number; until: number }, expiry: { nowMs: number; expirationMs: number }): SnapshotRestore {
+    for (const candidate of this.#offsets) {
+      if (candidate > range.until || candidate < range.from) continue
+      const state = new ProducerState()
+      const bytes = readWhole(this.#disk, this.#path(candidate))
+      if (decodeSnapshot(bytes, state, expiry)) return { state, offset: candidate }
+    }
+    return { state: new ProducerState(), offset: 0 }
+  }
+
+  #path(offset: number): string {
+    return `${this.#directory}/${logFileName(offset, 'snapshot')}`
+  }
 }

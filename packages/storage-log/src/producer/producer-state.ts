@@ -1,16 +1,16 @@
 // Tracks the sequences, epochs and transactions of producers, and rejects batches that are out of order.
 import { ageMs, type TimeSkips } from '@streambus/base'
-import { AppendRefused } from '../errors.ts'
+import { AppendError } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
-/** Kafka keeps five: as many requests as an idempotent producer may have in flight. */
-const BATCHES_KEPT = 5
-const FIELDS = 4
-const SEQUENCES = 2 ** 31
-/** Further back a sequence could as well be one that is still to come. */
-const UNBROKEN_MAX = SEQUENCES / 2
+/** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
+const CACHED_BATCHES = 5
+const FIELDS_PER_BATCH = 4
+const SEQUENCE_MODULUS = 2 ** 31
+/** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
+const CONSECUTIVE_SEQUENCES_MAX = SEQUENCE_MODULUS / 2
 
-/** What the log knows of one producer id (KIP-98). */
+/** The state of one producer id in a log (KIP-98). */
 export class ProducerEntry {
   readonly producerId: number
   epoch: number
@@ -23,11 +23,11 @@ export class ProducerEntry {
   lastActiveMs: number
   /** Timestamp of the last batch or marker. */
   lastTimestampMs = -1
-  /** The last batches, oldest first from `#first`: last sequence, last offset, offset delta, timestamp each. */
+  /** A ring buffer of recent batches, with four numbers each: last sequence, last offset, offset delta, timestamp. */
   readonly #batches: number[] = []
-  #first = 0
-  /** How many sequences up to the last one are in the log without a gap. */
-  #unbroken = 0
+  #oldestIndex = 0
+  /** The number of consecutive sequence numbers in the log that end with the last sequence. */
+  #consecutiveSequences = 0
 
   constructor(producerId: number, epoch: number, nowMs: number) {
     this.producerId = producerId
@@ -36,15 +36,15 @@ export class ProducerEntry {
   }
 
   get batchCount(): number {
-    return this.#batches.length / FIELDS
+    return this.#batches.length / FIELDS_PER_BATCH
   }
 
-  /** −1 when the producer has written nothing in its epoch. */
+  /** The producer's last sequence, or −1 if it has written nothing in its epoch. */
   get lastSequence(): number {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
 
-  /** `batch` counts from the oldest kept one. */
+  /** `batch` is an index into the cached batches; 0 is the oldest. */
   lastSequenceOf(batch: number): number {
     return this.#batches[this.#slot(batch)] as number
   }
@@ -62,10 +62,10 @@ export class ProducerEntry {
   }
 
   firstSequenceOf(batch: number): number {
-    return (this.lastSequenceOf(batch) - this.offsetDeltaOf(batch) + SEQUENCES) % SEQUENCES
+    return (this.lastSequenceOf(batch) - this.offsetDeltaOf(batch) + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   }
 
-  /** The kept batch with exactly this sequence range, or −1. */
+  /** The index of the cached batch with exactly this sequence range, or −1. */
   findDuplicate(firstSequence: number, lastSequence: number): number {
     for (let batch = this.batchCount - 1; batch >= 0; batch--) {
       if (this.lastSequenceOf(batch) === lastSequence && this.firstSequenceOf(batch) === firstSequence) return batch
@@ -73,44 +73,47 @@ export class ProducerEntry {
     return -1
   }
 
-  /** Whether a batch with this sequence range is in the log, before the kept ones. */
+  /** Whether this sequence range duplicates a batch in the log that is older than the cached batches. */
   hasForgotten(firstSequence: number, lastSequence: number): boolean {
     if (this.batchCount === 0) return false
     const [first, last] = [this.#sequencesSince(firstSequence), this.#sequencesSince(lastSequence)]
     const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
-    // One that goes beyond the last sequence has records that are not here.
-    return isOlder && first >= last && first < this.#unbroken
+    // A range that extends past the last sequence has new records, and is not a duplicate.
+    return isOlder && first >= last && first < this.#consecutiveSequences
   }
 
   forgetBatches(): void {
     this.#batches.length = 0
-    this.#first = 0
-    this.#unbroken = 0
+    this.#oldestIndex = 0
+    this.#consecutiveSequences = 0
   }
 
-  // Four numbers instead of an object: this runs once per append.
+  // Takes four numbers to avoid allocating an object on every append.
   addBatch(lastSequence: number, lastOffset: number, offsetDelta: number, timestampMs: number): void {
     this.lastTimestampMs = timestampMs
-    const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCES - offsetDelta - 1
-    this.#unbroken = Math.min((isNext ? this.#unbroken : 0) + offsetDelta + 1, UNBROKEN_MAX)
-    if (this.#batches.length < BATCHES_KEPT * FIELDS) {
+    const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCE_MODULUS - offsetDelta - 1
+    this.#consecutiveSequences = Math.min(
+      (isNext ? this.#consecutiveSequences : 0) + offsetDelta + 1,
+      CONSECUTIVE_SEQUENCES_MAX
+    )
+    if (this.#batches.length < CACHED_BATCHES * FIELDS_PER_BATCH) {
       this.#batches.push(lastSequence, lastOffset, offsetDelta, timestampMs)
       return
     }
-    const slot = this.#first * FIELDS
+    const slot = this.#oldestIndex * FIELDS_PER_BATCH
     this.#batches[slot] = lastSequence
     this.#batches[slot + 1] = lastOffset
     this.#batches[slot + 2] = offsetDelta
     this.#batches[slot + 3] = timestampMs
-    this.#first = (this.#first + 1) % BATCHES_KEPT
+    this.#oldestIndex = (this.#oldestIndex + 1) % CACHED_BATCHES
   }
 
   #sequencesSince(sequence: number): number {
-    return (this.lastSequence - sequence + SEQUENCES) % SEQUENCES
+    return (this.lastSequence - sequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   }
 
   #slot(batch: number): number {
-    return ((this.#first + batch) % BATCHES_KEPT) * FIELDS
+    return ((this.#oldestIndex + batch) % CACHED_BATCHES) * FIELDS_PER_BATCH
   }
 }
 
@@ -133,8 +136,9 @@ export interface TransactionMarker {
 }
 
 /**
- * Sequences and epochs of the producers of one log. `check…` only looks, `apply…` changes: a batch is applied after its
- * bytes were written, so that a failed write leaves no trace. Rules: KIP-98 as Apache Kafka's broker applies them.
+ * Sequences and epochs of the producers of one log. `check…` methods validate, and `apply…` methods update the state. A
+ * batch is applied after its bytes were written, so that a failed write leaves no trace. Rules: KIP-98 as Apache
+ * Kafka's broker applies them.
  */
 export class ProducerState {
   readonly #producers = new Map<number, ProducerEntry>()
@@ -142,7 +146,7 @@ export class ProducerState {
   readonly #open = new Map<number, ProducerEntry>()
   #hasTransactions = false
 
-  /** Whether any producer has begun or ended a transaction, also one that has expired since. */
+  /** Whether any producer, including an expired one, has begun or ended a transaction. */
   get hasTransactions(): boolean {
     return this.#hasTransactions
   }
@@ -172,34 +176,34 @@ export class ProducerState {
   }
 
   /**
-   * −1 when `batch` is new. When it is in the log already, the last offset of the original; of one that is older than
-   * the producer's last five, a later one: see `isLocated`. A client that has gone on at a new leader may repeat such a
-   * batch, because the former leader has answered late. Throws AppendRefused for an old epoch or a sequence out of
-   * order.
+   * Validates a batch's epoch and sequence, and throws AppendError if either is wrong. Returns −1 for a new batch, and
+   * the original's last offset for a duplicate. For a duplicate older than the five cached batches it returns a later
+   * offset: see `isCached`. A client can resend such a batch after a failover, if the old leader's response arrives
+   * late.
    */
   check(batch: SequencedBatch): number {
     const entry = this.#producers.get(batch.producerId)
-    // No state means it expired or its data was deleted: any sequence is right, or idle producers would die.
+    // The producer's state may have expired or been deleted. Accept any sequence, or idle producers would fail.
     if (entry === undefined) return -1
-    if (batch.producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
+    if (batch.producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
     if (batch.producerEpoch > entry.epoch) {
-      if (batch.baseSequence !== 0) throw outOfOrder(batch, 0)
+      if (batch.baseSequence !== 0) throw outOfOrderError(batch, 0)
       return -1
     }
     const duplicate = entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch))
     if (duplicate >= 0) return entry.lastOffsetOf(duplicate)
     if (entry.hasForgotten(batch.baseSequence, lastSequenceIn(batch))) return entry.lastOffsetOf(0)
-    const expected = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCES
-    if (batch.baseSequence !== expected) throw outOfOrder(batch, expected)
+    const expectedSequence = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCE_MODULUS
+    if (batch.baseSequence !== expectedSequence) throw outOfOrderError(batch, expectedSequence)
     if (!batch.isTransactional && entry.txnFirstOffset >= 0) {
       const message = `producer ${batch.producerId} has an open transaction; a non-transactional batch is rejected`
-      throw new AppendRefused('INVALID_TXN_STATE', message)
+      throw new AppendError('INVALID_TXN_STATE', message)
     }
     return -1
   }
 
-  /** Whether the offsets of a batch that is in the log already are known. */
-  isLocated(batch: SequencedBatch): boolean {
+  /** Whether a duplicate is among the producer's cached batches, so that its original offsets are known. */
+  isCached(batch: SequencedBatch): boolean {
     const entry = this.#producers.get(batch.producerId)
     return entry !== undefined && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
   }
@@ -215,26 +219,26 @@ export class ProducerState {
   }
 
   /**
-   * Throws AppendRefused for a batch that would begin a transaction without its coordinator knowing: nobody would ever
-   * end it. `admission`: the producer's last marker when the coordinator was asked.
+   * Throws AppendError if a batch would start a transaction unknown to its coordinator, which would hang. `admission`
+   * is the offset of the producer's last marker at the time of the verification request.
    */
-  checkAdmission(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
+  checkVerificationGuard(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch
     const entry = this.#producers.get(producerId)
-    if (entry !== undefined && producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
+    if (entry !== undefined && producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
     if (entry !== undefined && entry.txnFirstOffset >= 0 && producerEpoch === entry.epoch) return
     if (admission === (entry?.markerOffset ?? -1)) return
-    throw new AppendRefused('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
+    throw new AppendError('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
   }
 
-  /** Throws AppendRefused for a marker of a coordinator, or a producer, that another one has taken over from. */
+  /** Throws AppendError for a marker from a fenced coordinator or producer. */
   checkMarker({ producerId, producerEpoch, coordinatorEpoch }: TransactionMarker): void {
     const entry = this.#producers.get(producerId)
     if (entry === undefined) return
-    if (producerEpoch < entry.epoch) throw oldEpoch({ producerId, producerEpoch }, entry)
+    if (producerEpoch < entry.epoch) throw staleEpochError({ producerId, producerEpoch }, entry)
     if (coordinatorEpoch >= entry.coordinatorEpoch) return
     const message = `producer ${producerId}: coordinator epoch ${coordinatorEpoch} is older than ${entry.coordinatorEpoch}`
-    throw new AppendRefused('TRANSACTION_COORDINATOR_FENCED', message)
+    throw new AppendError('TRANSACTION_COORDINATOR_FENCED', message)
   }
 
   /**
@@ -256,33 +260,28 @@ export class ProducerState {
     return { producerId: marker.producerId, firstOffset, lastOffset: offset, lastStableOffset }
   }
 
-  /** Takes an entry from a snapshot; a later one of the same producer adds its batch to the earlier one. */
+  /** Returns the entry to fill from a snapshot. Several snapshot entries of one producer share it. */
   restore(producerId: number, epoch: number, nowMs: number): ProducerEntry {
     return this.#entryFor(producerId, epoch, nowMs)
   }
 
-  /** After the last `restore`. */
+  /** Rebuilds the list of open transactions. Call it after the last `restore`. */
   reopenTransactions(): void {
     const open = [...this.#producers.values()].filter(({ txnFirstOffset }) => txnFirstOffset >= 0)
     open.sort((a, b) => a.txnFirstOffset - b.txnFirstOffset)
     for (const entry of open) this.#open.set(entry.producerId, entry)
-    const hasEnded = [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
-    this.#hasTransactions ||= hasEnded || open.length > 0
+    const hasMarkers = [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
+    this.#hasTransactions ||= hasMarkers || open.length > 0
   }
 
-  /** Forgets producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
+  /** Removes producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
   expire(nowMs: number, expirationMs: number, skips?: TimeSkips): number {
-    const before = this.#producers.size
+    const initialCount = this.#producers.size
     for (const entry of this.#producers.values()) {
       if (entry.txnFirstOffset < 0 && ageMs(skips, entry.lastActiveMs, nowMs) >= expirationMs)
         this.#producers.delete(entry.producerId)
     }
-    return before - this.#producers.size
-  }
-
-  clear(): void {
-    this.#producers.clear()
-    this.#open.clear()
+    return initialCount - this.#producers.size
   }
 
   #entryFor(producerId: number, epoch: number, nowMs: number): ProducerEntry {
@@ -300,19 +299,22 @@ export class ProducerState {
 }
 
 function lastSequenceIn(batch: SequencedBatch): number {
-  return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCES
+  return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCE_MODULUS
 }
 
-function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendRefused {
-  return new AppendRefused(
+function staleEpochError(
+  batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>,
+  entry: ProducerEntry
+): AppendError {
+  return new AppendError(
     'INVALID_PRODUCER_EPOCH',
     `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was fenced by a newer instance`
   )
 }
 
-function outOfOrder(batch: SequencedBatch, expected: number): AppendRefused {
-  return new AppendRefused(
+function outOfOrderError(batch: SequencedBatch, expectedSequence: number): AppendError {
+  return new AppendError(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
-    `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expected}`
+    `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expectedSequence}`
   )
 }

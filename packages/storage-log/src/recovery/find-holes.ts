@@ -1,4 +1,4 @@
-// Finds the holes that missing or shortened segment files leave in a log, and tells them from compaction gaps.
+// Finds the holes that missing or shortened segment files leave in a log, and distinguishes them from compaction gaps.
 import type { CompactionGaps, SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import type { Hole } from '../log-probe.ts'
@@ -8,11 +8,11 @@ export interface HoleSearch {
   readonly segments: readonly Segment[]
   readonly logStartOffset: number
   readonly gaps: CompactionGaps
-  /** From the cleaner checkpoint; 0: the log is not known to be compacted. */
+  /** The offset in the cleaner checkpoint, or 0 if the log is not known to be compacted. */
   readonly firstDirtyOffset: number
 }
 
-export interface FoundHoles {
+export interface HoleSearchResult {
   readonly holes: readonly Hole[]
   /** Segments that end in a compaction gap which `gaps` does not list yet. */
   readonly unrecorded: readonly SegmentExtent[]
@@ -20,31 +20,35 @@ export interface FoundHoles {
 
 /**
  * A hole is a log that begins above its start offset, or a segment that ends before the next one begins although
- * neither its seal nor `gaps` vouches for that. Usually costs one small read per inactive segment. Throws DiskError.
+ * neither its index footer nor `gaps` records a compaction gap there. Usually costs one small read per inactive
+ * segment. Throws DiskError.
  */
-export function findHoles(search: HoleSearch): FoundHoles {
+export function findHoles(search: HoleSearch): HoleSearchResult {
   const { segments, logStartOffset, gaps, firstDirtyOffset } = search
   const holes: Hole[] = []
   const unrecorded: SegmentExtent[] = []
-  const first = segments[0] as Segment
-  if (first.baseOffset > logStartOffset) {
-    holes.push({ path: first.path, fromOffset: logStartOffset, untilOffset: first.baseOffset })
+  const firstSegment = segments[0] as Segment
+  if (firstSegment.baseOffset > logStartOffset) {
+    holes.push({ path: firstSegment.path, fromOffset: logStartOffset, untilOffset: firstSegment.baseOffset })
   }
   for (const segment of segments.slice(0, -1)) {
     // `endOffset` is where the next segment begins.
     const { baseOffset, sizeBytes, endOffset, path } = segment
-    const recorded = gaps.of(baseOffset)
-    if (recorded.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
-    const sealed = segment.sealedExtent()
-    const known = sealed === null ? recorded : [...recorded, sealed]
-    const vouchedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
+    const recordedExtents = gaps.extentsAt(baseOffset)
+    if (recordedExtents.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
+    const footerExtent = segment.footerExtent()
+    const knownExtents = footerExtent === null ? recordedExtents : [...recordedExtents, footerExtent]
+    const recordedEnd = Math.max(
+      baseOffset,
+      ...knownExtents.filter(extent => extent.sizeBytes === sizeBytes).map(endOf)
+    )
     const wasCompacted = baseOffset < firstDirtyOffset
-    // Earlier releases kept the extent in the seal alone. Without it, only the cleaner checkpoint is left to go by.
-    const isPresumedGap = wasCompacted && !gaps.hadFile && sealed === null
-    if (vouchedEnd >= endOffset || isPresumedGap) {
+    // Earlier releases stored the extent only in the index footer. If that is missing, rely on the cleaner checkpoint.
+    const isPresumedGap = wasCompacted && !gaps.hadFile && footerExtent === null
+    if (recordedEnd >= endOffset || isPresumedGap) {
       if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)
-    } else if (sealed?.endOffset === endOffset || !reachesItsEnd(segment)) {
-      holes.push({ path, fromOffset: Math.max(vouchedEnd, endOfBatches(segment)), untilOffset: endOffset })
+    } else if (footerExtent?.endOffset === endOffset || !reachesItsEnd(segment)) {
+      holes.push({ path, fromOffset: Math.max(recordedEnd, endOfBatches(segment)), untilOffset: endOffset })
     }
   }
   return { holes, unrecorded }

@@ -1,16 +1,15 @@
 // Scans a segment after a crash, up to the first byte that does not belong to a valid batch.
 import type { DiskFile } from '@streambus/base'
-import { BatchScanner } from '../segment/batch-scanner.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 
-const SCAN_CHUNK_BYTES = 256 * 1024
 const REWRITE_CHUNK_BYTES = 1024 * 1024
 
 export interface ScanOptions {
-  /** A batch boundary, or 0. */
+  /** The position at which the scan starts, which must be a batch boundary. */
   readonly from: number
   readonly fileBytes: number
-  /** The offset from which on the batches must follow; gaps that compaction left below `verifyFrom` are fine. */
+  /** The expected base offset of the first batch. Compaction gaps are allowed below `verifyFrom`. */
   readonly endOffset: number
   /** CRCs are compared from this offset on, and offsets must be gapless. */
   readonly verifyFrom: number
@@ -20,13 +19,13 @@ export interface ScanResult {
   /** Where the valid batches end. */
   readonly validBytes: number
   readonly endOffset: number
-  /** Where the first batch begins that was not known to be durable. */
+  /** The position of the first batch that was not known to be durable. */
   readonly unsyncedPosition: number
   /** Why the batch at `validBytes` was not accepted; null when the file ends there. */
   readonly reason: string | null
 }
 
-/** Walks a segment and stops at the first byte that is not a valid next batch. */
+/** Scans a segment and stops at the first byte that is not a valid next batch. */
 export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch: StoredBatch) => void): ScanResult {
   const scanner = new BatchScanner(file, { from: options.from, until: options.fileBytes, chunkBytes: SCAN_CHUNK_BYTES })
   const { batch } = scanner
@@ -37,9 +36,9 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
     const step = scanner.next()
     const isUnsynced = step !== 'batch' || batch.lastOffset >= options.verifyFrom
     if (isUnsynced && unsyncedPosition < 0) unsyncedPosition = scanner.position
-    const reason = step === 'end' ? null : refusal(step, scanner, { endOffset, leaderEpoch, isUnsynced })
+    const reason = step === 'end' ? null : rejectionReason(step, scanner, { endOffset, leaderEpoch, isUnsynced })
     if (step === 'end' || reason !== null) {
-      // A refused batch may claim to lie below `verifyFrom`.
+      // A rejected batch may claim to lie below `verifyFrom`.
       if (unsyncedPosition < 0) unsyncedPosition = scanner.position
       return { validBytes: scanner.position, endOffset, unsyncedPosition, reason }
     }
@@ -49,7 +48,7 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
   }
 }
 
-function refusal(
+function rejectionReason(
   step: 'batch' | 'bad',
   scanner: BatchScanner,
   expected: { endOffset: number; leaderEpoch: number; isUnsynced: boolean }
@@ -69,8 +68,8 @@ function refusal(
 }
 
 /**
- * Writes [from, until) over itself, before a sync: after a crash of the process the page cache may hold bytes that the
- * device refused once, and a bare fsync would call them written.
+ * Rewrites the bytes [from, until) in place before an fsync. After a process crash, the page cache may hold pages whose
+ * write-back failed, and an fsync alone would report them as durable.
  */
 export function rewrite(
   file: DiskFile,

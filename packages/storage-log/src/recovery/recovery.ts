@@ -1,10 +1,9 @@
-// Recovers a partition's log at start: repairs or removes files until the log can be written to again.
+// Recovers a partition's log at startup: repairs or removes files until the log can be written to again.
 import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@streambus/base'
-import { type EpochStart, readCompactedEpochs } from '../compacted-epochs.ts'
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
 import { CompactionGaps } from '../compaction-gaps.ts'
-import { EpochCache } from '../epoch-cache.ts'
-import { isShortage, LogCorrupt } from '../errors.ts'
+import { EpochCache, type EpochStart, readCompactedEpochs } from '../epoch-cache.ts'
+import { isResourceExhausted, LogCorrupt } from '../errors.ts'
 import {
   COMPACTED_EPOCHS_FILE,
   CORRUPT_SUFFIX,
@@ -14,14 +13,14 @@ import {
   parseLogFileName,
   tornFileName
 } from '../file-names.ts'
-import type { LogProbe } from '../log-probe.ts'
+import type { LogOptions } from '../log-options.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
 import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
+import { SnapshotFiles } from '../producer/producer-snapshot.ts'
 import { ProducerState } from '../producer/producer-state.ts'
-import { SnapshotFiles } from '../producer/snapshot-files.ts'
 import type { Segment, SegmentContext } from '../segment/segment.ts'
-import { createSegment, deleteSegment, openSegment } from '../segment/segment-life.ts'
+import { createSegment, deleteSegment, openSegment } from '../segment/segment-lifecycle.ts'
 import { classifyBadTail, isZeroUntil } from './bad-tail.ts'
 import { findHoles } from './find-holes.ts'
 import { planRecovery, type RecoveryPlan } from './recovery-plan.ts'
@@ -29,27 +28,22 @@ import { rewrite, type ScanResult, scanSegment } from './recovery-scan.ts'
 
 const COPY_CHUNK_BYTES = 1024 * 1024
 
-export interface RecoverOptions {
+export interface RecoverOptions
+  extends Pick<LogOptions, 'probe' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
   readonly context: SegmentContext
-  readonly probe: LogProbe
-  readonly cleanStart: boolean
   readonly recoveryPoint: number
   readonly logStartOffset: number
   readonly firstDirtyOffset: number
   readonly producerIdExpirationMs: number
   readonly nowMs: number
-  readonly onChecked?: (bytes: number) => void
-  /** See LogOptions. */
-  readonly syncsLater?: boolean
-  readonly storesLostRanges?: boolean
   /** Called before a segment is quarantined: its records no longer count as durable. */
   readonly lowerRecoveryPoint: (offset: number) => void
 }
 
 export interface RecoveredLog {
-  /** Ascending, at least one; the last is the active one. */
+  /** The segments in offset order, at least one. The last is the active segment. */
   readonly segments: Segment[]
-  /** All records below are durable. */
+  /** All records below this offset are durable. */
   readonly durableEndOffset: number
   readonly epochs: EpochCache
   readonly producers: ProducerState
@@ -57,33 +51,33 @@ export interface RecoveredLog {
   readonly logStartOffset: number
   readonly gaps: CompactionGaps
   readonly lost: LostRanges
-  /** The active segment was there, and was accepted without a scan. */
+  /** Whether the active segment existed and was accepted without a scan. */
   readonly isTailUntouched: boolean
-  /** See Log. Default: false. */
+  /** See `Log.mayHaveRestoredSegments`. Default: false. */
   readonly mayHaveRestoredSegments?: boolean
 }
 
-/** The small files of a log that recovery reads and updates. */
+/** The metadata files of a log that recovery reads and updates. */
 type LogFiles = Pick<RecoveredLog, 'epochs' | 'snapshots' | 'gaps' | 'lost'>
 
 /**
- * Brings one partition directory into a state that can be written to. Throws LogCorrupt (nothing is cut then) and
- * DiskError. Cost: after a clean stop a few small reads; else a walk over what the index of the last segment does not
- * know and what was not synced, with CRCs and a rewrite only above the recovery point.
+ * Recovers a partition directory so that its log is writable. After a clean shutdown this costs a few small reads.
+ * Otherwise it scans the unindexed and unsynced parts of the last segment, and verifies and rewrites the batches above
+ * the recovery point. Throws DiskError, or LogCorrupt without truncating anything.
  */
 export function recoverLog(options: RecoverOptions): RecoveredLog {
   const { context, nowMs } = options
   const { disk, directory } = context
   makeDurableDirectory(disk, directory)
-  const found = namesIn(disk, directory)
-  // Listing thousands of directories twice takes a start seconds.
-  const names = recoverSwaps(disk, directory, found) === 0 ? found : namesIn(disk, directory)
+  const initialNames = namesIn(disk, directory)
+  // List again only after a change: listing thousands of directories twice adds seconds to startup.
+  const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
   const start = findLogStart(options)
-  const deletable = deletableBelow(start, names)
-  // Nothing that is deleted anyway is missed.
-  const recoveryPoint = options.recoveryPoint > deletable ? options.recoveryPoint : 0
-  const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletable })
-  if (plan.quarantined !== null) throw stillQuarantined(directory, plan.quarantined)
+  const deletableOffset = deletableBelow(start, names)
+  // Ignore a recovery point among deleted records, whose absence is not data loss.
+  const recoveryPoint = options.recoveryPoint > deletableOffset ? options.recoveryPoint : 0
+  const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletableOffset })
+  if (plan.quarantined !== null) throw stillQuarantinedError(directory, plan.quarantined)
   for (const name of plan.deletions) disk.unlink(`${directory}/${name}`)
 
   const segments = plan.segments.map((baseOffset, i) =>
@@ -95,19 +89,19 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
   const active = segments.at(-1)
   if (active === undefined) {
-    if (recoveryPoint > start.offset) loseTail({ ...options, lost }, start.offset, recoveryPoint)
+    if (recoveryPoint > start.offset) recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
     segments.push(createSegment(context, start.offset, nowMs))
   } else active.isActive = true
   const isTailUntouched =
-    active !== undefined && plan.activeMode === 'trust' && looksWhole(active, plan, options.recoveryPoint)
+    active !== undefined && plan.activeMode === 'trust' && endsAtCheckpoint(active, plan, options.recoveryPoint)
   const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
-  const floor = decideLogStart(options, start, endOffset)
-  // The checkpoint of the log directory may hold a log start that a lost first segment has raised.
-  if (start.isOwn) lost.truncateFromStart(floor)
-  if (lost.problem !== null) assumeAllLost({ ...options, lost }, floor, endOffset)
-  if (endOffset < floor) return startOver(options, files, segments, floor)
+  const startOffset = decideLogStart(options, start, endOffset)
+  // Trust only the partition's own file: a lost first segment may have raised the directory's checkpointed log start.
+  if (start.isOwn) lost.truncateFromStart(startOffset)
+  if (lost.problem !== null) assumeAllLost({ ...options, lost }, startOffset, endOffset)
+  if (endOffset < startOffset) return resetToLogStart(options, files, segments, startOffset)
   if (epochs.problem !== null) reportEpochs(options, epochs.problem)
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
   else epochs.rebuild(epochStartsOf(context, names, segments))
@@ -116,62 +110,64 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const producers = loadProducerState(replay, endOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
   const mayHaveRestoredSegments = lost.all.length > 0 || segments.some(segment => files.gaps.isReplaced(segment))
-  recordHoles({ ...options, ...files }, segments, floor)
+  recordHoles({ ...options, ...files }, segments, startOffset)
   for (const segment of segments.slice(0, -1)) segment.release()
-  const logStartOffset = Math.max(floor, segments[0]?.baseOffset ?? 0)
+  const logStartOffset = Math.max(startOffset, segments[0]?.baseOffset ?? 0)
   epochs.truncateFromStart(logStartOffset)
-  // Said once, not at every start.
-  if (start.problem !== null) writeLogStart(disk, directory, floor)
+  // Replace a corrupt log start file, so that it is reported only once.
+  if (start.problem !== null) writeLogStart(disk, directory, startOffset)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
   return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched, mayHaveRestoredSegments }
 }
 
-interface FoundLogStart {
+interface StoredLogStart {
   readonly offset: number
-  /** From the partition's own file. */
+  /** Whether the offset comes from the partition's own file. */
   readonly isOwn: boolean
   readonly problem: string | null
 }
 
-/** The partition's own file is believed; without it, its copy or the log directory's checkpoint, if that is higher. */
-function findLogStart({ context, logStartOffset }: RecoverOptions): FoundLogStart {
+/**
+ * Reads the log start offset from the partition's own file. Falls back on the higher of its copy and the checkpoint.
+ */
+function findLogStart({ context, logStartOffset }: RecoverOptions): StoredLogStart {
   const { offset, problem } = readLogStart(context.disk, context.directory)
   if (offset !== null) return { offset, isOwn: true, problem }
-  const copied = readLogStart(context.disk, context.directory, LOG_START_COPY).offset ?? 0
-  return { offset: Math.max(logStartOffset, copied), isOwn: false, problem }
+  const backupOffset = readLogStart(context.disk, context.directory, LOG_START_COPY).offset ?? 0
+  return { offset: Math.max(logStartOffset, backupOffset), isOwn: false, problem }
 }
 
 /**
- * Segments below are deleted. A log start that is not the log's own must lie within the log: the log may have begun
- * again lower since.
+ * The offset below which segments may be deleted. A fallback log start offset counts only if it is within the log,
+ * because the log may since have been reset to a lower offset.
  */
-function deletableBelow(start: FoundLogStart, names: readonly string[]): number {
+function deletableBelow(start: StoredLogStart, names: readonly string[]): number {
   if (start.isOwn) return start.offset
-  const isBeyond = names.some(name => {
+  const isWithinLog = names.some(name => {
     const file = parseLogFileName(name)
     return file?.kind === 'log' && file.baseOffset >= start.offset
   })
-  return isBeyond ? start.offset : 0
+  return isWithinLog ? start.offset : 0
 }
 
-/** Where the log starts, when it ends at `endOffset`; says what had to be guessed. */
-function decideLogStart(options: RecoverOptions, start: FoundLogStart, endOffset: number): number {
+/** Chooses the log start offset of a log that ends at `endOffset`, and reports an invalid file or checkpoint. */
+function decideLogStart(options: RecoverOptions, start: StoredLogStart, endOffset: number): number {
   const offset = start.isOwn || start.offset <= endOffset ? start.offset : 0
   if (start.problem === null && offset === start.offset) return offset
   const problem = start.problem ?? `it is missing, and the checkpoint has ${start.offset}, beyond the end ${endOffset}`
-  const known =
+  const outcome =
     offset > 0 ? `the log starts at offset ${offset}, according to the last checkpoint` : 'nothing is deleted'
   const path = `${options.context.directory}/${LOG_START_FILE}`
-  options.probe.fileIgnored({ path, problem, consequence: `${known}; records deleted since then may reappear` })
+  options.probe.fileIgnored({ path, problem, consequence: `${outcome}; records deleted since then may reappear` })
   return offset
 }
 
-function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], floor: number): void {
+function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], startOffset: number): void {
   const { probe, gaps, lost, firstDirtyOffset } = options
-  const { holes, unrecorded } = findHoles({ segments, logStartOffset: floor, gaps, firstDirtyOffset })
+  const { holes, unrecorded } = findHoles({ segments, logStartOffset: startOffset, gaps, firstDirtyOffset })
   for (const hole of holes) {
     probe.holeFound(hole)
-    lost.add({ fromOffset: Math.max(hole.fromOffset, floor), untilOffset: hole.untilOffset })
+    lost.add({ fromOffset: Math.max(hole.fromOffset, startOffset), untilOffset: hole.untilOffset })
   }
   if (gaps.problem !== null) {
     const consequence = 'compaction gaps are read from the index files again'
@@ -182,21 +178,25 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
     lost.save()
     if (isFileDue || unrecorded.length > 0) gaps.record(unrecorded, segments)
   } catch (error) {
-    // A full disk must not keep the log offline: the next open finds the same.
-    if (!(error instanceof DiskError && isShortage(error))) throw error
+    // A full disk must not keep the log offline. The next open detects the same holes again.
+    if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   }
 }
 
-/** The log will end at `fromOffset`. The loss is durable before the checkpoint, its only evidence, is lowered. */
-function loseTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
+/** Durably records the lost tail before lowering the recovery point, which is the only other evidence of the loss. */
+function recordLostTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
   options.lost.add({ fromOffset, untilOffset })
   options.lost.save()
   options.lowerRecoveryPoint(fromOffset)
 }
 
-/** The file exists only after a loss, so a corrupt one means that unknown offsets are lost. */
-function assumeAllLost({ lost, probe }: RecoverOptions & { lost: LostRanges }, floor: number, endOffset: number): void {
-  lost.add({ fromOffset: floor, untilOffset: Math.max(endOffset, floor + 1) })
+/** Marks all offsets as lost. The `lost-ranges` file is corrupt, and its existence proves that some were lost. */
+function assumeAllLost(
+  { lost, probe }: RecoverOptions & { lost: LostRanges },
+  startOffset: number,
+  endOffset: number
+): void {
+  lost.add({ fromOffset: startOffset, untilOffset: Math.max(endOffset, startOffset + 1) })
   const consequence = 'any record of the log may be missing'
   probe.fileIgnored({ path: lost.path, problem: lost.problem ?? '', consequence })
 }
@@ -206,42 +206,42 @@ function reportEpochs({ context, probe }: RecoverOptions, problem: string): void
   probe.fileIgnored({ path, problem, consequence: 'leader epochs are read from the batches again' })
 }
 
-/** False: what lies above the recovery point is still to be synced. */
+/** Scans and repairs the active segment. Returns false if the records above the recovery point still need an fsync. */
 function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOptions & LogFiles): boolean {
   const fileBytes = active.sizeBytes
   const { recoveryPoint } = plan
-  const halfChecked = (bytes: number): void => options.onChecked?.(bytes / 2)
+  const reportHalfProgress = (bytes: number): void => options.onChecked?.(bytes / 2)
   const from = active.beginReplay(recoveryPoint)
   const scan = { from, fileBytes, endOffset: active.endOffset, verifyFrom: recoveryPoint }
   const result = scanSegment(active.handle, scan, batch => {
-    options.epochs.follow(batch.leaderEpoch, batch.baseOffset)
+    options.epochs.recordBatch(batch.leaderEpoch, batch.baseOffset)
     active.publish(batch.lastOffset, batch.maxTimestamp, batch.sizeBytes, !batch.isControl)
-    halfChecked(batch.sizeBytes)
+    reportHalfProgress(batch.sizeBytes)
   })
-  const isOver = result.reason === null && result.endOffset >= recoveryPoint
-  const hasTail = !isOver && judgeTail(active, result, { ...options, recoveryPoint }, fileBytes)
-  // Most logs have nothing that was not known to be durable: thousands of syncs less.
+  const isIntact = result.reason === null && result.endOffset >= recoveryPoint
+  const hasTail = !isIntact && handleInvalidTail(active, result, { ...options, recoveryPoint }, fileBytes)
+  // Most logs have nothing above the recovery point. Skipping them saves thousands of fsyncs.
   const isChanged = result.unsyncedPosition < fileBytes
-  // What was cut off must not come back behind what is written next.
+  // A truncation is fsynced at once, so that the removed bytes cannot reappear after newer writes.
   const isSynced = !isChanged || hasTail || options.syncsLater !== true
   if (isChanged) {
     if (result.validBytes < fileBytes) active.handle.truncate(result.validBytes)
-    rewrite(active.handle, result.unsyncedPosition, result.validBytes, halfChecked)
+    rewrite(active.handle, result.unsyncedPosition, result.validBytes, reportHalfProgress)
     if (isSynced) active.syncNow()
-    else active.wroteAgain()
+    else active.markUnsynced()
   }
   active.endReplay()
-  // An empty one is new, or nobody has written to it.
-  const cutBytes = hasTail ? fileBytes - result.validBytes : 0
-  if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, cutBytes)
+  // An empty segment had nothing to recover, and is not reported.
+  const truncatedBytes = hasTail ? fileBytes - result.validBytes : 0
+  if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, truncatedBytes)
   return isSynced
 }
 
 /**
- * After a clean stop: the indexes lead to the end of the file, which is at the checkpoint (0: unknown). No CRC covers
- * base offsets, so a higher end is suspect too. A surprise is handled like an unclean stop.
+ * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpoint (0 if unknown). No CRC
+ * covers base offsets, so a higher end is suspect too. A mismatch is handled like an unclean shutdown.
  */
-function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
+function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
     active.load()
     if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
@@ -254,10 +254,10 @@ function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): bo
 }
 
 /**
- * Returns when what lies behind the valid batches may be cut: false when that is only room taken in advance. Throws
- * LogCorrupt when it was durable once.
+ * Examines the bytes after the valid batches before they are truncated. Returns true for a torn tail, and false for
+ * preallocated zeros. If durable data is corrupt, quarantines the segment and throws LogCorrupt.
  */
-function judgeTail(
+function handleInvalidTail(
   active: Segment,
   result: ScanResult,
   options: RecoverOptions & LogFiles,
@@ -268,23 +268,21 @@ function judgeTail(
   const tail = { position, fileBytes, endOffset, recoveryPoint }
   const kind = classifyBadTail(active.handle, tail)
   if (kind === 'torn' || kind === 'lost-sectors') {
-    // A power cut is likely, and damage of the last minute looks the same: what goes is kept, unless nothing is there.
+    // Corruption since the last checkpoint can look like a torn write, so save the tail unless it is all zeros.
     if (isZeroUntil(active.handle, position, fileBytes)) return false
-    const path = setAside(active, position, fileBytes)
+    const path = saveTornTail(active, position, fileBytes)
     const bytes = fileBytes - position
     if (path !== null) probe.tailSetAside({ path, bytes, fromOffset: endOffset, hasBatches: kind === 'lost-sectors' })
     return true
   }
-  const what = result.reason ?? `the file ends at offset ${endOffset}`
-  const follows = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
-  const why = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : follows
-  throw quarantine(active, options, { position, endOffset, reason: `${what}, and ${why}` })
+  const problem = result.reason ?? `the file ends at offset ${endOffset}`
+  const tailEvidence = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
+  const evidence = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : tailEvidence
+  throw quarantine(active, options, { position, endOffset, reason: `${problem}, and ${evidence}` })
 }
 
-/**
- * What is cut was never promised to anybody, but whoever misses it may look. Null: no room for a copy.
- */
-function setAside(active: Segment, position: number, fileBytes: number): string | null {
+/** Copies a torn tail to a `.torn` file for inspection. Returns its path, or null if the disk is full. */
+function saveTornTail(active: Segment, position: number, fileBytes: number): string | null {
   const { disk } = active
   const path = `${parentOf(active.path)}/${tornFileName(active.baseOffset, position)}`
   let copy: DiskFile | null = null
@@ -292,16 +290,16 @@ function setAside(active: Segment, position: number, fileBytes: number): string 
     copy = disk.open(path, { create: true })
     copy.truncate(0)
     const chunk = Buffer.allocUnsafe(Math.min(COPY_CHUNK_BYTES, fileBytes - position))
-    for (let at = position; at < fileBytes; at += chunk.length) {
-      const count = active.handle.read(chunk.subarray(0, fileBytes - at), at)
-      copy.write([chunk.subarray(0, count)], at - position)
+    for (let readPosition = position; readPosition < fileBytes; readPosition += chunk.length) {
+      const count = active.handle.read(chunk.subarray(0, fileBytes - readPosition), readPosition)
+      copy.write([chunk.subarray(0, count)], readPosition - position)
     }
     copy.syncNow()
-    // Before the cut: a second power cut must not lose both.
+    // Make the copy durable before the truncation, so that a second power loss cannot lose both.
     disk.syncDirectory(parentOf(path))
     return path
   } catch (error) {
-    if (!(error instanceof DiskError) || !isShortage(error)) throw error
+    if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
     if (copy !== null) disk.unlink(path)
     return null
   } finally {
@@ -312,18 +310,18 @@ function setAside(active: Segment, position: number, fileBytes: number): string 
 function quarantine(
   segment: Segment,
   options: RecoverOptions & LogFiles,
-  { endOffset, ...at }: { endOffset: number; position: number; reason: string }
+  { endOffset, ...details }: { endOffset: number; position: number; reason: string }
 ): LogCorrupt {
   const { disk, directory } = options.context
   const quarantined = `${segment.path}${CORRUPT_SUFFIX}`
   segment.closeFile()
-  loseTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
+  recordLostTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
   disk.rename(segment.path, quarantined)
   disk.syncDirectory(directory)
-  return new LogCorrupt({ path: segment.path, ...at, quarantined })
+  return new LogCorrupt({ path: segment.path, ...details, quarantined })
 }
 
-function stillQuarantined(directory: string, name: string): LogCorrupt {
+function stillQuarantinedError(directory: string, name: string): LogCorrupt {
   const quarantined = `${directory}/${name}`
   return new LogCorrupt({
     path: quarantined,
@@ -333,35 +331,47 @@ function stillQuarantined(directory: string, name: string): LogCorrupt {
   })
 }
 
-/** Everything on disk lies below the log start: it was deleted, and the next record gets the offset `floor`. */
-function startOver(options: RecoverOptions, files: LogFiles, found: readonly Segment[], floor: number): RecoveredLog {
+/** Resets a log that lies entirely below its log start offset. The next record gets `startOffset`. */
+function resetToLogStart(
+  options: RecoverOptions,
+  files: LogFiles,
+  oldSegments: readonly Segment[],
+  startOffset: number
+): RecoveredLog {
   const { context, nowMs } = options
   const { epochs, snapshots } = files
-  for (const segment of found) deleteSegment(context, segment)
+  for (const segment of oldSegments) deleteSegment(context, segment)
   snapshots.dropAbove(-1)
-  epochs.truncateFromEnd(floor + 1)
-  epochs.truncateFromStart(floor)
-  const segments = [createSegment(context, floor, nowMs)]
+  epochs.truncateFromEnd(startOffset + 1)
+  epochs.truncateFromStart(startOffset)
+  const segments = [createSegment(context, startOffset, nowMs)]
   const producers = new ProducerState()
-  return { ...files, segments, durableEndOffset: floor, producers, logStartOffset: floor, isTailUntouched: false }
+  return {
+    ...files,
+    segments,
+    durableEndOffset: startOffset,
+    producers,
+    logStartOffset: startOffset,
+    isTailUntouched: false
+  }
 }
 
-/** What was saved before compaction, then every batch; an object may be reused for the next one. */
+/** Yields the epochs saved before compaction, then the epoch of every batch. A yielded object may be reused. */
 function* epochStartsOf(
   { disk, directory }: SegmentContext,
   names: readonly string[],
   segments: readonly Segment[]
 ): Generator<EpochStart, void> {
   const { endOffset } = segments.at(-1) as Segment
-  const saved = names.includes(COMPACTED_EPOCHS_FILE) ? readCompactedEpochs(disk, directory) : []
-  yield* saved.filter(({ baseOffset }) => baseOffset < endOffset)
+  const savedEpochs = names.includes(COMPACTED_EPOCHS_FILE) ? readCompactedEpochs(disk, directory) : []
+  yield* savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
   for (const segment of segments) {
     if (segment.sizeBytes === 0) continue
     const scanner = segment.scan()
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      // An epoch that was not saved has all of its batches, so it does not start in the gap before them.
-      yield saved.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
+      // An unsaved epoch has lost no batches to compaction, so it starts at its first batch and not in a gap.
+      yield savedEpochs.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
     }
   }
 }

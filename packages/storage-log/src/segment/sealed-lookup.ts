@@ -1,23 +1,21 @@
-// Searches the index files of a finished segment on disk, without loading them into memory.
+// Searches the index files of an inactive segment on disk, without loading them into memory.
 import { DiskError, type DiskFile } from '@streambus/base'
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import type { LogFileKind } from '../file-names.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { BatchScanner, LOOKUP_CHUNK_BYTES } from './batch-scanner.ts'
 import type { IndexedSegment } from './segment-indexes.ts'
 
 const INDEX_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
-/** So many entries are read at once in the end. */
+/** The binary search reads its remaining range in one call once that has at most this many entries. */
 const PAGE_ENTRIES = 256
-const LOOKUP_CHUNK_BYTES = 4 * 1024
 
-/** The index files cannot be believed: they have to be built again. */
+/** The result of a lookup whose index file is missing or wrong, and must be rebuilt. */
 export const UNKNOWN = -1
 
 /**
- * Look-ups in a segment that is not written to any more, straight in its index files: a dozen small reads instead of
- * megabytes of entries in memory, whatever the number of segments. What is found is compared with the batch it points
- * to. Throws DiskError.
+ * Searches the index files of a sealed (inactive) segment on disk. That takes a dozen small reads instead of megabytes
+ * of memory per segment. Each entry found is verified against the batch it points to. Throws DiskError.
  */
 export class SealedLookup {
   readonly #segment: IndexedSegment
@@ -33,36 +31,37 @@ export class SealedLookup {
 
   /** Finds the last index entry at or before both `offset` and `positionMax`. */
   floorWithin(positionMax: number, offset: number): number {
-    const relative = offset - this.#segment.baseOffset
-    const isBelow = (bytes: Buffer, at: number): boolean =>
-      bytes.readInt32BE(at) <= relative && bytes.readInt32BE(at + 4) <= positionMax
-    return this.#within('index', file => {
-      const entry = lastEntry(file, INDEX_ENTRY_BYTES, isBelow)
-      if (entry === null) return 0
+    const relativeOffset = offset - this.#segment.baseOffset
+    const isBelow = (bytes: Buffer, entryStart: number): boolean =>
+      bytes.readInt32BE(entryStart) <= relativeOffset && bytes.readInt32BE(entryStart + 4) <= positionMax
+    return this.#withIndexFile('index', file => {
+      const [entry] = findLastEntries(file, { entryBytes: INDEX_ENTRY_BYTES, count: 1, isBelow })
+      if (entry === undefined) return 0
       const position = entry.readInt32BE(4)
       const scanner = this.#scannerAt(position, HEADER_BYTES)
-      const isTrue = scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absolute(entry.readInt32BE(0))
-      return isTrue ? position : UNKNOWN
+      const isValid =
+        scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absoluteOffset(entry.readInt32BE(0))
+      return isValid ? position : UNKNOWN
     })
   }
 
   /**
-   * Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. The entry before the
-   * one that says so counts as well: an entry whose offset has changed may still name a batch with its timestamp.
+   * Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. The preceding index
+   * entry is used too, because an entry with a corrupt offset may still point to a batch with the same timestamp.
    */
   positionForTimestamp(timestamp: number): number {
-    const entries = this.#within('timeindex', file => lastEntries(file, timestamp))
+    const entries = this.#withIndexFile('timeindex', file => lastTimeEntries(file, timestamp))
     if (entries === UNKNOWN) return UNKNOWN
     let position = entries.length < 2 ? 0 : Number.POSITIVE_INFINITY
     for (const entry of entries) {
-      const at = this.#positionOfBatch(this.#absolute(entry.readInt32BE(8)), readTimestamp(entry, 0))
-      if (at === UNKNOWN) return UNKNOWN
-      position = Math.min(position, at)
+      const batchPosition = this.#positionOfBatch(this.#absoluteOffset(entry.readInt32BE(8)), readTimestamp(entry, 0))
+      if (batchPosition === UNKNOWN) return UNKNOWN
+      position = Math.min(position, batchPosition)
     }
     return position
   }
 
-  /** Where the batch begins that ends with this offset and has this maximum timestamp. */
+  /** The position of the batch with this last offset and maximum timestamp, or UNKNOWN. */
   #positionOfBatch(lastOffset: number, maxTimestamp: number): number {
     const from = this.floorPosition(lastOffset)
     const scanner = from === UNKNOWN ? null : this.#scannerAt(from, LOOKUP_CHUNK_BYTES)
@@ -74,7 +73,7 @@ export class SealedLookup {
     return UNKNOWN
   }
 
-  #absolute(relativeOffset: number): number {
+  #absoluteOffset(relativeOffset: number): number {
     return this.#segment.baseOffset + relativeOffset
   }
 
@@ -84,7 +83,7 @@ export class SealedLookup {
     return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
   }
 
-  #within<T>(kind: LogFileKind, run: (file: DiskFile) => T): T | typeof UNKNOWN {
+  #withIndexFile<T>(kind: LogFileKind, run: (file: DiskFile) => T): T | typeof UNKNOWN {
     let file: DiskFile
     try {
       file = this.#segment.disk.open(this.#segment.pathOf(kind), { readOnly: true })
@@ -100,44 +99,39 @@ export class SealedLookup {
   }
 }
 
-function readTimestamp(bytes: Buffer, at: number): number {
-  return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
+function readTimestamp(bytes: Buffer, entryStart: number): number {
+  return bytes.readInt32BE(entryStart) * 2 ** 32 + bytes.readUInt32BE(entryStart + 4)
 }
 
-/** The last entry for which `isBelow` holds, where it holds for a first part of them; null when it does for none. */
-function lastEntry(file: DiskFile, entryBytes: number, isBelow: (bytes: Buffer, at: number) => boolean): Buffer | null {
-  return pageBefore(file, { entryBytes, count: 1, isBelow }).at(-1) ?? null
-}
-
-/** The last two entries of a time index below `timestamp`, as far as there are any. */
-function lastEntries(file: DiskFile, timestamp: number): readonly Buffer[] {
-  const isBelow = (bytes: Buffer, at: number): boolean => readTimestamp(bytes, at) < timestamp
-  return pageBefore(file, { entryBytes: TIME_ENTRY_BYTES, count: 2, isBelow })
+/** Returns up to two of the last time index entries below `timestamp`. */
+function lastTimeEntries(file: DiskFile, timestamp: number): readonly Buffer[] {
+  const isBelow = (bytes: Buffer, entryStart: number): boolean => readTimestamp(bytes, entryStart) < timestamp
+  return findLastEntries(file, { entryBytes: TIME_ENTRY_BYTES, count: 2, isBelow })
 }
 
 interface EntrySearch {
   readonly entryBytes: number
   readonly count: number
-  readonly isBelow: (bytes: Buffer, at: number) => boolean
+  readonly isBelow: (bytes: Buffer, entryStart: number) => boolean
 }
 
-/** The last `count` entries for which `isBelow` holds, where it holds for a first part of them. */
-function pageBefore(file: DiskFile, { entryBytes, count, isBelow }: EntrySearch): readonly Buffer[] {
+/** The last `count` entries that satisfy `isBelow`. The entries that satisfy it must be a prefix of the file. */
+function findLastEntries(file: DiskFile, { entryBytes, count, isBelow }: EntrySearch): readonly Buffer[] {
   let low = 0
   let high = Math.floor(file.sizeBytes() / entryBytes)
-  const one = Buffer.allocUnsafe(entryBytes)
+  const entryBuffer = Buffer.allocUnsafe(entryBytes)
   while (high - low > PAGE_ENTRIES) {
     const middle = (low + high) >>> 1
-    file.read(one, middle * entryBytes)
-    if (isBelow(one, 0)) low = middle + 1
+    file.read(entryBuffer, middle * entryBytes)
+    if (isBelow(entryBuffer, 0)) low = middle + 1
     else high = middle
   }
   const first = Math.max(0, low - count)
   const page = Buffer.allocUnsafe((high - first) * entryBytes)
-  let at = file.read(page, first * entryBytes) - entryBytes
-  while (at >= 0 && !isBelow(page, at)) at -= entryBytes
+  let entryStart = file.read(page, first * entryBytes) - entryBytes
+  while (entryStart >= 0 && !isBelow(page, entryStart)) entryStart -= entryBytes
   const entries: Buffer[] = []
-  for (let from = at; from >= 0 && entries.length < count; from -= entryBytes) {
+  for (let from = entryStart; from >= 0 && entries.length < count; from -= entryBytes) {
     entries.unshift(page.subarray(from, from + entryBytes))
   }
   return entries

@@ -1,4 +1,4 @@
-// The file handle of a segment: opened when needed, closed to free descriptors, and lent to slow reads.
+// The file handle of a segment: opened on demand, closed to free descriptors, and kept open for deferred reads.
 import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isOutOfDescriptors, LogCorrupt, RecordsGone } from '../errors.ts'
 import type { OpenFile, OpenFiles } from './open-files.ts'
@@ -7,38 +7,38 @@ export interface SegmentFileOptions {
   readonly disk: Disk
   readonly path: string
   readonly openFiles: OpenFiles
-  /** The handle was closed to make room: memory that can be had again may go as well. */
+  /** Called after the handle was evicted, so that the owner can free its caches too. */
   readonly onEvicted: () => void
-  /** The handle cannot be closed before a sync. */
-  readonly onSyncWanted: () => void
+  /** Called when the handle cannot be evicted until the file is fsynced. */
+  readonly onSyncNeeded: () => void
 }
 
-/** A data file for somebody who reads from it later: it stays the same file, whatever becomes of its name. */
-export interface LentFile {
-  /** Closed for everybody else, as a file is that is deleted or replaced. */
-  readonly isKept: boolean
-  /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were cut off. */
-  readLent(target: Buffer, position: number): void
-  /** Once. */
-  giveBack(): void
+/** A data file borrowed by a deferred read. It stays readable even if the segment is deleted or replaced. */
+export interface BorrowedFile {
+  /** Whether only borrowers keep the file open, as after the segment was deleted or replaced. */
+  readonly isHeldByBorrowers: boolean
+  /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were truncated. */
+  readBorrowed(target: Buffer, position: number): void
+  /** Ends the borrow. Call it exactly once. */
+  endBorrow(): void
 }
 
-/** The handle of one data file: opened when it is needed, closed when others need it more. */
-export class SegmentFile implements OpenFile, LentFile {
+/** The handle of one data file. It is opened on demand, and closed when `OpenFiles` evicts it. */
+export class SegmentFile implements OpenFile, BorrowedFile {
   newer: OpenFile | null = null
   older: OpenFile | null = null
   readonly path: string
   readonly #options: SegmentFileOptions
   #handle: DiskFile | null = null
-  /** Writes since creation, and how many of them a completed sync covers. */
+  /** Writes since creation, and how many of them a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
-  #syncsUnderWay = 0
-  #isCloseWanted = false
-  #borrowers = 0
-  #isKept = false
-  /** Nothing behind it is what the borrowers were promised. */
-  #lentBytes = Number.POSITIVE_INFINITY
+  #syncsInFlight = 0
+  #isClosePending = false
+  #borrowerCount = 0
+  #isHeldByBorrowers = false
+  /** The lowest truncation point while the file was borrowed. Borrowers must not read past it. */
+  #borrowLimitBytes = Number.POSITIVE_INFINITY
 
   constructor(options: SegmentFileOptions) {
     this.path = options.path
@@ -49,7 +49,7 @@ export class SegmentFile implements OpenFile, LentFile {
     return this.#handle !== null
   }
 
-  /** For reading at once; not to be kept. Throws DiskError. */
+  /** The open handle. Do not store it, because it may be evicted. Throws DiskError. */
   get handle(): DiskFile {
     const { openFiles } = this.#options
     if (this.#handle !== null) openFiles.used(this)
@@ -70,33 +70,33 @@ export class SegmentFile implements OpenFile, LentFile {
     }
   }
 
-  /** A completed sync covers all that was written. */
+  /** Whether a completed fsync covers all writes. */
   get isSynced(): boolean {
     return this.#syncedWrites === this.#writes
   }
 
-  get isKept(): boolean {
-    return this.#isKept
+  get isHeldByBorrowers(): boolean {
+    return this.#isHeldByBorrowers
   }
 
-  lend(): LentFile {
-    this.#borrowers++
+  borrow(): BorrowedFile {
+    this.#borrowerCount++
     return this
   }
 
-  readLent(target: Buffer, position: number): void {
-    if (position + target.length > this.#lentBytes) throw new RecordsGone(this.path, position)
+  readBorrowed(target: Buffer, position: number): void {
+    if (position + target.length > this.#borrowLimitBytes) throw new RecordsGone(this.path, position)
     const count = this.handle.read(target, position)
     if (count === target.length) return
     const reason = `the file ends ${target.length - count} bytes too early`
     throw new LogCorrupt({ path: this.path, position: position + count, reason, quarantined: null })
   }
 
-  giveBack(): void {
-    this.#borrowers--
-    if (this.#borrowers > 0) return
-    this.#lentBytes = Number.POSITIVE_INFINITY
-    if (this.#isKept) this.close()
+  endBorrow(): void {
+    this.#borrowerCount--
+    if (this.#borrowerCount > 0) return
+    this.#borrowLimitBytes = Number.POSITIVE_INFINITY
+    if (this.#isHeldByBorrowers) this.close()
   }
 
   create(): void {
@@ -105,7 +105,7 @@ export class SegmentFile implements OpenFile, LentFile {
     this.#options.openFiles.opened(this)
   }
 
-  /** Throws DiskError; then the bytes from `position` on are unknown. */
+  /** Writes at `position`. After a DiskError, the file's contents from `position` on are undefined. */
   write(parts: readonly Uint8Array[], position: number): void {
     const { handle } = this
     this.#writes++
@@ -115,23 +115,23 @@ export class SegmentFile implements OpenFile, LentFile {
   truncate(sizeBytes: number): void {
     const { handle } = this
     this.#writes++
-    if (this.#borrowers > 0) this.#lentBytes = Math.min(this.#lentBytes, sizeBytes)
+    if (this.#borrowerCount > 0) this.#borrowLimitBytes = Math.min(this.#borrowLimitBytes, sizeBytes)
     handle.truncate(sizeBytes)
   }
 
-  /** By somebody who has used the handle. */
-  wroteAgain(): void {
+  /** Records a write that bypassed `write`, so that the file counts as unsynced. */
+  markUnsynced(): void {
     this.#writes++
   }
 
   sync(done: (error: DiskError | null) => void): void {
     const { handle } = this
     const covered = this.#writes
-    this.#syncsUnderWay++
+    this.#syncsInFlight++
     handle.sync(error => {
-      this.#syncsUnderWay--
+      this.#syncsInFlight--
       if (error === null) this.#syncedWrites = Math.max(this.#syncedWrites, covered)
-      if (this.#isCloseWanted) this.close()
+      if (this.#isClosePending) this.close()
       done(error)
     })
   }
@@ -142,9 +142,9 @@ export class SegmentFile implements OpenFile, LentFile {
   }
 
   tryEvict(): boolean {
-    if (this.#syncsUnderWay > 0 || this.#isKept) return false
+    if (this.#syncsInFlight > 0 || this.#isHeldByBorrowers) return false
     if (!this.isSynced) {
-      this.#options.onSyncWanted()
+      this.#options.onSyncNeeded()
       return false
     }
     this.#close()
@@ -152,24 +152,26 @@ export class SegmentFile implements OpenFile, LentFile {
     return true
   }
 
-  /** The name may go to another file after this, so what was lent stays open until it is given back. */
+  /**
+   * Closes the file. A borrowed file stays open until it is released, because its path may be reused for another file.
+   */
   close(): void {
-    this.#isKept = this.#borrowers > 0
-    if (!this.#isKept) return this.#close()
+    this.#isHeldByBorrowers = this.#borrowerCount > 0
+    if (!this.#isHeldByBorrowers) return this.#close()
     try {
       void this.handle
     } catch (error) {
-      // Without a descriptor its readers end early, and nothing else does.
+      // If the file cannot be opened, only its deferred reads fail.
       if (!(error instanceof DiskError)) throw error
-      this.#isKept = false
-      this.#lentBytes = 0
+      this.#isHeldByBorrowers = false
+      this.#borrowLimitBytes = 0
     }
   }
 
-  /** A descriptor must not be closed under a running sync: the number could be another file's by then. */
+  /** Closes the descriptor once no fsync is in flight, because its number could be reused for another file. */
   #close(): void {
-    this.#isCloseWanted = this.#syncsUnderWay > 0
-    if (this.#handle === null || this.#isCloseWanted) return
+    this.#isClosePending = this.#syncsInFlight > 0
+    if (this.#handle === null || this.#isClosePending) return
     this.#handle.close()
     this.#handle = null
     this.#options.openFiles.closed(this)

@@ -1,9 +1,8 @@
 // Loads, checks, rebuilds and saves the indexes of one segment.
-import { type Disk, type DiskFile, readWhole } from '@streambus/base'
+import { type Disk, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
-import { LogCorrupt } from '../errors.ts'
-import type { LogFileKind } from '../file-names.ts'
+import { INDEX_KINDS, type LogFileKind } from '../file-names.ts'
 import type { IndexFault } from '../log-probe.ts'
 import { OffsetIndex } from '../lookup/offset-index.ts'
 import { TimeIndex } from '../lookup/time-index.ts'
@@ -11,18 +10,12 @@ import {
   type AbortedTransaction,
   decodeTransactionIndex,
   encodeTransactionIndex,
-  type IndexSeal
+  type IndexFooter
 } from '../lookup/transaction-index.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { type BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import { StoredBatch } from './stored-batch.ts'
 
-/** Look-ups walk at most one index interval; whole-segment walks read more at a time. */
-const LOOKUP_CHUNK_BYTES = 4 * 1024
-export const WALK_CHUNK_BYTES = 256 * 1024
-
-const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
-
-/** The data file that the indexes are about. */
+/** The data file that the indexes describe. */
 export interface IndexedSegment {
   readonly disk: Disk
   readonly path: string
@@ -30,40 +23,42 @@ export interface IndexedSegment {
   readonly sizeBytes: number
   readonly handle: DiskFile
   pathOf(kind: LogFileKind): string
+  scannerAt(position: number, chunkBytes: number): BatchScanner
+  advance(scanner: BatchScanner): boolean
 }
 
 export interface IndexContext {
   readonly indexIntervalBytes: number
-  /** `path`: of the data file. */
+  /** Called with the data file's path when its indexes are rebuilt. */
   readonly onIndexRebuilt: (path: string, fault: IndexFault) => void
 }
 
 /**
- * What is known of one segment without walking it: positions, times and aborted transactions. All of it is a cache of
- * the data file: loaded when it is needed, compared with the batches it points to before it is used, built again when
- * it is missing or wrong. Throws LogCorrupt when the data itself cannot be walked, DiskError when the disk fails.
+ * A segment's offset, time and transaction indexes. They are caches of the data file: loaded on demand, verified
+ * against the batches before use, and rebuilt if missing or wrong. Methods throw LogCorrupt if the data file cannot be
+ * scanned, and DiskError.
  */
 export class SegmentIndexes {
   readonly #segment: IndexedSegment
   readonly #intervalBytes: number
   readonly #onRebuilt: (path: string, fault: IndexFault) => void
   #offsets = new OffsetIndex()
-  #times = new TimeIndex()
-  #aborted: AbortedTransaction[] = []
-  /** The aborted transactions are known for markers below this offset; −1: for none. */
+  #timeIndex = new TimeIndex()
+  #abortedTransactions: AbortedTransaction[] = []
+  /** All transactions aborted by markers below this offset are known. −1 if the index is not loaded. */
   #abortedUntil = -1
-  #sealedUntil = -1
+  #footerEndOffset = -1
   #maxTimestampMs = -1
   #maxTimestampOffset = -1
   #bytesSinceEntry = 0
-  /** Entries that the files have already. */
-  #savedOffsets = 0
-  #savedTimes = 0
-  #savedEnd = -1
+  /** The numbers of entries already written to the index files. */
+  #savedOffsetEntries = 0
+  #savedTimeEntries = 0
+  #savedEndOffset = -1
   #isLoaded = false
   /** Size of the index files when they were last measured. */
   #fileBytes = 0
-  #isFileBytesOld = true
+  #isFileBytesStale = true
 
   constructor(segment: IndexedSegment, { indexIntervalBytes, onIndexRebuilt }: IndexContext) {
     this.#segment = segment
@@ -75,9 +70,9 @@ export class SegmentIndexes {
     return this.#isLoaded
   }
 
-  /** Size of the larger index file, with room for one more entry. */
+  /** The size of the larger index file after one more entry. */
   get sizeBytes(): number {
-    return Math.max(this.#offsets.sizeBytes + 8, this.#times.sizeBytes + 12)
+    return Math.max(this.#offsets.sizeBytes + 8, this.#timeIndex.sizeBytes + 12)
   }
 
   /** Total size of the index files at the last `measureFiles`. */
@@ -85,23 +80,20 @@ export class SegmentIndexes {
     return this.#fileBytes
   }
 
-  /** False when they have changed since they were looked at. */
-  get areFilesMeasured(): boolean {
-    return !this.#isFileBytesOld
-  }
-
-  /** Costs a look at three files. Throws DiskError. */
-  measureFiles(): void {
+  /** Updates `fileBytes` if the files have changed. Returns true if that needed no I/O. Throws DiskError. */
+  measureFiles(): boolean {
+    if (!this.#isFileBytesStale) return true
     const { disk } = this.#segment
-    this.#isFileBytesOld = false
+    this.#isFileBytesStale = false
     this.#fileBytes = INDEX_KINDS.reduce((sum, kind) => sum + (disk.sizeOf(this.#segment.pathOf(kind)) ?? 0), 0)
+    return false
   }
 
   filesChanged(): void {
-    this.#isFileBytesOld = true
+    this.#isFileBytesStale = true
   }
 
-  /** −1 when no record has a timestamp. Stays known when the indexes are forgotten. */
+  /** The largest record timestamp, or −1 if there is none. It stays available after `unload`. */
   get maxTimestampMs(): number {
     return this.#maxTimestampMs
   }
@@ -110,129 +102,131 @@ export class SegmentIndexes {
     return this.#abortedUntil
   }
 
-  /** The end that the seal in the file speaks of, when it was read; −1: there was none. */
-  get sealedUntil(): number {
-    return this.#sealedUntil
+  /** The end offset in the `.txnindex` footer when that was last read, or −1 if there was none. */
+  get footerEndOffset(): number {
+    return this.#footerEndOffset
   }
 
   get aborted(): readonly AbortedTransaction[] {
-    return this.#aborted
+    return this.#abortedTransactions
   }
 
   addAborted(transaction: AbortedTransaction): void {
-    this.#aborted.push(transaction)
+    this.#abortedTransactions.push(transaction)
   }
 
-  /** What a replay of the batches found. */
+  /** Sets the aborted transactions that a replay found below `untilOffset`. */
   setAborted(aborted: AbortedTransaction[], untilOffset: number): void {
-    this.#aborted = aborted
+    this.#abortedTransactions = aborted
     this.#abortedUntil = untilOffset
   }
 
-  /** For a segment without batches, or before all of them are published again. */
+  /** Clears the indexes, for an empty segment or before a rebuild. */
   reset(): void {
     this.#offsets.clear()
-    this.#times.clear()
+    this.#timeIndex.clear()
     this.#maxTimestampMs = -1
     this.#maxTimestampOffset = -1
     this.#bytesSinceEntry = 0
-    this.#aborted = []
+    this.#abortedTransactions = []
     this.#abortedUntil = this.#segment.baseOffset
-    this.#savedOffsets = 0
-    this.#savedTimes = 0
-    this.#savedEnd = -1
+    this.#savedOffsetEntries = 0
+    this.#savedTimeEntries = 0
+    this.#savedEndOffset = -1
     this.#isLoaded = true
   }
 
-  /** Frees the memory; what was not saved is built again. */
-  forget(): void {
+  /** Frees the indexes' memory. Unsaved entries are rebuilt at the next load. */
+  unload(): void {
     this.#offsets = new OffsetIndex()
-    this.#times = new TimeIndex()
-    this.#aborted = []
+    this.#timeIndex = new TimeIndex()
+    this.#abortedTransactions = []
     this.#abortedUntil = -1
     this.#isLoaded = false
   }
 
-  // Four numbers instead of an object: this runs once per append.
+  // Takes four numbers to avoid allocating an object on every append.
   add(position: number, sizeBytes: number, lastOffset: number, maxTimestamp: number): void {
-    this.#raiseMaximum(lastOffset, maxTimestamp)
+    this.#updateMaxTimestamp(lastOffset, maxTimestamp)
     if (this.#bytesSinceEntry > this.#intervalBytes) {
       const { baseOffset } = this.#segment
       this.#offsets.append(lastOffset - baseOffset, position)
-      this.#times.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
+      this.#timeIndex.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
       this.#bytesSinceEntry = 0
     }
     this.#bytesSinceEntry += sizeBytes
   }
 
-  /** The markers up to `endOffset` have been told of: appended batches extend what is known. */
+  /** Extends the range in which all aborted transactions are known to `endOffset`, if it ended at `fromOffset`. */
   extendAborted(fromOffset: number, endOffset: number): void {
     if (this.#abortedUntil === fromOffset) this.#abortedUntil = endOffset
   }
 
   /**
-   * Makes everything known that the files or a walk can tell. `knownEnd`: one past the last offset, −1 when only the
-   * batches can tell. Returns it.
+   * Loads the indexes, or rebuilds them, and returns the segment's end offset. `knownEnd` is that offset if the caller
+   * knows it, otherwise −1.
    */
   load(knownEnd: number): number {
-    const endOffset = this.#adoptFiles(knownEnd)
+    const endOffset = this.#loadFiles(knownEnd)
     this.#isLoaded = true
     if (endOffset >= 0) return endOffset
-    this.#onRebuilt(this.#segment.path, this.#isComplete() ? 'wrong' : 'missing')
+    this.#onRebuilt(this.#segment.path, this.#hasAllIndexFiles() ? 'wrong' : 'missing')
     return Math.max(knownEnd, this.rebuild())
   }
 
-  /** Only the maximum timestamp, from the seal: one small read. False when the seal does not know all batches. */
-  adoptMaximum(knownEnd: number): boolean {
-    const seal = this.#readSeal()?.seal
-    if (seal?.endOffset !== knownEnd) return false
-    this.#maxTimestampMs = seal.maxTimestampMs
-    this.#maxTimestampOffset = seal.maxTimestampOffset
+  /**
+   * Loads only the maximum timestamp, from the `.txnindex` footer. Returns false unless that covers the whole segment.
+   */
+  loadMaxTimestamp(knownEnd: number): boolean {
+    const footer = this.#readFooter()?.footer
+    if (footer?.endOffset !== knownEnd) return false
+    this.#maxTimestampMs = footer.maxTimestampMs
+    this.#maxTimestampOffset = footer.maxTimestampOffset
     return true
   }
 
-  sealedExtent(): SegmentExtent | null {
-    const seal = this.#readSeal()?.seal
+  footerExtent(): SegmentExtent | null {
+    const footer = this.#readFooter()?.footer
     const { baseOffset } = this.#segment
-    return seal === undefined ? null : { baseOffset, sizeBytes: seal.logBytes, endOffset: seal.endOffset }
+    return footer === undefined ? null : { baseOffset, sizeBytes: footer.logBytes, endOffset: footer.endOffset }
   }
 
-  /** The aborted transactions from their file alone, which is small; null when it does not know all batches. */
-  sealedAborted(endOffset: number): readonly AbortedTransaction[] | null {
-    const file = this.#readSeal()
-    return file?.seal.endOffset === endOffset ? file.aborted : null
+  /** Reads the aborted transactions from `.txnindex` alone. Returns null unless it covers the whole segment. */
+  readSavedAborted(endOffset: number): readonly AbortedTransaction[] | null {
+    const file = this.#readFooter()
+    return file?.footer.endOffset === endOffset ? file.aborted : null
   }
 
-  /** Walks the whole segment. Returns one past the last offset. */
+  /** Rebuilds the indexes by scanning the whole segment, and returns its end offset. */
   rebuild(): number {
     this.reset()
-    return this.#walk(0)
+    return this.#indexFrom(0)
   }
 
   /**
-   * For recovery: adopts what the files say of the batches below `offset`, and returns where the first batch begins
-   * that has to be added again. Everything, when the files are of no use. `add` must follow for all batches from there
-   * on, and `rebuild` when they end below `abortedUntil`.
+   * Loads the index entries below `offset` for recovery. Returns the first batch that must be indexed again, which is
+   * the segment's first if the files are unusable. The caller must `add` all batches from there on, and call `rebuild`
+   * if they end below `abortedUntil`.
    */
   resume(offset: number): { position: number; baseOffset: number } {
     this.reset()
-    const file = this.#readSeal()
-    // A log so short has no entries: thousands of them start sooner when nobody looks.
+    const file = this.#readFooter()
+    // A segment this small has no index entries. Skipping its files speeds up startup with thousands of logs.
     const isShort = this.#segment.sizeBytes <= this.#intervalBytes
     if (file === null || isShort || !this.#readEntries()) return this.#resumeAtStart()
-    const { aborted, seal } = file
-    const known = Math.min(offset, seal.endOffset) - this.#segment.baseOffset - 1
-    const entry = this.#offsets.floorByOffset(known)
+    const { aborted, footer } = file
+    const relativeOffsetMax = Math.min(offset, footer.endOffset) - this.#segment.baseOffset - 1
+    const entry = this.#offsets.floorByOffset(relativeOffsetMax)
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
     const header = entry < 0 ? null : this.#headerAt(position)
-    if (header === null || !this.#isEntryTrue(entry)) return this.#resumeAtStart()
+    if (header === null || !this.#isEntryValid(entry)) return this.#resumeAtStart()
     this.#offsets.truncateToPosition(position)
-    this.#times.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
-    // The entry of the batch at `position` is added again with it.
+    this.#timeIndex.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
+    // Make the next `add` recreate the index entry of the batch at `position`.
     this.#bytesSinceEntry = Number.POSITIVE_INFINITY
-    this.#adoptSeal(aborted, seal)
+    this.#applyFooter(aborted, footer)
     return { position, baseOffset: header.baseOffset }
   }
 
@@ -241,38 +235,38 @@ export class SegmentIndexes {
     return { position: 0, baseOffset: this.#segment.baseOffset }
   }
 
-  #adoptSeal(aborted: readonly AbortedTransaction[], seal: IndexSeal): void {
-    this.#maxTimestampMs = seal.maxTimestampMs
-    this.#maxTimestampOffset = seal.maxTimestampOffset
-    this.#aborted = [...aborted]
-    this.#abortedUntil = seal.endOffset
+  #applyFooter(aborted: readonly AbortedTransaction[], footer: IndexFooter): void {
+    this.#maxTimestampMs = footer.maxTimestampMs
+    this.#maxTimestampOffset = footer.maxTimestampOffset
+    this.#abortedTransactions = [...aborted]
+    this.#abortedUntil = footer.endOffset
   }
 
-  /** Position of the last known batch at or before `offset`, after a look at it; 0 when none is known. */
+  /** The verified position of the last indexed batch at or before `offset`, or 0 if there is none. */
   floorPosition(offset: number): number {
-    const entry = this.#trueFloor(offset)
+    const entry = this.#verifiedFloor(offset)
     return entry < 0 ? 0 : this.#offsets.position(entry)
   }
 
   /** Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
-    const entry = this.#times.lower(timestamp)
-    // An entry whose offset has changed may still name a batch with its timestamp: the one before counts as well.
+    const entry = this.#timeIndex.lower(timestamp)
+    // Use the preceding entry too: an entry with a corrupt offset may still point to a batch with the same timestamp.
     if (entry < 1) return 0
     const position = this.#positionOfTimeEntry(entry)
-    const before = this.#positionOfTimeEntry(entry - 1)
-    if (position >= 0 && before >= 0) return Math.min(position, before)
+    const previousPosition = this.#positionOfTimeEntry(entry - 1)
+    if (position >= 0 && previousPosition >= 0) return Math.min(position, previousPosition)
     this.#onRebuilt(this.#segment.path, 'wrong')
     this.rebuild()
     return 0
   }
 
-  /** The largest timestamp that is known of the batches below `offset`: those near it may have later ones. */
+  /** The largest indexed timestamp below `offset`. Batches after the last such entry may have larger ones. */
   maximumBefore(offset: number): number {
-    return this.#times.maximumBefore(offset - this.#segment.baseOffset)
+    return this.#timeIndex.maximumBefore(offset - this.#segment.baseOffset)
   }
 
-  /** Relative last offset and position of the last entry within both bounds, or null. */
+  /** The position and last offset of the last indexed batch within both bounds, or null. */
   floorWithin(positionMax: number, offsetMax: number): { position: number; lastOffset: number } | null {
     const { baseOffset } = this.#segment
     const byPosition = this.#offsets.floorByPosition(positionMax)
@@ -282,69 +276,69 @@ export class SegmentIndexes {
   }
 
   /**
-   * Writes out what the files do not have yet. Not synced: a cache that is lost or torn is built again. `isFinal`: no
-   * batch follows, so the maximum timestamp gets its entry. Throws DiskError.
+   * Writes the unsaved index entries without an fsync, because a lost or torn index is rebuilt. With `isFinal`, no
+   * batch follows, so the maximum timestamp gets an entry. Throws DiskError.
    */
   save(endOffset: number, isFinal: boolean): void {
-    if (!this.#isLoaded || this.#savedEnd === endOffset) return
+    if (!this.#isLoaded || this.#savedEndOffset === endOffset) return
     const { baseOffset } = this.#segment
-    if (isFinal) this.#times.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
-    this.#append('index', this.#offsets.encode(this.#savedOffsets), this.#offsets.sizeBytes)
-    this.#append('timeindex', this.#times.encode(this.#savedTimes), this.#times.sizeBytes)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    if (isFinal) this.#timeIndex.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
+    this.#append('index', this.#offsets.encode(this.#savedOffsetEntries), this.#offsets.sizeBytes)
+    this.#append('timeindex', this.#timeIndex.encode(this.#savedTimeEntries), this.#timeIndex.sizeBytes)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
     if (this.#abortedUntil !== endOffset) return
-    const seal = {
+    const footer = {
       endOffset,
       maxTimestampMs: this.#maxTimestampMs,
       maxTimestampOffset: this.#maxTimestampOffset,
       logBytes: this.#segment.sizeBytes
     }
-    const bytes = encodeTransactionIndex({ aborted: this.#aborted, seal })
+    const bytes = encodeTransactionIndex({ aborted: this.#abortedTransactions, footer })
     this.#append('txnindex', bytes, bytes.length)
-    this.#savedEnd = endOffset
+    this.#savedEndOffset = endOffset
   }
 
-  /** One past the last offset; −1 when the files cannot be believed. */
-  #adoptFiles(knownEnd: number): number {
-    const file = this.#readSeal()
+  /** Loads the index files. Returns the segment's end offset, or −1 if they are missing or invalid. */
+  #loadFiles(knownEnd: number): number {
+    const file = this.#readFooter()
     if (file === null || !this.#readEntries()) return -1
-    const { aborted, seal } = file
-    // The index may be newer than the seal, and what it knows beyond has to be looked at.
-    const entry = this.#offsets.floorByOffset(seal.endOffset - 1 - this.#segment.baseOffset)
-    if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
+    const { aborted, footer } = file
+    // The offset index may be newer than the footer. Batches past the footer's end offset must be scanned again.
+    const entry = this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)
+    if (entry >= 0 && !this.#isEntryValid(entry)) return -1
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
     this.#dropEntriesAfter(entry)
-    this.#adoptSeal(aborted, seal)
+    this.#applyFooter(aborted, footer)
     this.#bytesSinceEntry = 0
-    if (seal.endOffset === knownEnd) {
-      this.#savedEnd = knownEnd
+    if (footer.endOffset === knownEnd) {
+      this.#savedEndOffset = knownEnd
       return knownEnd
     }
-    const endOffset = Math.max(knownEnd, this.#walk(position))
-    if (seal.endOffset > endOffset) return -1
-    if (seal.endOffset === endOffset) this.#savedEnd = endOffset
+    const endOffset = Math.max(knownEnd, this.#indexFrom(position))
+    if (footer.endOffset > endOffset) return -1
+    if (footer.endOffset === endOffset) this.#savedEndOffset = endOffset
     return endOffset
   }
 
   #dropEntriesAfter(entry: number): void {
     const lastOffset = entry < 0 ? -1 : this.#offsets.relativeOffset(entry)
     this.#offsets.truncateToPosition(entry < 0 ? 0 : this.#offsets.position(entry) + 1)
-    this.#times.truncateToOffset(lastOffset + 1)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    this.#timeIndex.truncateToOffset(lastOffset + 1)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
   }
 
   /**
-   * Adds the batches from `position` on. What is known of aborted transactions reaches as far as the first marker that
-   * it did not know. Returns one past the last offset.
+   * Indexes the batches from `position` on, and returns the end offset. `abortedUntil` advances only if the scan finds
+   * no new transaction marker.
    */
-  #walk(position: number): number {
-    const scanner = this.#scannerAt(position, WALK_CHUNK_BYTES)
+  #indexFrom(position: number): number {
+    const scanner = this.#segment.scannerAt(position, SCAN_CHUNK_BYTES)
     const { batch } = scanner
     let endOffset = this.#segment.baseOffset
     let isMarkerUnknown = false
-    while (this.#advance(scanner)) {
+    while (this.#segment.advance(scanner)) {
       this.add(scanner.position, batch.sizeBytes, batch.lastOffset, batch.maxTimestamp)
       if (batch.isControl && batch.baseOffset >= this.#abortedUntil) isMarkerUnknown = true
       endOffset = batch.lastOffset + 1
@@ -353,39 +347,39 @@ export class SegmentIndexes {
     return endOffset
   }
 
-  #raiseMaximum(lastOffset: number, maxTimestamp: number): void {
+  #updateMaxTimestamp(lastOffset: number, maxTimestamp: number): void {
     if (maxTimestamp <= this.#maxTimestampMs) return
     this.#maxTimestampMs = maxTimestamp
     this.#maxTimestampOffset = lastOffset
   }
 
-  /** Position of the batch that the time entry is about; −1 when no batch is as it says. */
+  /** The position of the batch that a time index entry points to, or −1 if no batch matches the entry. */
   #positionOfTimeEntry(timeEntry: number): number {
-    const relativeOffset = this.#times.relativeOffset(timeEntry)
+    const relativeOffset = this.#timeIndex.relativeOffset(timeEntry)
     const lastOffset = this.#segment.baseOffset + relativeOffset
     const entry = this.#offsets.floorByOffset(relativeOffset)
-    if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
-    const scanner = this.#scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
+    if (entry >= 0 && !this.#isEntryValid(entry)) return -1
+    const scanner = this.#segment.scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
     const { batch } = scanner
-    while (this.#advance(scanner)) {
+    while (this.#segment.advance(scanner)) {
       if (batch.lastOffset < lastOffset) continue
-      const isIt = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#times.timestamp(timeEntry)
-      return isIt ? scanner.position : -1
+      const isMatch = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#timeIndex.timestamp(timeEntry)
+      return isMatch ? scanner.position : -1
     }
     return -1
   }
 
-  /** The last entry at or before `offset` that is true; −1 when there is none. Builds the index again if one lies. */
-  #trueFloor(offset: number): number {
+  /** The last index entry at or before `offset`, or −1. Rebuilds the index if that entry does not match its batch. */
+  #verifiedFloor(offset: number): number {
     const { baseOffset } = this.#segment
     const entry = this.#offsets.floorByOffset(offset - baseOffset)
-    if (entry < 0 || this.#isEntryTrue(entry)) return entry
+    if (entry < 0 || this.#isEntryValid(entry)) return entry
     this.#onRebuilt(this.#segment.path, 'wrong')
     this.rebuild()
     return this.#offsets.floorByOffset(offset - baseOffset)
   }
 
-  #isEntryTrue(entry: number): boolean {
+  #isEntryValid(entry: number): boolean {
     const batch = this.#headerAt(this.#offsets.position(entry))
     return batch !== null && batch.lastOffset === this.#segment.baseOffset + this.#offsets.relativeOffset(entry)
   }
@@ -399,38 +393,26 @@ export class SegmentIndexes {
     return batch.isPlausible && position + batch.sizeBytes <= this.#segment.sizeBytes ? batch : null
   }
 
-  #scannerAt(position: number, chunkBytes: number): BatchScanner {
-    const { handle, sizeBytes } = this.#segment
-    return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
-  }
-
-  #advance(scanner: BatchScanner): boolean {
-    const step = scanner.next()
-    if (step !== 'bad') return step === 'batch'
-    const reason = 'the bytes are not a record batch'
-    throw new LogCorrupt({ path: this.#segment.path, position: scanner.position, reason, quarantined: null })
-  }
-
-  #readSeal(): ReturnType<typeof decodeTransactionIndex> {
+  #readFooter(): ReturnType<typeof decodeTransactionIndex> {
     const bytes = this.#readFile('txnindex')
     const file = bytes === null ? null : decodeTransactionIndex(bytes)
-    this.#sealedUntil = file?.seal.endOffset ?? -1
+    this.#footerEndOffset = file?.footer.endOffset ?? -1
     return file
   }
 
-  /** False when one of the files is missing. */
+  /** Loads the offset and time indexes. Returns false if either file is missing. */
   #readEntries(): boolean {
-    const offsets = this.#readFile('index')
-    const times = this.#readFile('timeindex')
-    if (offsets === null || times === null) return false
-    this.#offsets.decode(offsets, this.#segment.sizeBytes)
-    this.#times.decode(times)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    const offsetIndexBytes = this.#readFile('index')
+    const timeIndexBytes = this.#readFile('timeindex')
+    if (offsetIndexBytes === null || timeIndexBytes === null) return false
+    this.#offsets.decode(offsetIndexBytes, this.#segment.sizeBytes)
+    this.#timeIndex.decode(timeIndexBytes)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
     return true
   }
 
-  #isComplete(): boolean {
+  #hasAllIndexFiles(): boolean {
     return INDEX_KINDS.every(kind => this.#segment.disk.exists(this.#segment.pathOf(kind)))
   }
 
@@ -440,15 +422,12 @@ export class SegmentIndexes {
     return disk.exists(path) ? readWhole(disk, path) : null
   }
 
-  /** Writes `bytes` at the end of a file that then has `sizeBytes`. */
+  /** Writes `bytes` as the end of an index file, and truncates the file to `sizeBytes`. */
   #append(kind: LogFileKind, bytes: Buffer, sizeBytes: number): void {
     this.filesChanged()
-    const file = this.#segment.disk.open(this.#segment.pathOf(kind), { create: true })
-    try {
+    withFile(this.#segment.disk, this.#segment.pathOf(kind), { create: true }, file => {
       if (bytes.length > 0) file.write([bytes], sizeBytes - bytes.length)
       file.truncate(sizeBytes)
-    } finally {
-      file.close()
-    }
+    })
   }
 }

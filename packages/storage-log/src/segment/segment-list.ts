@@ -3,14 +3,14 @@ import { assert, type Clock } from '@streambus/base'
 import { SegmentOffline } from '../errors.ts'
 import type { Segment } from './segment.ts'
 
-/** How long a segment that could not be read is left alone. */
+/** How long a segment stays offline after a read error. */
 const OFFLINE_MS = 60_000
 
 /** The index files of a log. */
 export interface IndexFiles {
-  /** On disk, as far as `measureIndexFiles` knows. */
+  /** The total size of the index files at the last `measureIndexFiles`. */
   readonly indexFileBytes: number
-  /** Looks at those that have changed, of one segment in each step. Throws DiskError. */
+  /** Measures the index files that have changed, one segment per step. Throws DiskError. */
   measureIndexFiles(): Generator<void, void>
 }
 
@@ -18,7 +18,7 @@ export interface IndexFiles {
 export class SegmentList implements IndexFiles {
   readonly #segments: Segment[]
   /** Segments that could not be read, with the cause and the monotonic time from which on they are tried again. */
-  readonly #offline = new Map<Segment, { cause: Error; untilMs: number }>()
+  readonly #offlineSegments = new Map<Segment, { cause: Error; untilMs: number }>()
   readonly #clock: Clock
   #inactiveBytes = 0
 
@@ -26,7 +26,7 @@ export class SegmentList implements IndexFiles {
     this.#clock = clock
     assert(segments.length > 0, 'a log has an active segment')
     this.#segments = [...segments]
-    this.#countInactive()
+    this.#updateInactiveBytes()
   }
 
   get active(): Segment {
@@ -70,71 +70,71 @@ export class SegmentList implements IndexFiles {
     return low
   }
 
-  /** The segment at `index`, to be read. Throws SegmentOffline when it could not be lately. */
+  /** Returns the segment at `index` for reading. Throws SegmentOffline after a recent read error. */
   use(index: number): Segment {
     const segment = this.#segments[index] as Segment
-    if (this.#offline.size > 0) this.#checkOnline(segment)
+    if (this.#offlineSegments.size > 0) this.#checkOnline(segment)
     return segment
   }
 
-  /** `path` could not be read: nothing of its segment is served for a while. Null when no segment is meant. */
+  /** Takes the segment at `path` offline for a while and returns it. Returns null if no segment has that path. */
   takeOffline(path: string, cause: Error): Segment | null {
-    const segment = this.#segments.find(each => each.path === path)
+    const segment = this.#segments.find(candidate => candidate.path === path)
     if (segment === undefined) return null
-    this.#offline.set(segment, { cause, untilMs: this.#clock.monotonicMs() + OFFLINE_MS })
+    this.#offlineSegments.set(segment, { cause, untilMs: this.#clock.monotonicMs() + OFFLINE_MS })
     return segment
   }
 
-  /** The new one is active from now on. */
+  /** Appends a segment, which becomes the active one. */
   push(segment: Segment): void {
     assert(segment.baseOffset >= this.active.endOffset, 'segments follow one another')
     this.#inactiveBytes += this.active.sizeBytes
     this.#segments.push(segment)
   }
 
-  /** Takes the oldest segment out, which is not the active one. */
+  /** Removes the oldest segment, which must not be the active one. */
   removeFirst(): void {
     assert(this.#segments.length > 1, 'the active segment stays')
-    const removed = this.#segments.shift() as Segment
-    this.#offline.delete(removed)
-    this.#inactiveBytes -= removed.sizeBytes
+    const removedSegment = this.#segments.shift() as Segment
+    this.#offlineSegments.delete(removedSegment)
+    this.#inactiveBytes -= removedSegment.sizeBytes
   }
 
-  /** Takes out every segment that begins at or after `offset`, which is above the first one's base offset. */
+  /** Removes every segment that begins at or after `offset`, which is above the first one's base offset. */
   removeFrom(offset: number): Segment[] {
-    let keep = this.#segments.length
-    while (keep > 0 && (this.#segments[keep - 1] as Segment).baseOffset >= offset) keep--
-    const removed = this.#segments.splice(keep)
-    this.#forget(removed)
-    return removed
+    let retainedCount = this.#segments.length
+    while (retainedCount > 0 && (this.#segments[retainedCount - 1] as Segment).baseOffset >= offset) retainedCount--
+    const removedSegments = this.#segments.splice(retainedCount)
+    this.#handleRemoved(removedSegments)
+    return removedSegments
   }
 
-  /** Puts one segment in the place of neighbours, none of which is active. */
-  replace(replaced: readonly Segment[], segment: Segment): void {
-    const at = this.#segments.indexOf(replaced[0] as Segment)
-    assert(at >= 0 && at + replaced.length < this.#segments.length, 'inactive neighbours are replaced')
-    this.#segments.splice(at, replaced.length, segment)
-    this.#forget(replaced)
+  /** Replaces adjacent inactive segments with one segment. */
+  replace(replacedSegments: readonly Segment[], segment: Segment): void {
+    const index = this.#segments.indexOf(replacedSegments[0] as Segment)
+    assert(index >= 0 && index + replacedSegments.length < this.#segments.length, 'inactive neighbours are replaced')
+    this.#segments.splice(index, replacedSegments.length, segment)
+    this.#handleRemoved(replacedSegments)
   }
 
   /** Replaces all segments. */
   reset(segment: Segment): void {
-    this.#forget(this.#segments.splice(0, this.count, segment))
+    this.#handleRemoved(this.#segments.splice(0, this.count, segment))
   }
 
   #checkOnline(segment: Segment): void {
-    const offline = this.#offline.get(segment)
-    if (offline === undefined) return
-    if (this.#clock.monotonicMs() < offline.untilMs) throw new SegmentOffline(segment.path, offline.cause)
-    this.#offline.delete(segment)
+    const offlineState = this.#offlineSegments.get(segment)
+    if (offlineState === undefined) return
+    if (this.#clock.monotonicMs() < offlineState.untilMs) throw new SegmentOffline(segment.path, offlineState.cause)
+    this.#offlineSegments.delete(segment)
   }
 
-  #forget(removed: readonly Segment[]): void {
-    for (const segment of removed) this.#offline.delete(segment)
-    this.#countInactive()
+  #handleRemoved(removedSegments: readonly Segment[]): void {
+    for (const segment of removedSegments) this.#offlineSegments.delete(segment)
+    this.#updateInactiveBytes()
   }
 
-  #countInactive(): void {
+  #updateInactiveBytes(): void {
     let bytes = 0
     for (let i = 0; i < this.#segments.length - 1; i++) bytes += (this.#segments[i] as Segment).sizeBytes
     this.#inactiveBytes = bytes

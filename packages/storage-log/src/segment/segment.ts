@@ -4,34 +4,29 @@ import { HEADER_BYTES, readLastOffset, readMaxTimestamp } from '@streambus/proto
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import { type LogFileKind, logFileName } from '../file-names.ts'
-import type { IndexFault } from '../log-probe.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import type { OpenFiles } from './open-files.ts'
-import { ReadCursors } from './read-cursors.ts'
 import { SealedLookup, UNKNOWN } from './sealed-lookup.ts'
-import { type LentFile, SegmentFile } from './segment-file.ts'
-import { SegmentIndexes, WALK_CHUNK_BYTES } from './segment-indexes.ts'
+import { type BorrowedFile, SegmentFile } from './segment-file.ts'
+import { type IndexContext, SegmentIndexes } from './segment-indexes.ts'
 
-const LOOKUP_CHUNK_BYTES = 4 * 1024
 const RESERVE_STEP_BYTES = 128 * 1024
 const ZEROS = Buffer.alloc(RESERVE_STEP_BYTES)
 
-/** What all segments of a log share. */
-export interface SegmentContext {
+/** The dependencies and settings that all segments of a log share. */
+export interface SegmentContext extends IndexContext {
   readonly disk: Disk
   readonly directory: string
-  readonly indexIntervalBytes: number
   readonly openFiles: OpenFiles
-  readonly onIndexRebuilt: (path: string, fault: IndexFault) => void
-  /** The file has unsynced writes and its handle is needed elsewhere. */
-  readonly onSyncWanted: () => void
+  /** Called when a segment's handle cannot be evicted until the file is fsynced. */
+  readonly onSyncNeeded: () => void
 }
 
 export interface SegmentOptions {
   readonly baseOffset: number
   readonly sizeBytes: number
-  /** One past the last offset, or −1 when only the batches can tell. */
+  /** One past the last offset, or −1 if it must be read from the batches. */
   readonly endOffset: number
   /** When the file was created or opened; stands in for the age of records without timestamps. */
   readonly createdMs: number
@@ -47,7 +42,7 @@ export interface BatchEnd {
  * producer sent except for base offset and leader epoch. Only the last segment of a log is written to.
  */
 export class Segment {
-  /** Between two changes of this count, the data file is only appended to. */
+  /** The number of truncations so far. While it is unchanged, the data file has only been appended to. */
   truncationCount = 0
   readonly disk: Disk
   readonly baseOffset: number
@@ -55,27 +50,27 @@ export class Segment {
   readonly cursors = new ReadCursors()
   sizeBytes: number
   endOffset: number
-  /** When a batch without timestamps was last written, as far as that is known; else as `createdMs`. */
+  /** When a batch without timestamps was last written. Equals `createdMs` if that is unknown. */
   writtenMs: number
-  /** See AppendTimes. */
+  /** The wall-clock times of the first and last append; see `AppendTimes`. */
   firstAppendMs = -1
   lastAppendMs = -1
-  /** Written to; a sealed one may forget its indexes. */
+  /** Whether this is the active segment. Only an inactive segment may unload its indexes. */
   isActive = false
   readonly #context: SegmentContext
   readonly #file: SegmentFile
   readonly #indexes: SegmentIndexes
-  readonly #sealed = new SealedLookup(this)
-  /** Up to here the file has zeros, for batches to come. */
+  readonly #sealedLookup = new SealedLookup(this)
+  /** The position up to which the file is preallocated with zeros. */
   #reservedBytes = 0
   #firstTimestampMs = -1
-  /** Forgetting the indexes keeps the maximum timestamp. */
+  /** Stays true when the indexes are unloaded, because they keep the maximum timestamp. */
   #isMaxTimestampKnown: boolean
-  /** Nothing is written any more, and no marker in it has aborted anything. */
+  /** True if the segment is inactive and known to have no aborted transactions. */
   #hasNoAborted = false
 
   constructor(context: SegmentContext, options: SegmentOptions) {
-    const { disk, openFiles, onSyncWanted } = context
+    const { disk, openFiles, onSyncNeeded } = context
     this.disk = disk
     this.#context = context
     this.baseOffset = options.baseOffset
@@ -85,7 +80,7 @@ export class Segment {
     this.writtenMs = options.createdMs
     this.#isMaxTimestampKnown = options.sizeBytes === 0
     const path = this.pathOf('log')
-    this.#file = new SegmentFile({ disk, path, openFiles, onSyncWanted, onEvicted: () => this.#forget() })
+    this.#file = new SegmentFile({ disk, path, openFiles, onSyncNeeded, onEvicted: () => this.#unloadIndexes() })
     this.#indexes = new SegmentIndexes(this, context)
     if (options.sizeBytes === 0) this.#indexes.reset()
   }
@@ -107,17 +102,15 @@ export class Segment {
     return this.#indexes.fileBytes
   }
 
-  /** False when it looked at the disk, because they had changed. Throws DiskError. */
+  /** Measures the index files if they have changed. Returns true if that needed no I/O. Throws DiskError. */
   measureIndexFiles(): boolean {
-    if (this.#indexes.areFilesMeasured) return true
-    this.#indexes.measureFiles()
-    return false
+    return this.#indexes.measureFiles()
   }
 
-  /** −1 when no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   get maxTimestampMs(): number {
     if (!this.#isMaxTimestampKnown) {
-      this.#isMaxTimestampKnown = !this.isActive && this.#indexes.adoptMaximum(this.endOffset)
+      this.#isMaxTimestampKnown = !this.isActive && this.#indexes.loadMaxTimestamp(this.endOffset)
     }
     if (!this.#isMaxTimestampKnown) this.load()
     return this.#indexes.maxTimestampMs
@@ -133,7 +126,7 @@ export class Segment {
     return this.#firstTimestampMs
   }
 
-  /** For reading at once; not to be kept. Throws DiskError. */
+  /** The open handle. Do not store it, because it may be evicted. Throws DiskError. */
   get handle(): DiskFile {
     return this.#file.handle
   }
@@ -146,35 +139,35 @@ export class Segment {
     this.#file.create()
   }
 
-  /** Throws DiskError; then the size on disk is unknown and `sizeBytes` is what it has to be cut back to. */
+  /** Writes at the segment's end. After a DiskError, the file must be truncated to `sizeBytes`. */
   write(parts: readonly Uint8Array[]): void {
     this.#file.write(parts, this.sizeBytes)
   }
 
   /**
-   * Fills the file with zeros, in steps, so that the next `bytes` find room and change no size. Throws DiskError; then
-   * as a failed `write`.
+   * Preallocates the file with zeros, so that writing the next `bytes` needs no new space and does not change its size.
+   * Handle a DiskError as for `write`.
    */
   reserve(bytes: number): void {
-    const wanted = this.sizeBytes + bytes
+    const requiredBytes = this.sizeBytes + bytes
     const from = Math.max(this.sizeBytes, this.#reservedBytes)
-    if (wanted <= from) return
-    const until = Math.ceil(wanted / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
-    const steps = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
-    steps[0] = ZEROS.subarray(0, until - from - (steps.length - 1) * RESERVE_STEP_BYTES)
-    // Should it fail half way, `dropReserve` takes back what is there.
+    if (requiredBytes <= from) return
+    const until = Math.ceil(requiredBytes / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
+    const zeroChunks = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
+    zeroChunks[0] = ZEROS.subarray(0, until - from - (zeroChunks.length - 1) * RESERVE_STEP_BYTES)
+    // Set this first, so that `dropReserve` also removes a partly written preallocation.
     this.#reservedBytes = until
-    this.#file.write(steps, from)
+    this.#file.write(zeroChunks, from)
   }
 
-  /** Nothing more is written for now: others see a file that ends with its last batch. Not synced. */
+  /** Truncates the preallocated zeros, so that the file ends with its last batch. Does not fsync. */
   dropReserve(): void {
     if (this.#reservedBytes > this.sizeBytes) this.#file.truncate(this.sizeBytes)
     this.#reservedBytes = 0
   }
 
-  /** After a failed write. Durable when it returns: what follows must not be mixed with what is cut off now. */
-  cutBack(): void {
+  /** Durably truncates the bytes of a failed write, so that they cannot mix with later writes after a crash. */
+  discardFailedWrite(): void {
     this.#file.truncate(this.sizeBytes)
     this.#reservedBytes = 0
     this.#file.syncNow()
@@ -182,9 +175,9 @@ export class Segment {
 
   /**
    * Makes a written batch part of the segment. `maxTimestampMs` may be −1; `isKnown` is false for a marker whose
-   * transaction nobody has looked at (see `setAborted`).
+   * transaction has not been replayed yet (see `setAborted`).
    */
-  // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
+  // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   publish(lastOffset: number, maxTimestampMs: number, batchBytes: number, isKnown: boolean): void {
     this.#indexes.add(this.sizeBytes, batchBytes, lastOffset, maxTimestampMs)
     if (isKnown) this.#indexes.extendAborted(this.endOffset, lastOffset + 1)
@@ -193,9 +186,9 @@ export class Segment {
     this.endOffset = lastOffset + 1
   }
 
-  /** Its handle was written to, and the next sync has to cover that. */
-  wroteAgain(): void {
-    this.#file.wroteAgain()
+  /** Records a write that bypassed `write`, so that the segment counts as unsynced. */
+  markUnsynced(): void {
+    this.#file.markUnsynced()
   }
 
   sync(done: (error: DiskError | null) => void): void {
@@ -211,62 +204,62 @@ export class Segment {
   }
 
   /**
-   * Where the batch begins that contains `offset`, or the first one after it; −1 at the end. Throws LogCorrupt,
+   * The position of the batch that contains `offset`, or of the next batch; −1 if there is none. Throws LogCorrupt,
    * DiskError.
    */
   positionOf(offset: number): number {
     if (offset <= this.baseOffset) return this.sizeBytes === 0 ? -1 : 0
-    const remembered = this.cursors.find(offset)
-    if (remembered >= 0) return remembered < this.sizeBytes ? remembered : -1
-    const scanner = this.#scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    const cachedPosition = this.cursors.find(offset)
+    if (cachedPosition >= 0) return cachedPosition < this.sizeBytes ? cachedPosition : -1
+    const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
     while (this.advance(scanner)) if (scanner.batch.lastOffset >= offset) return scanner.position
     return -1
   }
 
   /**
    * How many bytes of `bytes`, read from `position` (a batch boundary), may be skipped when looking for the last whole
-   * batch below `untilOffset`: everything up to a batch the index knows and whose header in `bytes` says the same.
+   * batch below `untilOffset`: everything up to an indexed batch whose header in `bytes` matches its index entry.
    */
   skippable(bytes: Buffer, position: number, untilOffset: number): number {
     if (!this.#indexes.isLoaded) return 0
-    const known = this.#indexes.floorWithin(position + bytes.length - HEADER_BYTES, untilOffset - 1)
-    const skipped = known === null ? 0 : known.position - position
-    if (known === null || skipped <= 0) return 0
-    return readLastOffset(bytes, skipped) === known.lastOffset ? skipped : 0
+    const indexEntry = this.#indexes.floorWithin(position + bytes.length - HEADER_BYTES, untilOffset - 1)
+    const skippedBytes = indexEntry === null ? 0 : indexEntry.position - position
+    if (indexEntry === null || skippedBytes <= 0) return 0
+    return readLastOffset(bytes, skippedBytes) === indexEntry.lastOffset ? skippedBytes : 0
   }
 
-  /** Headers from `position` on, for walks over much of the segment. */
+  /** Returns a scanner from `position` that reads large chunks, for long scans. */
   scan(position = 0): BatchScanner {
-    return this.#scannerAt(position, WALK_CHUNK_BYTES)
+    return this.scannerAt(position, SCAN_CHUNK_BYTES)
   }
 
-  /** For reading from it later. The borrower gives it back. */
-  lend(): LentFile {
-    return this.#file.lend()
+  /** Borrows the data file for a deferred read. The caller must release it. */
+  borrow(): BorrowedFile {
+    return this.#file.borrow()
   }
 
   /**
    * The end of the last whole batch below `untilOffset` that ends at or before `limit`, and one past its last offset;
-   * `position` itself when there is none. `position` is where a batch begins. Null when the indexes do not tell.
+   * `position` itself when there is none. `position` is where a batch begins. Null when the indexes are unusable.
    */
-  wholeEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
+  findEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
     if (limit >= this.sizeBytes && this.endOffset >= 0 && this.endOffset <= untilOffset) {
       return { position: this.sizeBytes, offset: this.endOffset }
     }
-    const known = this.#floorWithin(limit - HEADER_BYTES, untilOffset - 1)
-    return known === UNKNOWN ? null : this.walkedEnd(Math.max(position, known), limit, untilOffset)
+    const indexedPosition = this.#floorWithin(limit - HEADER_BYTES, untilOffset - 1)
+    return indexedPosition === UNKNOWN ? null : this.scanToEnd(Math.max(position, indexedPosition), limit, untilOffset)
   }
 
-  /** As `wholeEnd`, by the headers from `position` on. */
-  walkedEnd(position: number, limit: number, untilOffset: number): BatchEnd {
+  /** Like `findEnd`, but scans the batch headers from `position` instead of using the index. */
+  scanToEnd(position: number, limit: number, untilOffset: number): BatchEnd {
     const scanner = this.scanNear(position)
     let end: BatchEnd = { position, offset: -1 }
     while (this.advance(scanner)) {
       const { batch } = scanner
-      const next = scanner.position + batch.sizeBytes
+      const nextPosition = scanner.position + batch.sizeBytes
       if (end.offset < 0) end = { position, offset: batch.baseOffset }
-      if (next > limit || batch.lastOffset >= untilOffset) break
-      end = { position: next, offset: batch.lastOffset + 1 }
+      if (nextPosition > limit || batch.lastOffset >= untilOffset) break
+      end = { position: nextPosition, offset: batch.lastOffset + 1 }
     }
     return end
   }
@@ -274,17 +267,17 @@ export class Segment {
   /** A scan that begins at most one index interval before the batch that contains `offset`. */
   scanBefore(offset: number): BatchScanner {
     if (offset <= this.baseOffset) return this.scanNear(0)
-    const remembered = this.cursors.find(offset)
-    return this.scanNear(remembered >= 0 ? Math.min(remembered, this.sizeBytes) : this.#floorPosition(offset))
+    const cachedPosition = this.cursors.find(offset)
+    return this.scanNear(cachedPosition >= 0 ? Math.min(cachedPosition, this.sizeBytes) : this.#floorPosition(offset))
   }
 
-  /** As `scan`, for what is likely to be near. */
+  /** Like `scan`, but starts with small reads, for a batch that is probably close to `position`. */
   scanNear(position: number): BatchScanner {
     const { handle, sizeBytes: until } = this
-    return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: WALK_CHUNK_BYTES })
+    return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: SCAN_CHUNK_BYTES })
   }
 
-  /** Next batch of a scan of this segment; false at the end. Throws LogCorrupt where the bytes are no batch. */
+  /** Advances a scanner to the next batch. Returns false at the end. Throws LogCorrupt if the bytes are invalid. */
   advance(scanner: BatchScanner): boolean {
     const step = scanner.next()
     if (step !== 'bad') return step === 'batch'
@@ -295,14 +288,14 @@ export class Segment {
   /** Where to start looking for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
     if (this.#isSealed) {
-      const position = this.#sealed.positionForTimestamp(timestamp)
+      const position = this.#sealedLookup.positionForTimestamp(timestamp)
       if (position !== UNKNOWN) return position
     }
     this.load()
     return this.#indexes.positionForTimestamp(timestamp)
   }
 
-  /** The largest timestamp that the index knows of below `offset`; −1 when there is none. Not checked. */
+  /** The largest indexed timestamp below `offset`, or −1. It is not verified against the batches. */
   indexedMaximum(offset: number): number {
     this.load()
     return this.#indexes.maximumBefore(offset)
@@ -318,18 +311,20 @@ export class Segment {
     this.#isMaxTimestampKnown = true
   }
 
-  /** The size and end offset that the segment had when its seal was written; null without a valid seal. */
-  sealedExtent(): SegmentExtent | null {
-    return this.#indexes.sealedExtent()
+  /**
+   * The size and end offset that the segment had when its index footer was written; null without a valid index footer.
+   */
+  footerExtent(): SegmentExtent | null {
+    return this.#indexes.footerExtent()
   }
 
-  /** The aborted transactions whose markers are in this segment; null when only a replay of the log can tell. */
+  /** The aborted transactions whose markers are in this segment; null when the log must be replayed to find them. */
   get aborted(): readonly AbortedTransaction[] | null {
     if (this.#hasNoAborted) return []
-    const sealed = this.#isSealed ? this.#indexes.sealedAborted(this.endOffset) : null
-    if (sealed !== null) {
-      this.#hasNoAborted = sealed.length === 0
-      return sealed
+    const savedTransactions = this.#isSealed ? this.#indexes.readSavedAborted(this.endOffset) : null
+    if (savedTransactions !== null) {
+      this.#hasNoAborted = savedTransactions.length === 0
+      return savedTransactions
     }
     this.load()
     return this.#indexes.abortedUntil < this.endOffset ? null : this.#indexes.aborted
@@ -339,14 +334,14 @@ export class Segment {
     this.#indexes.addAborted(transaction)
   }
 
-  /** What a replay found. */
+  /** Sets the aborted transactions that a replay of the log found. */
   setAborted(aborted: AbortedTransaction[]): void {
     this.#indexes.setAborted(aborted, this.endOffset)
   }
 
   /**
-   * Before a recovery scan: takes over what the index files know of the batches below `offset`. Returns where the
-   * batches begin that have to be published again.
+   * Prepares a recovery scan by loading the index entries below `offset`. Returns the position from which the batches
+   * must be published again.
    */
   beginReplay(offset: number): number {
     const start = this.#indexes.resume(offset)
@@ -357,18 +352,18 @@ export class Segment {
     return start.position
   }
 
-  /** After a recovery scan, and after the file was cut to what it accepted. */
+  /** Completes a recovery scan. Call it after the file was truncated to its valid batches. */
   endReplay(): void {
-    // A seal that speaks of batches that are gone must not come back when the log has grown past them again.
-    if (this.#indexes.sealedUntil > this.endOffset) this.#dropSeal()
+    // Delete an index footer that covers truncated batches, or it would look valid once the log has grown again.
+    if (this.#indexes.footerEndOffset > this.endOffset) this.#deleteTransactionIndex()
     if (this.#indexes.abortedUntil > this.endOffset) this.#indexes.rebuild()
   }
 
-  /** Cuts the file at a batch boundary. Not synced. */
+  /** Truncates the file at a batch boundary, without an fsync. */
   truncateTo(position: number): void {
     this.truncationCount++
     this.#hasNoAborted = false
-    this.#dropSeal()
+    this.#deleteTransactionIndex()
     this.#file.truncate(position)
     this.#reservedBytes = 0
     this.cursors.clear()
@@ -377,21 +372,21 @@ export class Segment {
     assert(position > 0 || this.endOffset === this.baseOffset, 'a segment is cut between two batches')
   }
 
-  /** Writes the indexes out. Not synced: a cache that is lost or torn is built again. Throws DiskError. */
+  /** Writes the indexes without an fsync, because a lost or torn index is rebuilt. Throws DiskError. */
   saveIndexes(isFinal: boolean): void {
     this.#indexes.save(this.endOffset, isFinal)
   }
 
-  /** Nothing is written any more, and the index files have been saved. */
+  /** Makes the segment inactive and unloads its indexes, which must already be saved. */
   seal(): void {
     this.isActive = false
-    this.#forget()
+    this.#unloadIndexes()
   }
 
-  /** Frees handle and index memory; both come back when they are needed. */
+  /** Closes the file and unloads the indexes. Both are reopened on demand. */
   release(): void {
     this.#file.close()
-    this.#forget()
+    this.#unloadIndexes()
   }
 
   closeFile(): void {
@@ -400,7 +395,7 @@ export class Segment {
 
   #floorPosition(offset: number): number {
     if (this.#isSealed) {
-      const position = this.#sealed.floorPosition(offset)
+      const position = this.#sealedLookup.floorPosition(offset)
       if (position !== UNKNOWN) return position
     }
     this.load()
@@ -408,23 +403,25 @@ export class Segment {
   }
 
   #floorWithin(positionMax: number, offsetMax: number): number {
-    if (this.#isSealed) return this.#sealed.floorWithin(positionMax, offsetMax)
-    const known = this.#indexes.floorWithin(positionMax, offsetMax)
-    if (known === null) return 0
-    const scanner = this.#scannerAt(known.position, HEADER_BYTES)
-    return scanner.next() === 'batch' && scanner.batch.lastOffset === known.lastOffset ? known.position : UNKNOWN
+    if (this.#isSealed) return this.#sealedLookup.floorWithin(positionMax, offsetMax)
+    const indexEntry = this.#indexes.floorWithin(positionMax, offsetMax)
+    if (indexEntry === null) return 0
+    const scanner = this.scannerAt(indexEntry.position, HEADER_BYTES)
+    return scanner.next() === 'batch' && scanner.batch.lastOffset === indexEntry.lastOffset
+      ? indexEntry.position
+      : UNKNOWN
   }
 
-  /** Nothing is written any more, and nothing is in memory: its index files have all there is to know. */
+  /** Whether the segment is inactive with unloaded indexes, so that lookups use the index files. */
   get #isSealed(): boolean {
     return !this.isActive && !this.#indexes.isLoaded
   }
 
-  #forget(): void {
-    if (!this.isActive && this.sizeBytes > 0) this.#indexes.forget()
+  #unloadIndexes(): void {
+    if (!this.isActive && this.sizeBytes > 0) this.#indexes.unload()
   }
 
-  #dropSeal(): void {
+  #deleteTransactionIndex(): void {
     const path = this.pathOf('txnindex')
     if (!this.disk.exists(path)) return
     this.#indexes.filesChanged()
@@ -432,7 +429,37 @@ export class Segment {
     this.disk.syncDirectory(this.#context.directory)
   }
 
-  #scannerAt(position: number, chunkBytes: number): BatchScanner {
+  scannerAt(position: number, chunkBytes: number): BatchScanner {
     return new BatchScanner(this.handle, { from: position, until: this.sizeBytes, chunkBytes })
+  }
+}
+
+const CURSOR_SLOTS = 8
+
+/**
+ * Caches where the last eight reads of a segment ended, so that a sequential consumer needs no index lookup. It
+ * allocates nothing until the first read.
+ */
+class ReadCursors {
+  #pairs: Float64Array | null = null
+  #nextSlot = 0
+
+  remember(offset: number, position: number): void {
+    if (this.#pairs === null) this.#pairs = new Float64Array(CURSOR_SLOTS * 2).fill(-1)
+    this.#pairs[this.#nextSlot] = offset
+    this.#pairs[this.#nextSlot + 1] = position
+    this.#nextSlot = (this.#nextSlot + 2) % (CURSOR_SLOTS * 2)
+  }
+
+  /** The position where the batch with this first offset begins, or −1. */
+  find(offset: number): number {
+    const pairs = this.#pairs
+    if (pairs === null) return -1
+    for (let i = 0; i < CURSOR_SLOTS * 2; i += 2) if (pairs[i] === offset) return pairs[i + 1] as number
+    return -1
+  }
+
+  clear(): void {
+    this.#pairs = null
   }
 }

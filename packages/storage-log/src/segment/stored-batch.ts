@@ -1,7 +1,7 @@
-// Decodes the header of a stored batch into an object that is reused for the next batch.
+// Decodes stored batches: the header into a reused object, and the varints of the records.
 import * as header from '@streambus/protocol/records'
 
-/** One batch header as it is on disk, read again and again into the same object while walking a segment. */
+/** One batch header as it is on disk, read repeatedly into the same object while scanning a segment. */
 export class StoredBatch {
   baseOffset = 0
   sizeBytes = 0
@@ -14,7 +14,7 @@ export class StoredBatch {
   producerId = 0
   producerEpoch = 0
   baseSequence = 0
-  /** Fewer than `lastOffsetDelta` + 1, even none, after a compaction. */
+  /** After compaction, the count may be below `lastOffsetDelta` + 1, or even 0. */
   recordCount = 0
 
   get lastOffset(): number {
@@ -34,7 +34,7 @@ export class StoredBatch {
     return (this.attributes & header.LOG_APPEND_TIME_BIT) !== 0
   }
 
-  /** Whether the header can be a batch's. Says nothing about the records. */
+  /** Whether the header fields are in range. The records are not checked. */
   get isPlausible(): boolean {
     return (
       this.magic === header.MAGIC &&
@@ -44,21 +44,52 @@ export class StoredBatch {
     )
   }
 
-  /** Needs HEADER_BYTES bytes from `at`. */
-  read(bytes: Buffer, at: number): void {
-    this.baseOffset = header.readBaseOffset(bytes, at)
-    this.sizeBytes = header.readSizeInBytes(bytes, at)
-    this.leaderEpoch = header.readLeaderEpoch(bytes, at)
-    this.magic = header.readMagic(bytes, at)
-    this.crc = header.readCrc(bytes, at)
-    this.attributes = header.readAttributes(bytes, at)
-    this.lastOffsetDelta = header.readLastOffsetDelta(bytes, at)
-    this.maxTimestamp = header.readMaxTimestamp(bytes, at)
-    this.producerId = header.readProducerId(bytes, at)
-    this.producerEpoch = header.readProducerEpoch(bytes, at)
-    this.baseSequence = header.readBaseSequence(bytes, at)
-    this.recordCount = header.readRecordCount(bytes, at)
-    // A batch that compaction has emptied keeps its header's time, but no record has it.
+  /** Decodes the header at `position`, where `bytes` must have at least HEADER_BYTES bytes. */
+  read(bytes: Buffer, position: number): void {
+    this.baseOffset = header.readBaseOffset(bytes, position)
+    this.sizeBytes = header.readSizeInBytes(bytes, position)
+    this.leaderEpoch = header.readLeaderEpoch(bytes, position)
+    this.magic = header.readMagic(bytes, position)
+    this.crc = header.readCrc(bytes, position)
+    this.attributes = header.readAttributes(bytes, position)
+    this.lastOffsetDelta = header.readLastOffsetDelta(bytes, position)
+    this.maxTimestamp = header.readMaxTimestamp(bytes, position)
+    this.producerId = header.readProducerId(bytes, position)
+    this.producerEpoch = header.readProducerEpoch(bytes, position)
+    this.baseSequence = header.readBaseSequence(bytes, position)
+    this.recordCount = header.readRecordCount(bytes, position)
+    // Compaction leaves the timestamp in the header of an emptied batch. Ignore it, because no record has it.
     if (this.recordCount === 0) this.maxTimestamp = -1
+  }
+}
+
+/** The smallest record: one byte each for length, attributes, two deltas, key and value lengths, and header count. */
+export const RECORD_BYTES_MIN = 7
+
+/** Reads consecutive zigzag varints from records that were validated on append. Past the end, it returns 0. */
+export class VarintCursor {
+  at = 0
+  readonly #bytes: Buffer
+
+  constructor(bytes: Buffer, position = 0) {
+    this.#bytes = bytes
+    this.at = position
+  }
+
+  get isAtEnd(): boolean {
+    return this.at >= this.#bytes.length
+  }
+
+  /** Uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
+  varint(): number {
+    let zigzagValue = 0
+    let scale = 1
+    for (let count = 0; count < 10; count++) {
+      const byte = this.#bytes[this.at++] ?? 0
+      zigzagValue += (byte & 0x7f) * scale
+      if (byte < 0x80) break
+      scale *= 128
+    }
+    return zigzagValue % 2 === 0 ? zigzagValue / 2 : -(zigzagValue + 1) / 2
   }
 }

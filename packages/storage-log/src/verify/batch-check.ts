@@ -1,5 +1,6 @@
 // Checks a stored batch for `verify-log`: its header, its transaction marker and its decompressed records.
 import {
+  ATTRIBUTES_AT,
   CODEC_BITS,
   CorruptCompressedData,
   codecName,
@@ -14,23 +15,22 @@ import {
 } from '@streambus/protocol/records'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 import { RecordCheck } from './record-check.ts'
 
-/** Codec, timestamp type, transactional, control, delete horizon (KIP-534). */
+/** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
-const ATTRIBUTES_AT = 21
 
-/** Why the header cannot be a batch's that ends within `leftBytes`, and at which of its bytes; null when it can. */
-export function frameProblem(batch: StoredBatch, leftBytes: number): { at: number; message: string } | null {
+/** Checks that a header is valid and its batch fits in `remainingBytes`. Returns the problem and its byte, or null. */
+export function frameProblem(batch: StoredBatch, remainingBytes: number): { at: number; message: string } | null {
   if (batch.magic !== MAGIC) {
-    const old = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
-    return { at: 16, message: `magic is ${batch.magic}${old}; only format ${MAGIC} can be read` }
+    const legacyNote = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
+    return { at: 16, message: `magic is ${batch.magic}${legacyNote}; only format ${MAGIC} can be read` }
   }
   if (batch.sizeBytes < HEADER_BYTES)
     return { at: LENGTH_AT, message: `a batch of ${batch.sizeBytes} bytes is not possible` }
-  if (batch.sizeBytes > leftBytes) {
-    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, but only ${leftBytes} remain` }
+  if (batch.sizeBytes > remainingBytes) {
+    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, but only ${remainingBytes} remain` }
   }
   if (batch.baseOffset < 0 || !Number.isSafeInteger(batch.baseOffset)) {
     return { at: 0, message: `base offset ${batch.baseOffset} is outside 0 … 2^53 − 1` }
@@ -38,60 +38,54 @@ export function frameProblem(batch: StoredBatch, leftBytes: number): { at: numbe
   return batch.lastOffsetDelta < 0 ? { at: 23, message: `last offset delta is ${batch.lastOffsetDelta}` } : null
 }
 
-export interface BatchCheckOptions {
-  readonly decompressedBytesMax: number
-}
-
-/** Checks what is inside of batches whose CRC is right: such bytes were written like this, by whatever wrote them. */
+/** Checks the contents of batches with a valid CRC. A problem found here comes from the writer, not the disk. */
 export class BatchCheck {
   readonly #decompressedBytesMax: number
-  readonly #records = new RecordCheck()
+  readonly #recordCheck = new RecordCheck()
 
-  constructor(options: BatchCheckOptions) {
-    this.#decompressedBytesMax = options.decompressedBytesMax
+  constructor(decompressedBytesMax: number) {
+    this.#decompressedBytesMax = decompressedBytesMax
   }
 
   /** `bytes` is the whole batch that begins at `position`. Returns the number of its records. */
-  run(bytes: Buffer, batch: StoredBatch, position: number, say: Say): number {
+  run(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): number {
     const count = readRecordCount(bytes, 0)
     const problem = headerProblem(batch, count)
     if (problem !== null) {
-      say('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
+      addFinding('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
       return Math.max(0, count)
     }
     const unknownBits = batch.attributes & ~KNOWN_ATTRIBUTES
     if (unknownBits !== 0) {
       const bits = `0x${(unknownBits & 0xffff).toString(16)}`
-      say(
-        'info',
-        'bad-header',
-        position + ATTRIBUTES_AT,
-        `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
-      )
+      const message = `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
+      addFinding('info', 'bad-header', position + ATTRIBUTES_AT, message)
     }
-    const records = this.#decompressed(bytes, batch, position, say)
+    const records = this.#decompressRecords(bytes, batch, position, addFinding)
     if (records === null) return count
     const maxTimestamp = batch.isLogAppendTime ? Number.POSITIVE_INFINITY : batch.maxTimestamp
     const { lastOffsetDelta } = batch
-    this.#records.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
-    const recordProblem = this.#records.problem ?? markerProblem(bytes, batch)
+    this.#recordCheck.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
+    const recordProblem = this.#recordCheck.problem ?? markerProblem(bytes, batch)
     if (recordProblem !== null) {
-      say('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
+      addFinding('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
     }
     return count
   }
 
-  #decompressed(bytes: Buffer, batch: StoredBatch, position: number, say: Say): Buffer | null {
+  #decompressRecords(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): Buffer | null {
     const codec = codecName(batch.attributes & CODEC_BITS)
-    const packed = bytes.subarray(HEADER_BYTES)
-    // Compaction may keep the header of a batch without records (KIP-98), whatever the codec bits still say.
-    if (codec === undefined || packed.length === 0) return packed
+    const compressedBytes = bytes.subarray(HEADER_BYTES)
+    // Compaction may keep the header of a batch without records (KIP-98), with its codec bits still set.
+    if (codec === undefined || compressedBytes.length === 0) return compressedBytes
     try {
-      return decompress(codec, packed, this.#decompressedBytesMax)
+      return decompress(codec, compressedBytes, this.#decompressedBytesMax)
     } catch (error) {
-      const what = `batch at offset ${batch.baseOffset}: `
-      if (error instanceof DecompressedTooLarge) say('info', 'unchecked-records', position, what + error.message)
-      else if (error instanceof CorruptCompressedData) say('damage', 'bad-records', position, what + error.message)
+      const prefix = `batch at offset ${batch.baseOffset}: `
+      if (error instanceof DecompressedTooLarge)
+        addFinding('info', 'unchecked-records', position, prefix + error.message)
+      else if (error instanceof CorruptCompressedData)
+        addFinding('damage', 'bad-records', position, prefix + error.message)
       else throw error
       return null
     }

@@ -1,21 +1,20 @@
 // Reads an index file entry by entry, and stops at the zeros that preallocation leaves at its end.
 import type { Disk, DiskFile } from '@streambus/base'
 import { FileWindow } from './file-window.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 
 export interface EntryFile {
   readonly path: string
   readonly entryBytes: number
-  /** Bytes behind the entries that are something else. */
+  /** The size of the footer that follows the entries. */
   readonly footerBytes?: number
 }
 
 /**
- * The entries of a file of any size, one after the other; `bytes` and `at` say where the current one is. Zeros up to
- * the end of the file are no entries: Kafka keeps the indexes of an active segment at full size.
+ * Iterates over the entries of an index file of any size; `bytes` is the current entry. Trailing zeros are not entries,
+ * because Kafka preallocates the indexes of an active segment.
  */
 export class EntryReader {
-  readonly path: string
   readonly fileBytes: number
   bytes: Buffer = Buffer.alloc(0)
   /** Byte of the file where the current entry begins. */
@@ -26,36 +25,41 @@ export class EntryReader {
   readonly #window: FileWindow
   readonly #entryBytes: number
   readonly #endPosition: number
-  readonly #say: Say
-  #next = 0
+  readonly #addFinding: AddFinding
+  #nextPosition = 0
 
   /** Throws DiskError. */
-  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, say: Say) {
-    this.path = path
+  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addFinding: AddFinding) {
     this.#entryBytes = entryBytes
-    this.#say = say
+    this.#addFinding = addFinding
     this.#file = disk.open(path, { readOnly: true })
     this.fileBytes = this.#file.sizeBytes()
     this.#endPosition = this.fileBytes - footerBytes
     this.#window = new FileWindow(this.#file, this.fileBytes)
   }
 
-  /** False behind the last one. Throws DiskError. */
+  /** Advances to the next entry. Returns false after the last. Throws DiskError. */
   next(): boolean {
     if (this.isAtEnd) return false
-    this.position = this.#next
-    const left = this.#endPosition - this.position
-    const bytes = left <= 0 ? null : this.#window.view(this.position, Math.min(left, this.#entryBytes))
+    this.position = this.#nextPosition
+    const remainingBytes = this.#endPosition - this.position
+    const bytes =
+      remainingBytes <= 0 ? null : this.#window.view(this.position, Math.min(remainingBytes, this.#entryBytes))
     if (bytes === null || (bytes.every(byte => byte === 0) && this.#window.isZeroFrom(this.position)))
       return this.#end()
     if (bytes.length < this.#entryBytes) {
-      this.#say('damage', 'bad-index', this.position, `the last entry has ${bytes.length} of ${this.#entryBytes} bytes`)
+      this.reportMismatch(`the last entry has ${bytes.length} of ${this.#entryBytes} bytes`)
       return this.#end()
     }
     this.bytes = bytes
-    this.#next = this.position + this.#entryBytes
+    this.#nextPosition = this.position + this.#entryBytes
     this.count++
     return true
+  }
+
+  /** Reports a wrong entry, by default the current one. */
+  reportMismatch(message: string, position = this.position): void {
+    this.#addFinding('damage', 'bad-index', position, message)
   }
 
   close(): void {

@@ -1,7 +1,12 @@
-// Tells from its name what a file in a log directory is, for StreamBus and Apache Kafka files.
-import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
+// Classifies the files in a StreamBus or Apache Kafka log directory by name.
+
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
-import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
+import {
+  CLEANER_CHECKPOINT,
+  HIGH_WATERMARK_CHECKPOINT,
+  LOG_START_CHECKPOINT,
+  RECOVERY_POINT_CHECKPOINT
+} from '../directory/checkpoints.ts'
 import { SOLE_REPLICAS_FILE } from '../directory/sole-replicas.ts'
 import {
   COMPACTED_EPOCHS_FILE,
@@ -18,34 +23,34 @@ export type StoredFileKind =
   | 'timeindex'
   | 'txnindex'
   | 'snapshot'
-  /** Base offsets of the segments that a cleaned one replaces. */
+  /** A file that lists the base offsets of the segments that a compacted segment replaces. */
   | 'manifest'
   | 'epochs'
   | 'log-start'
   | 'offset-checkpoint'
   | 'clean-marker'
-  /** Text and locks that say nothing about records. */
+  /** Lock files and other files whose contents are not verified. */
   | 'other'
 
 export type FileSuffix = 'corrupt' | 'deleted' | 'swap' | 'cleaned' | 'tmp' | 'part' | 'torn'
 
 export interface StoredFileName {
   readonly kind: StoredFileKind
-  /** From the name: what entries of indexes are relative to, and where a snapshot was taken. 0 where there is none. */
+  /** The offset in the file name: a segment's base offset, or the offset of a snapshot. 0 if the name has none. */
   readonly baseOffset: number
-  /** Outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
+  /** The suffixes, outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
   readonly suffixes: readonly FileSuffix[]
   /** Position in the segment where the bytes of a `.torn` file were; else 0. */
   readonly tornPosition: number
 }
 
-const NUMBERED = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
+const OFFSET_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 const SUFFIX = /\.(corrupt|deleted|swap|cleaned|tmp|part)$/
-const TORN = /\.(\d{1,16})\.torn$/
+const TORN_SUFFIX_PATTERN = /\.(\d{1,16})\.torn$/
 const KAFKA_METADATA_SNAPSHOT = /^\d{20}-\d{10}\.checkpoint$/
 const MANIFEST = /^(\d{20})\.swap$/
 
-const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
+const KIND_BY_FILE_NAME: ReadonlyMap<string, StoredFileKind> = new Map([
   [EPOCH_CHECKPOINT, 'epochs'],
   [LOG_START_FILE, 'log-start'],
   [LOG_START_COPY, 'other'],
@@ -53,7 +58,6 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [LOG_START_CHECKPOINT, 'offset-checkpoint'],
   [HIGH_WATERMARK_CHECKPOINT, 'offset-checkpoint'],
   [CLEANER_CHECKPOINT, 'offset-checkpoint'],
-  ['replication-offset-checkpoint', 'offset-checkpoint'],
   ['.kafka_cleanshutdown', 'clean-marker'],
   [COMPACTION_GAPS_FILE, 'other'],
   [COMPACTED_EPOCHS_FILE, 'other'],
@@ -70,32 +74,32 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['.journal-1', 'other'],
   ['.health', 'other'],
   [SOLE_REPLICAS_FILE, 'other'],
-  // The ids of a broker's log directories: broker/src/log-dirs/mount-check.ts.
+  // The ids of a broker's log directories: broker/src/replica/log-dirs/mount-check.ts.
   ['.log-dirs', 'other'],
-  // The time that retention trusted last: broker/src/partition/trusted-time-file.ts.
+  // The last wall-clock time that retention accepted as valid: broker/src/replica/retention-clock.ts.
   ['retention-clock-checkpoint', 'other']
 ])
 
-/** What a file of a log directory is by its name, StreamBus' or Apache Kafka's; null when it is none of them. */
+/** Classifies a StreamBus or Apache Kafka file by its name. Returns null for an unknown name. */
 export function classifyFileName(name: string): StoredFileName | null {
   const suffixes: FileSuffix[] = []
   let tornPosition = 0
-  let rest = name
+  let baseName = name
   for (;;) {
-    const torn = TORN.exec(rest)
-    const suffix = MANIFEST.test(rest) ? null : SUFFIX.exec(rest)
-    if (torn !== null) tornPosition = Number(torn[1])
-    const found = torn ?? suffix
-    if (found === null) break
-    suffixes.push(torn === null ? (found[1] as FileSuffix) : 'torn')
-    rest = rest.slice(0, found.index)
+    const tornMatch = TORN_SUFFIX_PATTERN.exec(baseName)
+    const suffix = MANIFEST.test(baseName) ? null : SUFFIX.exec(baseName)
+    if (tornMatch !== null) tornPosition = Number(tornMatch[1])
+    const match = tornMatch ?? suffix
+    if (match === null) break
+    suffixes.push(tornMatch === null ? (match[1] as FileSuffix) : 'torn')
+    baseName = baseName.slice(0, match.index)
   }
-  const numbered = NUMBERED.exec(rest) ?? MANIFEST.exec(rest)
-  if (numbered !== null) {
-    const baseOffset = Number(numbered[1])
-    const kind = (numbered[2] ?? 'manifest') as StoredFileKind
+  const offsetMatch = OFFSET_FILE_PATTERN.exec(baseName) ?? MANIFEST.exec(baseName)
+  if (offsetMatch !== null) {
+    const baseOffset = Number(offsetMatch[1])
+    const kind = (offsetMatch[2] ?? 'manifest') as StoredFileKind
     return Number.isSafeInteger(baseOffset) ? { kind, baseOffset, suffixes, tornPosition } : null
   }
-  const kind = KAFKA_METADATA_SNAPSHOT.test(rest) ? 'other' : NAMED.get(rest)
+  const kind = KAFKA_METADATA_SNAPSHOT.test(baseName) ? 'other' : KIND_BY_FILE_NAME.get(baseName)
   return kind === undefined ? null : { kind, baseOffset: 0, suffixes, tornPosition }
 }

@@ -4,8 +4,8 @@ import type { DiskFile } from '@streambus/base'
 const WINDOW_BYTES = 1024 * 1024
 
 /**
- * Reads a file from front to back, a mebibyte at a time, and shows parts of it without copying them. Grows for a part
- * that is larger, up to the limit.
+ * Reads a file sequentially, 1 MiB at a time, and returns views without copying. The buffer grows for a larger view, up
+ * to `bytesMax`.
  */
 export class FileWindow {
   readonly fileBytes: number
@@ -27,23 +27,23 @@ export class FileWindow {
    * the limit. Throws DiskError.
    */
   view(position: number, bytes: number): Buffer | null {
-    const wanted = Math.min(bytes, this.fileBytes - position)
-    if (wanted <= 0) return this.#window.subarray(0, 0)
-    const inWindow = position - this.#start
-    if (inWindow < 0 || inWindow + wanted > this.#bytes) {
-      if (wanted > Math.max(WINDOW_BYTES, this.#bytesMax)) return null
-      if (wanted > this.#window.length) this.#window = Buffer.allocUnsafe(wanted)
+    const length = Math.min(bytes, this.fileBytes - position)
+    if (length <= 0) return this.#window.subarray(0, 0)
+    const positionInWindow = position - this.#start
+    if (positionInWindow < 0 || positionInWindow + length > this.#bytes) {
+      if (length > Math.max(WINDOW_BYTES, this.#bytesMax)) return null
+      if (length > this.#window.length) this.#window = Buffer.allocUnsafe(length)
       this.#start = position
       this.#bytes = this.#file.read(this.#window, position)
     }
-    const at = position - this.#start
-    return this.#window.subarray(at, Math.min(at + wanted, this.#bytes))
+    const start = position - this.#start
+    return this.#window.subarray(start, Math.min(start + length, this.#bytes))
   }
 
-  /** Whether all bytes from `position` on are zero: what preallocation and power cuts leave. Throws DiskError. */
+  /** Whether all bytes from `position` on are zero, as after preallocation or a power loss. Throws DiskError. */
   isZeroFrom(position: number): boolean {
-    for (let at = position; at < this.fileBytes; at += WINDOW_BYTES) {
-      const bytes = this.view(at, WINDOW_BYTES)
+    for (let start = position; start < this.fileBytes; start += WINDOW_BYTES) {
+      const bytes = this.view(start, WINDOW_BYTES)
       if (bytes === null) return false
       for (const byte of bytes) if (byte !== 0) return false
     }

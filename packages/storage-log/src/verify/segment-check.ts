@@ -8,7 +8,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import { BatchCheck, frameProblem } from './batch-check.ts'
 import type { EpochsCheck } from './epoch-check.ts'
 import { FileWindow } from './file-window.ts'
-import { type FindingCode, type Say, sayAbout } from './finding.ts'
+import { type AddFinding, type FindingCode, reporterFor, type Severity } from './finding.ts'
 import { type IndexesJob, SegmentIndexesCheck } from './segment-indexes-check.ts'
 import type { SnapshotsCheck } from './snapshot-check.ts'
 import { readTransactionSeal } from './transaction-check.ts'
@@ -19,22 +19,24 @@ const CRC_CHUNK_BYTES = 1024 * 1024
 const PROGRESS_BYTES = 4 * 1024 * 1024
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
-/** What is carried from one segment of a log to the next. */
-export interface LogWalk {
+/** The verification state that is carried from one segment to the next. */
+export interface LogScanState {
   /** One past the last offset; −1 before the first segment. */
   endOffset: number
   leaderEpoch: number
-  /** What the seal of the last segment says of its end, and the size of its file; null without a valid one. */
+  /**
+   * The previous segment's end offset and size in its index footer, and its actual size. Null without a valid footer.
+   */
   sealed: { readonly endOffset: number; readonly logBytes: number; readonly fileBytes: number } | null
-  /** Bytes before this were damaged, so that a gap in the offsets is no news. */
-  isAfterDamage: boolean
+  /** Whether the preceding bytes were corrupt, so that an offset gap needs no finding of its own. */
+  isAfterCorruption: boolean
   batches: number
   records: number
   bytes: number
 }
 
 export interface SegmentJob extends IndexesJob {
-  /** Below it gaps may come from compaction; infinite when nobody knows. */
+  /** The offset below which gaps may come from compaction; Infinity if unknown. */
   readonly cleanedBelow: number
   /** A Kafka follower copies its leader's compaction gaps without recording them, also into its active segment. */
   readonly isKafka: boolean
@@ -43,60 +45,49 @@ export interface SegmentJob extends IndexesJob {
 }
 
 /** Checks one segment and its indexes, in one pass over the file. Throws DiskError. */
-export async function checkSegment(job: SegmentJob, walk: LogWalk): Promise<void> {
+export async function checkSegment(job: SegmentJob, scan: LogScanState): Promise<void> {
   const path = `${job.directory}/${logFileName(job.baseOffset, 'log')}`
   const file = job.disk.open(path, { readOnly: true })
   const indexes = new SegmentIndexesCheck(job)
   try {
-    await new SegmentCheck(job, { walk, file, path, indexes }).run()
+    await new SegmentCheck(job, scan, file, indexes).run()
   } finally {
     indexes.close()
     file.close()
   }
 }
 
-interface SegmentParts {
-  readonly walk: LogWalk
-  readonly file: DiskFile
-  readonly path: string
-  readonly indexes: SegmentIndexesCheck
-}
-
 class SegmentCheck {
   readonly #job: SegmentJob
-  readonly #walk: LogWalk
+  readonly #scan: LogScanState
   readonly #file: DiskFile
-  readonly #path: string
   readonly #indexes: SegmentIndexesCheck
   readonly #window: FileWindow
   readonly #batchCheck: BatchCheck
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   readonly #batch = new StoredBatch()
   readonly #fileBytes: number
-  /** The end of the log after a stop that was not clean: judged as the recovery will judge it. */
+  /** Whether this is the last segment after an unclean shutdown, to which the rules of log recovery apply. */
   readonly #isTail: boolean
-  /** From this offset on nothing was promised to be durable. */
+  /** The first offset that is not known to be durable. */
   readonly #unsyncedFrom: number
-  #batches = 0
-  #records = 0
+  #batchCount = 0
+  #recordCount = 0
   #maxTimestamp = -1
-  /** Where the next whole batch was found; infinite: there is none. */
-  #wholeAt = -1
-  /** What the segment's own last batch says; epochs start anew with each segment in the recovery's scan. */
+  /** The cached position of the next valid batch, or Infinity if there is none. */
+  #nextValidAt = -1
+  /** Whether the scan has reached a torn or zero-filled tail. */
   #isEnded = false
 
-  constructor(job: SegmentJob, { walk, file, path, indexes }: SegmentParts) {
+  constructor(job: SegmentJob, scan: LogScanState, file: DiskFile, indexes: SegmentIndexesCheck) {
     this.#job = job
-    this.#walk = walk
+    this.#scan = scan
     this.#file = file
-    this.#path = path
     this.#indexes = indexes
-    this.#say = sayAbout(job.report, path)
+    this.#addFinding = reporterFor(job.report, file.path)
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
-    this.#batchCheck = new BatchCheck({
-      decompressedBytesMax: job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX
-    })
+    this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
     this.#isTail = job.nextBaseOffset < 0 && !job.isClean
     this.#unsyncedFrom = Math.max(job.recoveryPoint, job.baseOffset)
   }
@@ -116,103 +107,103 @@ class SegmentCheck {
     this.#end()
   }
 
-  /** Against the segment before: no offset twice, none left out. */
+  /** Checks that the segment begins where the previous one ends, without overlap or gap. */
   #begin(): void {
     const { baseOffset } = this.#job
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     if (endOffset > baseOffset) {
-      this.#say(
-        'damage',
-        'offset-order',
-        -1,
-        `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
-      )
+      const message = `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
+      this.#addFinding('damage', 'offset-order', -1, message)
     } else if (endOffset >= 0 && endOffset < baseOffset) {
-      this.#gap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
+      this.#reportGap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
     }
-    this.#walk.endOffset = baseOffset
-    this.#walk.isAfterDamage = false
+    this.#scan.endOffset = baseOffset
+    this.#scan.isAfterCorruption = false
   }
 
-  /** Looks at the batch at `position`; returns where to go on. */
+  /** Checks the batch at `position`, and returns the next position to check. */
   #step(position: number): number {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
-    const left = this.#fileBytes - position
+    const remainingBytes = this.#fileBytes - position
     if (header.length < HEADER_BYTES) {
-      return this.#bad(position, position, `${left} bytes are too few for a batch header`)
+      return this.#reportInvalidBatch(position, position, `${remainingBytes} bytes are too few for a batch header`)
     }
     this.#batch.read(header, 0)
-    const problem = frameProblem(this.#batch, left)
-    if (problem !== null) return this.#bad(position, position + problem.at, problem.message)
-    const refusal = this.#refusal()
-    if (refusal !== null && this.#endsTail(position, refusal)) return this.#fileBytes
+    const problem = frameProblem(this.#batch, remainingBytes)
+    if (problem !== null) return this.#reportInvalidBatch(position, position + problem.at, problem.message)
+    const rejection = this.#rejectionReason()
+    if (rejection !== null && this.#reportIfTornTail(position, rejection)) return this.#fileBytes
     const end = position + this.#batch.sizeBytes
     const bytes = this.#window.view(position, this.#batch.sizeBytes)
     const crc = bytes === null ? this.#crcInParts(position, end) : crc32c(bytes.subarray(CRC_START))
-    if (crc !== this.#batch.crc) return this.#badCrc(position, crc)
-    this.#order(position)
-    this.#count(position, bytes)
+    if (crc !== this.#batch.crc) return this.#reportBadCrc(position, crc)
+    this.#checkOrder(position)
+    this.#processBatch(position, bytes)
     return end
   }
 
-  /** Why the recovery would not take this batch; it is not asked about what it believes. */
-  #refusal(): string | null {
+  /** Why log recovery would reject this batch, or null. Batches below the recovery point are not considered. */
+  #rejectionReason(): string | null {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const isUnsynced = lastOffset >= this.#unsyncedFrom
-    if (!this.#isTail || this.#walk.isAfterDamage || !isUnsynced) return null
+    if (!this.#isTail || this.#scan.isAfterCorruption || !isUnsynced) return null
     const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
     if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
-    const isEpochOlder = this.#batches > 0 && leaderEpoch < this.#walk.leaderEpoch
-    return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}` : null
+    const isEpochOlder = this.#batchCount > 0 && leaderEpoch < this.#scan.leaderEpoch
+    return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}` : null
   }
 
-  #order(position: number): void {
+  #checkOrder(position: number): void {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
-    const { endOffset } = this.#walk
-    const isFirst = this.#batches === 0
+    const { endOffset } = this.#scan
+    const isFirst = this.#batchCount === 0
     if (baseOffset < endOffset) {
-      const before = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
-      this.#say('damage', 'offset-order', position, `base offset ${baseOffset} is below ${before}`)
-      this.#job.replay.loseTrack()
+      const lowerBoundText = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
+      this.#addFinding('damage', 'offset-order', position, `base offset ${baseOffset} is below ${lowerBoundText}`)
+      this.#job.replay.markInexact()
     } else if (baseOffset > endOffset && this.#overlapsNext(position)) {
       const message = `base offset ${baseOffset}, expected ${endOffset}: the batch overlaps the next one`
-      this.#say('damage', 'offset-order', position, message)
-      this.#job.replay.loseTrack()
+      this.#addFinding('damage', 'offset-order', position, message)
+      this.#job.replay.markInexact()
     } else if (baseOffset > endOffset) {
       const gap = { from: endOffset, to: baseOffset, position }
-      this.#gap(gap, this.#gapSeverity(endOffset))
+      this.#reportGap(gap, this.#gapSeverity(endOffset))
     }
     if (lastOffset - this.#job.baseOffset > RELATIVE_OFFSET_MAX) {
-      this.#say('damage', 'offset-order', position, `offset ${lastOffset} is too far from the file's name for an index`)
+      const message = `offset ${lastOffset} is too far from the file's name for an index`
+      this.#addFinding('damage', 'offset-order', position, message)
     }
-    if (leaderEpoch < this.#walk.leaderEpoch) {
-      this.#say('damage', 'epoch-order', position + 12, `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}`)
+    if (leaderEpoch < this.#scan.leaderEpoch) {
+      const message = `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}`
+      this.#addFinding('damage', 'epoch-order', position + 12, message)
     }
-    this.#walk.isAfterDamage = false
+    this.#scan.isAfterCorruption = false
   }
 
-  /** Reads the file directly, because the window must keep the current batch. */
+  /** Whether the batch overlaps the next batch. Bypasses the file window, which must keep the current batch. */
   #overlapsNext(position: number): boolean {
     const { lastOffset, sizeBytes } = this.#batch
     const header = Buffer.allocUnsafe(HEADER_BYTES)
     if (this.#file.read(header, position + sizeBytes) < HEADER_BYTES) return false
-    const next = new StoredBatch()
-    next.read(header, 0)
-    return next.isPlausible && lastOffset >= next.baseOffset
+    const nextBatch = new StoredBatch()
+    nextBatch.read(header, 0)
+    return nextBatch.isPlausible && lastOffset >= nextBatch.baseOffset
   }
 
-  #gap(gap: { from: number; to: number; position: number }, severity: 'damage' | 'warning' | 'info'): void {
+  #reportGap(gap: { from: number; to: number; position: number }, severity: Severity): void {
     const { from, to, position } = gap
-    if (!this.#walk.isAfterDamage) {
-      this.#say(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
+    if (!this.#scan.isAfterCorruption) {
+      this.#addFinding(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
     }
-    this.#job.replay.loseTrack()
+    this.#job.replay.markInexact()
   }
 
-  /** The seal of the segment before tells what compaction left from a file that is shorter than it was, or gone. */
-  #boundarySeverity(from: number): 'damage' | 'warning' | 'info' {
-    const { sealed } = this.#walk
+  /**
+   * Rates a gap between segments. The previous index footer distinguishes compaction from a shortened or missing file.
+   */
+  #boundarySeverity(from: number): Severity {
+    const { sealed } = this.#scan
     const { baseOffset, cleanedBelow } = this.#job
     if (this.#job.options.noGaps === true) return 'damage'
     if (sealed?.endOffset === baseOffset) return sealed.logBytes === sealed.fileBytes ? 'info' : 'damage'
@@ -222,144 +213,150 @@ class SegmentCheck {
     return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasHoles ? 'warning' : 'damage'
   }
 
-  #gapSeverity(from: number): 'damage' | 'warning' | 'info' {
+  #gapSeverity(from: number): Severity {
     if (this.#job.options.noGaps === true) return 'damage'
     return from < this.#job.cleanedBelow ? 'info' : 'warning'
   }
 
-  #count(position: number, bytes: Buffer | null): void {
+  #processBatch(position: number, bytes: Buffer | null): void {
     const { replay, epochs, snapshots } = this.#job
     const batch = this.#batch
     snapshots?.reach(batch.baseOffset, replay)
     epochs?.batch(batch)
     this.#indexes.batch(batch, position)
     if (bytes === null) {
-      replay.loseTrack()
+      replay.markInexact()
       const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not checked`
-      this.#say('info', 'unchecked-records', position, message)
-    } else this.#look(position, bytes)
-    this.#batches++
+      this.#addFinding('info', 'unchecked-records', position, message)
+    } else this.#checkRecords(position, bytes)
+    this.#batchCount++
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
-    this.#walk.endOffset = batch.lastOffset + 1
-    this.#walk.leaderEpoch = batch.leaderEpoch
+    this.#scan.endOffset = batch.lastOffset + 1
+    this.#scan.leaderEpoch = batch.leaderEpoch
   }
 
-  #look(position: number, bytes: Buffer): void {
+  #checkRecords(position: number, bytes: Buffer): void {
     const { replay, options } = this.#job
     const batch = this.#batch
-    const records = this.#batchCheck.run(bytes, batch, position, (severity, code, at, text) => {
-      if (severity === 'damage') this.#sayUnreadable(code, at, text, position + batch.sizeBytes)
-      else this.#say(severity, code, at, text)
+    const records = this.#batchCheck.run(bytes, batch, position, (severity, code, errorPosition, text) => {
+      if (severity === 'damage') this.#reportUnreadable(code, errorPosition, text, position + batch.sizeBytes)
+      else this.#addFinding(severity, code, errorPosition, text)
     })
-    this.#records += records
-    const isThinned = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
-    if (isThinned && options.noGaps === true) {
+    this.#recordCount += records
+    const isCompacted = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
+    if (isCompacted && options.noGaps === true) {
       const message = `batch at offset ${batch.baseOffset}: ${records} records in ${batch.lastOffsetDelta + 1} offsets`
-      this.#say('damage', 'offset-gap', position, message)
+      this.#addFinding('damage', 'offset-gap', position, message)
     }
-    if (isThinned || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.loseTrack()
+    if (isCompacted || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.markInexact()
     const aborted: AbortedTransaction | null = replay.apply(batch, bytes)
     if (aborted !== null) this.#indexes.aborted(aborted, replay.isExact && !replay.hasHoles)
   }
 
-  /** The bytes at `position` are no batch. Returns where the next one begins. */
-  #bad(position: number, at: number, message: string): number {
+  /** Reports that the bytes at `position` are not a batch. Returns the position of the next valid batch. */
+  #reportInvalidBatch(position: number, errorPosition: number, message: string): number {
     if (this.#isZeroTail(position)) return this.#fileBytes
-    if (this.#endsTail(position, message)) return this.#fileBytes
-    const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
-    const end = next < 0 ? this.#fileBytes : next
-    const rest = next < 0 ? 'no whole batch follows' : `the next whole batch begins at byte ${next}`
-    this.#sayUnreadable('bad-batch', at, `${message}; ${rest}`, end)
-    this.#passDamage(end)
+    if (this.#reportIfTornTail(position, message)) return this.#fileBytes
+    const nextPosition = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
+    const end = nextPosition < 0 ? this.#fileBytes : nextPosition
+    const continuationText =
+      nextPosition < 0 ? 'no whole batch follows' : `the next whole batch begins at byte ${nextPosition}`
+    this.#reportUnreadable('bad-batch', errorPosition, `${message}; ${continuationText}`, end)
+    this.#skipCorruption(end)
     return end
   }
 
-  #badCrc(position: number, crc: number): number {
+  #reportBadCrc(position: number, crc: number): number {
     const message = `CRC is ${this.#batch.crc}, but the computed CRC is ${crc}`
     const isUnsynced = this.#batch.lastOffset >= this.#unsyncedFrom
-    if (isUnsynced && this.#endsTail(position, message)) return this.#fileBytes
+    if (isUnsynced && this.#reportIfTornTail(position, message)) return this.#fileBytes
     let end = position + this.#batch.sizeBytes
-    // The length may be what is wrong: it is believed when it leads to a batch.
+    // The length field may be the corrupt part, so trust it only if another batch follows at `end`.
     if (end < this.#fileBytes && !this.#isBatchAt(end)) {
-      const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
-      end = next < 0 ? this.#fileBytes : next
+      const nextPosition = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
+      end = nextPosition < 0 ? this.#fileBytes : nextPosition
     }
-    this.#sayUnreadable('bad-crc', position, `batch at offset ${this.#batch.baseOffset}: ${message}`, end)
-    this.#passDamage(end)
+    this.#reportUnreadable('bad-crc', position, `batch at offset ${this.#batch.baseOffset}: ${message}`, end)
+    this.#skipCorruption(end)
     return end
   }
 
-  /** Damage up to byte `end` that consumers cannot pass by themselves. */
-  // oxlint-disable-next-line max-params -- a finding has so many parts
-  #sayUnreadable(code: FindingCode, position: number, message: string, end: number): void {
-    const nextOffset = this.#readableFrom(end)
-    this.#job.report.finding({ severity: 'damage', code, path: this.#path, position, message, nextOffset })
+  /** Reports corruption up to byte `end` that blocks consumers, with the next readable offset. */
+  // oxlint-disable-next-line max-params -- each parameter is a field of the finding
+  #reportUnreadable(code: FindingCode, position: number, message: string, end: number): void {
+    const nextOffset = this.#nextReadableOffset(end)
+    this.#job.report.finding({ severity: 'damage', code, path: this.#file.path, position, message, nextOffset })
   }
 
-  #readableFrom(position: number): number | null {
-    if (position > this.#wholeAt) {
-      const found = findValidBatch(this.#file, { from: position, until: this.#fileBytes }, 0)
-      this.#wholeAt = found < 0 ? Number.POSITIVE_INFINITY : found
+  #nextReadableOffset(position: number): number | null {
+    if (position > this.#nextValidAt) {
+      const validPosition = findValidBatch(this.#file, { from: position, until: this.#fileBytes }, 0)
+      this.#nextValidAt = validPosition < 0 ? Number.POSITIVE_INFINITY : validPosition
     }
     const { nextBaseOffset } = this.#job
-    if (this.#wholeAt === Number.POSITIVE_INFINITY) return nextBaseOffset < 0 ? null : nextBaseOffset
-    const next = new StoredBatch()
-    next.read(this.#window.view(this.#wholeAt, HEADER_BYTES) as Buffer, 0)
-    return next.baseOffset
+    if (this.#nextValidAt === Number.POSITIVE_INFINITY) return nextBaseOffset < 0 ? null : nextBaseOffset
+    const nextBatch = new StoredBatch()
+    nextBatch.read(this.#window.view(this.#nextValidAt, HEADER_BYTES) as Buffer, 0)
+    return nextBatch.baseOffset
   }
 
   #isBatchAt(position: number): boolean {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
-    const next = new StoredBatch()
+    const nextBatch = new StoredBatch()
     if (header.length < HEADER_BYTES) return false
-    next.read(header, 0)
-    return frameProblem(next, this.#fileBytes - position) === null
+    nextBatch.read(header, 0)
+    return frameProblem(nextBatch, this.#fileBytes - position) === null
   }
 
-  #passDamage(end: number): void {
-    this.#walk.isAfterDamage = true
-    this.#job.replay.loseTrack()
+  #skipCorruption(end: number): void {
+    this.#scan.isAfterCorruption = true
+    this.#job.replay.markInexact()
     const header = this.#window.view(end, HEADER_BYTES) as Buffer
     if (header.length < HEADER_BYTES) return this.#indexes.skipTo(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
-    const next = new StoredBatch()
-    next.read(header, 0)
-    this.#indexes.skipTo(end, next.baseOffset)
+    const nextBatch = new StoredBatch()
+    nextBatch.read(header, 0)
+    this.#indexes.skipTo(end, nextBatch.baseOffset)
   }
 
   #isZeroTail(position: number): boolean {
     if (!this.#window.isZeroFrom(position)) return false
     const { nextBaseOffset, isClean } = this.#job
-    const { endOffset } = this.#walk
-    const zeros = `${this.#fileBytes - position} zero bytes at the end`
-    const isWhole =
+    const { endOffset } = this.#scan
+    const zerosText = `${this.#fileBytes - position} zero bytes at the end`
+    const isComplete =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
-    if (isWhole && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
-      // A log that is synced often takes room in advance, and gives it back at a clean stop.
+    if (isComplete && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
+      // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
       const severity = this.#isTail ? 'info' : 'warning'
-      this.#say(severity, 'zero-tail', position, `${zeros}; no records are missing`)
+      this.#addFinding(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
     } else {
-      this.#sayUnreadable('zero-tail', position, `${zeros}, where records should be`, this.#fileBytes)
-      this.#walk.isAfterDamage = true
+      this.#reportUnreadable('zero-tail', position, `${zerosText}, where records should be`, this.#fileBytes)
+      this.#scan.isAfterCorruption = true
     }
     this.#isEnded = true
     return true
   }
 
-  /** Whether the log simply ends here, as a power cut ends it; says so. */
-  #endsTail(position: number, message: string): boolean {
-    if (!this.#isTail || this.#walk.isAfterDamage) return false
-    const { endOffset } = this.#walk
+  /** Returns whether the bytes from `position` on are a torn tail, and reports it if so. */
+  #reportIfTornTail(position: number, message: string): boolean {
+    if (!this.#isTail || this.#scan.isAfterCorruption) return false
+    const { endOffset } = this.#scan
     const tail = { position, fileBytes: this.#fileBytes, endOffset, recoveryPoint: this.#unsyncedFrom }
     const kind = classifyBadTail(this.#file, tail)
     if (kind === 'corrupt' || kind === 'foreign') return false
     const bytes = `${this.#fileBytes - position} bytes from offset ${endOffset} on (${message})`
     const isLive = this.#job.options.isLive === true
     if (kind === 'lost-sectors') {
-      const why = 'whole batches follow bytes that never reached the disk'
-      this.#say('warning', 'lost-sectors', position, `${bytes}: ${why}; the next start truncates them and keeps a copy`)
-    } else if (isLive) this.#say('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
+      const reason = 'whole batches follow bytes that never reached the disk'
+      this.#addFinding(
+        'warning',
+        'lost-sectors',
+        position,
+        `${bytes}: ${reason}; the next start truncates them and keeps a copy`
+      )
+    } else if (isLive) this.#addFinding('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
     else
-      this.#say(
+      this.#addFinding(
         'warning',
         'torn-tail',
         position,
@@ -371,36 +368,36 @@ class SegmentCheck {
 
   #crcInParts(position: number, end: number): number {
     let crc = 0
-    for (let at = position + CRC_START; at < end; at += CRC_CHUNK_BYTES) {
-      crc = crc32c(this.#window.view(at, Math.min(CRC_CHUNK_BYTES, end - at)) as Buffer, crc)
+    for (let chunkStart = position + CRC_START; chunkStart < end; chunkStart += CRC_CHUNK_BYTES) {
+      crc = crc32c(this.#window.view(chunkStart, Math.min(CRC_CHUNK_BYTES, end - chunkStart)) as Buffer, crc)
     }
     return crc
   }
 
   #end(): void {
     const { replay, report } = this.#job
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const isExact = replay.isExact && !replay.hasHoles
-    this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batches > 0 })
-    this.#walk.sealed = this.#readSealed()
-    this.#walk.batches += this.#batches
-    this.#walk.records += this.#records
-    this.#walk.bytes += this.#fileBytes
-    const counts = { batches: this.#batches, records: this.#records }
-    report.file({ path: this.#path, kind: 'log', bytes: this.#fileBytes, counts })
+    this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batchCount > 0 })
+    this.#scan.sealed = this.#readFooter()
+    this.#scan.batches += this.#batchCount
+    this.#scan.records += this.#recordCount
+    this.#scan.bytes += this.#fileBytes
+    const counts = { batches: this.#batchCount, records: this.#recordCount }
+    report.file({ path: this.#file.path, kind: 'log', bytes: this.#fileBytes, counts })
   }
 
-  #readSealed(): LogWalk['sealed'] {
+  #readFooter(): LogScanState['sealed'] {
     const { disk, directory, baseOffset } = this.#job
     const path = `${directory}/${logFileName(baseOffset, 'txnindex')}`
     if (!disk.exists(path)) return null
-    const seal = readTransactionSeal(disk, path)
-    if (seal === null || seal.crc !== seal.computedCrc) return null
-    return { endOffset: seal.endOffset, logBytes: seal.logBytes, fileBytes: this.#fileBytes }
+    const footer = readTransactionSeal(disk, path)
+    if (footer === null || footer.crc !== footer.computedCrc) return null
+    return { endOffset: footer.endOffset, logBytes: footer.logBytes, fileBytes: this.#fileBytes }
   }
 }
 
-/** A file that is gone was taken by retention or compaction while we looked. */
-export function isGone(error: unknown): boolean {
+/** Whether a file is missing, as when retention or compaction deletes it during verification. */
+export function isFileMissing(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'ENOENT'
 }

@@ -1,104 +1,103 @@
 // Checks all indexes of a segment, and decides which problems are corruption and which are only warnings.
-import type { Disk } from '@streambus/base'
 import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { EntryReader } from './entry-reader.ts'
-import { type CheckedFile, type Say, type VerifyOptions, type VerifyReport } from './finding.ts'
-import { OFFSET_ENTRY_BYTES, OffsetIndexCheck, TIME_ENTRY_BYTES, TimeIndexCheck } from './index-check.ts'
-import type { ProducerReplay } from './producer-check.ts'
+import { type AddFinding, type CheckedFile, reporterFor, type VerifyOptions, type VerifyTarget } from './finding.ts'
+import {
+  type IndexCheck,
+  OFFSET_ENTRY_BYTES,
+  OffsetIndexCheck,
+  TIME_ENTRY_BYTES,
+  TimeIndexCheck
+} from './index-check.ts'
+import type { ProducerReplay } from './snapshot-check.ts'
 import { TransactionIndexCheck } from './transaction-check.ts'
 
-export interface IndexesJob {
-  readonly disk: Disk
-  readonly directory: string
+export interface IndexesJob extends VerifyTarget {
   readonly baseOffset: number
-  /** −1 for the last segment. */
+  /** The next segment's base offset, or −1 for the last segment. */
   readonly nextBaseOffset: number
-  /** All records below were durable; −1 when no checkpoint says so. */
+  /** The checkpointed recovery point, or −1 if there is none. */
   readonly recoveryPoint: number
-  /** The log directory was closed clean: nothing of it may be on its way. */
+  /** Whether the log directory was shut down cleanly, so that no write can be incomplete. */
   readonly isClean: boolean
-  readonly report: VerifyReport
   readonly options: VerifyOptions
   readonly replay: ProducerReplay
 }
 
 /**
- * The indexes of one segment while its batches pass by. They are caches: one that is missing is no damage, and what is
- * wrong with those of a segment that was written to shortly before a stop that was not clean is only a warning.
+ * Compares a segment's indexes with its batches. Indexes are caches, so a missing one is not corruption. A wrong one is
+ * only a warning if the segment was written shortly before an unclean shutdown.
  */
 export class SegmentIndexesCheck {
   readonly #job: IndexesJob
-  readonly #isSettled: boolean
-  readonly #offsets: { readonly reader: EntryReader; readonly check: OffsetIndexCheck } | null
-  readonly #times: { readonly reader: EntryReader; readonly check: TimeIndexCheck } | null
-  readonly #transactions: TransactionIndexCheck | null
+  readonly #isFlushed: boolean
+  readonly #offsetIndexCheck: IndexCheck | null
+  readonly #timeIndexCheck: IndexCheck | null
+  readonly #txnIndexCheck: TransactionIndexCheck | null
 
   /** Throws DiskError. */
   constructor(job: IndexesJob) {
     const { baseOffset, nextBaseOffset, recoveryPoint, isClean } = job
     this.#job = job
-    this.#isSettled = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
-    this.#offsets = this.#open('index', (path, say) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, say)
-      return { reader, check: new OffsetIndexCheck(reader, baseOffset, say) }
+    this.#isFlushed = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
+    this.#offsetIndexCheck = this.#open('index', (path, addFinding) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addFinding)
+      return new OffsetIndexCheck(reader, baseOffset)
     })
-    this.#times = this.#open('timeindex', (path, say) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, say)
-      return { reader, check: new TimeIndexCheck(reader, baseOffset, say) }
+    this.#timeIndexCheck = this.#open('timeindex', (path, addFinding) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addFinding)
+      return new TimeIndexCheck(reader, baseOffset)
     })
     const { knownFrom } = job.replay
-    this.#transactions = this.#open(
+    this.#txnIndexCheck = this.#open(
       'txnindex',
-      (path, say) => new TransactionIndexCheck({ disk: job.disk, path, say, knownFrom, isSettled: this.#isSettled })
+      (path, addFinding) =>
+        new TransactionIndexCheck({ disk: job.disk, path, addFinding, knownFrom, isFlushed: this.#isFlushed })
     )
   }
 
   batch(batch: StoredBatch, position: number): void {
-    this.#offsets?.check.batch(batch, position)
-    this.#times?.check.batch(batch)
+    this.#offsetIndexCheck?.batch(batch, position)
+    this.#timeIndexCheck?.batch(batch, position)
   }
 
-  aborted(found: AbortedTransaction, isExact: boolean): void {
-    this.#transactions?.aborted(found, isExact)
-    if (this.#transactions === null && isExact && this.#isSettled) {
-      const message = `missing; a transaction was aborted at offset ${found.lastOffset}, which Apache Kafka would miss`
-      this.#job.report.finding({
-        severity: 'warning',
-        code: 'missing-index',
-        path: this.#path('txnindex'),
-        position: -1,
-        message
-      })
+  aborted(transaction: AbortedTransaction, isExact: boolean): void {
+    this.#txnIndexCheck?.aborted(transaction, isExact)
+    if (this.#txnIndexCheck === null && isExact && this.#isFlushed) {
+      const message = `missing; a transaction was aborted at offset ${transaction.lastOffset}, which Apache Kafka would miss`
+      reporterFor(this.#job.report, this.#path('txnindex'))('warning', 'missing-index', -1, message)
     }
   }
 
   skipTo(position: number, offset: number): void {
-    this.#offsets?.check.skipTo(position)
-    this.#times?.check.skipTo(position, offset)
+    this.#offsetIndexCheck?.skipTo(position, offset)
+    this.#timeIndexCheck?.skipTo(position, offset)
   }
 
   end(segment: { endOffset: number; maxTimestampMs: number; isExact: boolean; hasBatches: boolean }): void {
     const { nextBaseOffset } = this.#job
-    this.#offsets?.check.end()
-    this.#times?.check.end()
-    this.#transactions?.end({ ...segment, nextBaseOffset })
-    if (this.#offsets !== null)
-      this.#report('index', this.#offsets.reader.fileBytes, { entries: this.#offsets.reader.count })
+    this.#offsetIndexCheck?.end()
+    this.#timeIndexCheck?.end()
+    this.#txnIndexCheck?.end({ ...segment, nextBaseOffset })
+    if (this.#offsetIndexCheck !== null)
+      this.#report('index', this.#offsetIndexCheck.reader.fileBytes, { entries: this.#offsetIndexCheck.reader.count })
     else if (segment.hasBatches) this.#reportMissing('index')
-    if (this.#times !== null)
-      this.#report('timeindex', this.#times.reader.fileBytes, { entries: this.#times.reader.count })
+    if (this.#timeIndexCheck !== null)
+      this.#report('timeindex', this.#timeIndexCheck.reader.fileBytes, { entries: this.#timeIndexCheck.reader.count })
     else if (segment.hasBatches) this.#reportMissing('timeindex')
-    if (this.#transactions !== null) {
-      this.#report('txnindex', this.#transactions.fileBytes, { abortedTransactions: this.#transactions.count })
+    if (this.#txnIndexCheck !== null) {
+      this.#report('txnindex', this.#txnIndexCheck.reader.fileBytes, {
+        abortedTransactions: this.#txnIndexCheck.reader.count
+      })
     }
   }
 
   close(): void {
-    this.#offsets?.reader.close()
-    this.#times?.reader.close()
-    this.#transactions?.close()
+    this.#offsetIndexCheck?.reader.close()
+    this.#timeIndexCheck?.reader.close()
+    this.#txnIndexCheck?.reader.close()
   }
 
   #report(kind: LogFileKind, bytes: number, counts: CheckedFile['counts']): void {
@@ -114,14 +113,14 @@ export class SegmentIndexesCheck {
     return `${this.#job.directory}/${logFileName(this.#job.baseOffset, kind)}`
   }
 
-  #open<T>(kind: LogFileKind, open: (path: string, say: Say) => T): T | null {
+  #open<T>(kind: LogFileKind, open: (path: string, addFinding: AddFinding) => T): T | null {
     const path = this.#path(kind)
     if (!this.#job.disk.exists(path)) return null
-    const say: Say = (severity, code, position, message) => {
-      const isSoft = severity === 'damage' && !this.#isSettled
-      const text = isSoft ? `${message}; it is rebuilt at the next start` : message
-      this.#job.report.finding({ severity: isSoft ? 'warning' : severity, code, path, position, message: text })
+    const addFinding: AddFinding = (severity, code, position, message) => {
+      const isDowngraded = severity === 'damage' && !this.#isFlushed
+      const text = isDowngraded ? `${message}; it is rebuilt at the next start` : message
+      this.#job.report.finding({ severity: isDowngraded ? 'warning' : severity, code, path, position, message: text })
     }
-    return open(path, say)
+    return open(path, addFinding)
   }
 }

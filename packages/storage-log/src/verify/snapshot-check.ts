@@ -1,100 +1,186 @@
 // Checks that producer snapshots are intact and agree with the batches of the log.
-import { crc32c, type Disk, DiskError } from '@streambus/base'
+import { crc32c, DiskError } from '@streambus/base'
 import { logFileName } from '../file-names.ts'
+import type { AbortedTransaction } from '../lookup/transaction-index.ts'
+import { markerIn } from '../producer/producer-replay.ts'
 import { decodeSnapshot } from '../producer/producer-snapshot.ts'
-import { ProducerState } from '../producer/producer-state.ts'
-import { type Say, sayAbout, type VerifyReport } from './finding.ts'
-import type { ProducerReplay } from './producer-check.ts'
+import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
+import type { StoredBatch } from '../segment/stored-batch.ts'
+import { type AddFinding, reporterFor, type VerifyTarget } from './finding.ts'
 import { readLimited } from './small-file.ts'
 
 const VERSION = 1
-const HEADER_BYTES = 10
+const SNAPSHOT_HEADER_BYTES = 10
 const CRC_START = 6
 const ENTRY_BYTES = 46
 
-/** What is wrong with a producer snapshot, and at which byte; null when it is whole. */
+/** Returns the problem of a producer snapshot and its byte position, or null if the snapshot is valid. */
 export function snapshotProblem(bytes: Buffer): { at: number; message: string } | null {
-  if (bytes.length < HEADER_BYTES)
+  if (bytes.length < SNAPSHOT_HEADER_BYTES)
     return { at: bytes.length, message: `${bytes.length} bytes are too few for a header` }
   const version = bytes.readInt16BE(0)
   if (version !== VERSION) return { at: 0, message: `version is ${version}, only ${VERSION} can be read` }
   const count = bytes.readInt32BE(CRC_START)
-  const expected = HEADER_BYTES + count * ENTRY_BYTES
-  if (bytes.length !== expected) {
+  const expectedBytes = SNAPSHOT_HEADER_BYTES + count * ENTRY_BYTES
+  if (bytes.length !== expectedBytes) {
     return {
-      at: Math.min(expected, bytes.length),
-      message: `${count} entries take ${expected} bytes, there are ${bytes.length}`
+      at: Math.min(expectedBytes, bytes.length),
+      message: `${count} entries take ${expectedBytes} bytes, there are ${bytes.length}`
     }
   }
   const crc = crc32c(bytes.subarray(CRC_START))
-  const stored = bytes.readUInt32BE(2)
-  return crc === stored ? null : { at: 2, message: `CRC is ${stored}, but the computed CRC is ${crc}` }
+  const storedCrc = bytes.readUInt32BE(2)
+  return crc === storedCrc ? null : { at: 2, message: `CRC is ${storedCrc}, but the computed CRC is ${crc}` }
 }
 
-/** The producer snapshots of one partition: each is whole, and says what a replay of the batches below it says. */
+/** Checks that each producer snapshot of a partition is valid and matches a replay of the batches before it. */
 export class SnapshotsCheck {
-  readonly #disk: Disk
-  readonly #directory: string
-  readonly #report: VerifyReport
-  /** Ascending. */
+  readonly #target: VerifyTarget
+  /** The offsets of the snapshots, ascending. */
   readonly #offsets: readonly number[]
-  #next = 0
+  #nextIndex = 0
 
-  constructor(options: { disk: Disk; directory: string; report: VerifyReport; offsets: readonly number[] }) {
-    this.#disk = options.disk
-    this.#directory = options.directory
-    this.#report = options.report
-    this.#offsets = options.offsets
+  constructor(target: VerifyTarget, offsets: readonly number[]) {
+    this.#target = target
+    this.#offsets = offsets
   }
 
-  /** All batches that end at or below `offset` were replayed; the next one begins there or above. */
+  /** Checks the snapshots up to `offset`. All batches below it must have been replayed. */
   reach(offset: number, replay: ProducerReplay | null): void {
-    for (; this.#next < this.#offsets.length; this.#next++) {
-      const at = this.#offsets[this.#next] as number
-      if (at > offset) return
-      this.#check(at, replay)
+    for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
+      const snapshotOffset = this.#offsets[this.#nextIndex] as number
+      if (snapshotOffset > offset) return
+      this.#check(snapshotOffset, replay)
     }
   }
 
-  /** The log ends at `endOffset`: what describes more than there is was taken of records that are gone. */
+  /** Reports the snapshots beyond the log end offset, which describe records that no longer exist. */
   end(endOffset: number, isClean: boolean): void {
-    for (; this.#next < this.#offsets.length; this.#next++) {
-      const at = this.#offsets[this.#next] as number
+    for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
+      const snapshotOffset = this.#offsets[this.#nextIndex] as number
       const severity = isClean ? 'damage' : 'warning'
-      const say = this.#check(at, null)
-      say(severity, 'bad-snapshot', -1, `it was taken at offset ${at}, the log ends at ${endOffset}`)
+      const addFinding = this.#check(snapshotOffset, null)
+      addFinding(severity, 'bad-snapshot', -1, `it was taken at offset ${snapshotOffset}, the log ends at ${endOffset}`)
     }
   }
 
-  #check(at: number, replay: ProducerReplay | null): Say {
-    const path = `${this.#directory}/${logFileName(at, 'snapshot')}`
-    const say = sayAbout(this.#report, path)
-    const bytes = this.#read(path, say)
-    if (bytes === null) return say
+  #check(snapshotOffset: number, replay: ProducerReplay | null): AddFinding {
+    const path = `${this.#target.directory}/${logFileName(snapshotOffset, 'snapshot')}`
+    const addFinding = reporterFor(this.#target.report, path)
+    const bytes = this.#read(path, addFinding)
+    if (bytes === null) return addFinding
     const problem = snapshotProblem(bytes)
-    if (problem !== null) say('damage', 'bad-snapshot', problem.at, problem.message)
-    else if (replay !== null) this.#compare(bytes, at, replay, say)
-    const producers = Math.max(0, Math.floor((bytes.length - HEADER_BYTES) / ENTRY_BYTES))
-    this.#report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
-    return say
+    if (problem !== null) addFinding('damage', 'bad-snapshot', problem.at, problem.message)
+    else if (replay !== null) this.#compare(bytes, snapshotOffset, replay, addFinding)
+    const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
+    this.#target.report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
+    return addFinding
   }
 
   // oxlint-disable-next-line max-params -- one call, in the method above
-  #compare(bytes: Buffer, at: number, replay: ProducerReplay, say: Say): void {
+  #compare(bytes: Buffer, snapshotOffset: number, replay: ProducerReplay, addFinding: AddFinding): void {
     const state = new ProducerState()
     decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
-    if (replay.isExact) return replay.compare(state, say)
-    say('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
-    replay.adopt(state, at)
+    if (replay.isExact) return replay.compare(state, addFinding)
+    addFinding('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
+    replay.adopt(state, snapshotOffset)
   }
 
-  #read(path: string, say: Say): Buffer | null {
+  #read(path: string, addFinding: AddFinding): Buffer | null {
     try {
-      return readLimited(this.#disk, path, say)
+      return readLimited(this.#target.disk, path, addFinding)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-      say('info', 'unreadable', -1, 'it was deleted during verification')
+      addFinding('info', 'unreadable', -1, 'it was deleted during verification')
       return null
     }
   }
+}
+
+const PROBLEMS_MAX = 20
+
+/**
+ * Replays producer and transaction state from the log start or from a snapshot. The state is exact while no batch is
+ * missing. After corruption or a compaction gap, only the next snapshot makes it exact again.
+ */
+export class ProducerReplay {
+  readonly #producersMax: number
+  #state = new ProducerState()
+  /** Offset at which the replay began. */
+  knownFrom: number
+  isExact: boolean
+  /** Whether batches are missing, as after compaction, which may have removed aborted transactions. */
+  hasHoles = false
+
+  constructor(options: { baseOffset: number; producersMax: number }) {
+    this.#producersMax = options.producersMax
+    this.knownFrom = options.baseOffset
+    this.isExact = options.baseOffset === 0
+  }
+
+  /** Replays a batch, whose bytes are `bytes`. Returns the aborted transaction if the batch is an abort marker. */
+  apply(batch: StoredBatch, bytes: Buffer): AbortedTransaction | null {
+    if (batch.producerId < 0) return null
+    if (!batch.isControl) {
+      this.#state.apply(batch, batch.lastOffset, 0)
+      if (this.#state.size > this.#producersMax) this.#discardState()
+      return null
+    }
+    const marker = markerIn(bytes, 0, batch)
+    return marker === null ? null : this.#state.applyMarker(marker, batch.lastOffset, 0)
+  }
+
+  /** Marks the state as inexact, because batches are missing. */
+  markInexact(): void {
+    this.isExact = false
+    this.hasHoles = true
+  }
+
+  /** Continues the replay from a snapshot's state. */
+  adopt(state: ProducerState, offset: number): void {
+    this.#state = state
+    this.knownFrom = offset
+    this.isExact = true
+  }
+
+  /** Compares the replayed state with the snapshot taken at the same offset. */
+  compare(snapshot: ProducerState, addFinding: AddFinding): void {
+    let problems = 0
+    for (const entry of snapshot.values()) {
+      const replayedEntry = this.#state.get(entry.producerId)
+      const problem = replayedEntry === undefined ? 'the log has no batch from it' : difference(entry, replayedEntry)
+      if (problem !== null && problems++ < PROBLEMS_MAX) {
+        addFinding('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
+      }
+    }
+    const missingCount = this.#state.size - snapshot.size + problems
+    // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
+    if (problems === 0 && missingCount > 0)
+      addFinding('info', 'bad-snapshot', -1, `${missingCount} idle producers are no longer in it`)
+  }
+
+  #discardState(): void {
+    this.#state = new ProducerState()
+    this.isExact = false
+  }
+}
+
+function difference(snapshot: ProducerEntry, replayedEntry: ProducerEntry): string | null {
+  const pairs: readonly (readonly [string, number, number])[] = [
+    ['epoch', snapshot.epoch, replayedEntry.epoch],
+    ['last sequence', snapshot.lastSequence, replayedEntry.lastSequence],
+    ['last offset', lastOffset(snapshot), lastOffset(replayedEntry)],
+    ['last timestamp', snapshot.lastTimestampMs, replayedEntry.lastTimestampMs],
+    ['coordinator epoch', snapshot.coordinatorEpoch, replayedEntry.coordinatorEpoch],
+    ['first offset of the open transaction', snapshot.txnFirstOffset, replayedEntry.txnFirstOffset]
+  ]
+  const mismatches = pairs.filter(([, snapshotValue, replayedValue]) => snapshotValue !== replayedValue)
+  if (mismatches.length === 0) return null
+  return mismatches
+    .map(([name, snapshotValue, replayedValue]) => `${name} ${snapshotValue}, but the batches have ${replayedValue}`)
+    .join('; ')
+}
+
+function lastOffset(entry: ProducerEntry): number {
+  return entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
 }

@@ -1,23 +1,23 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../../src/compaction/cleaner-checkpoint.ts'
+import { CLEANER_CHECKPOINT, writeOffsetCheckpoint } from '../../src/directory/checkpoints.ts'
 import { LogDirectory, type OffsetEntry, readOffsetCheckpoint, withChecksumLine } from '../../src/index.ts'
 import { newDisk } from '../helpers.ts'
 
 const saved = (disk: MemoryDisk): OffsetEntry[] => readOffsetCheckpoint(disk, `/data/${CLEANER_CHECKPOINT}`).entries
 const ORDERS = { topic: 'orders', partition: 0 }
 
-test("has Kafka's name and format and a checksum, and survives a power cut", () => {
+test("has Kafka's name and format and a checksum, and survives a power loss", () => {
   const disk = newDisk()
   expect(saved(disk)).toEqual([])
-  writeCleanerCheckpoint(disk, '/data', [{ ...ORDERS, offset: 42 }])
+  writeOffsetCheckpoint(disk, `/data/${CLEANER_CHECKPOINT}`, [{ ...ORDERS, offset: 42 }])
   disk.crash()
   expect(readWhole(disk, '/data/cleaner-offset-checkpoint').toString()).toBe(withChecksumLine('0\n1\norders 0 42\n'))
   expect(saved(disk)).toEqual([{ ...ORDERS, offset: 42 }])
 })
 
-test('a log directory changes, lowers and forgets the offset of one partition, durably', () => {
+test('a log directory changes, lowers and removes the offset of one partition, durably', () => {
   const disk = newDisk()
   const directory = LogDirectory.open(disk, '/data')
   const offsets = () => saved(disk).map(({ partition, offset }) => [partition, offset])

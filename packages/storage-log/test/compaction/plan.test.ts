@@ -5,8 +5,8 @@ import {
   groupSegments,
   type PlanInput,
   planCompaction,
-  type SegmentFacts,
-  segmentFacts
+  type SegmentMetadata,
+  segmentMetadata
 } from '../../src/compaction/plan.ts'
 import { LOG_CONFIG_DEFAULTS } from '../../src/config.ts'
 
@@ -18,7 +18,7 @@ const CONFIG: CompactionConfig = {
   maxMessageBytes: 1000
 }
 
-function segment(baseOffset: number, facts: Partial<SegmentFacts> = {}): SegmentFacts {
+function segment(baseOffset: number, facts: Partial<SegmentMetadata> = {}): SegmentMetadata {
   return {
     baseOffset,
     endOffset: baseOffset + 10,
@@ -87,8 +87,8 @@ describe('what is cleanable', () => {
   })
 })
 
-describe('facts of a segment', () => {
-  test('ask for timestamps of dirty segments only', () => {
+describe('segment metadata', () => {
+  test('reads timestamps of dirty segments only', () => {
     const asked: string[] = []
     const sealed = {
       baseOffset: 10,
@@ -106,9 +106,9 @@ describe('facts of a segment', () => {
     }
     const log = { firstDirtyOffset: 20, indexIntervalBytes: 100 }
     const known = { baseOffset: 10, endOffset: 20, sizeBytes: 250, indexBytes: 36, lastModifiedMs: 7 }
-    expect(segmentFacts(sealed, log)).toEqual({ ...known, firstTimestampMs: -1, maxTimestampMs: -1 })
+    expect(segmentMetadata(sealed, log)).toEqual({ ...known, firstTimestampMs: -1, maxTimestampMs: -1 })
     expect(asked).toEqual([])
-    const dirty = segmentFacts(sealed, { ...log, firstDirtyOffset: 19 })
+    const dirty = segmentMetadata(sealed, { ...log, firstDirtyOffset: 19 })
     expect(dirty).toEqual({ ...known, firstTimestampMs: 1, maxTimestampMs: 2 })
   })
 })
@@ -127,20 +127,20 @@ describe('whether it is due', () => {
     expect(plan(input, { maxCompactionLagMs: 8999 })).toMatchObject({ overdueMs: 1, isDue: true })
   })
 
-  test('never without dirt', () => {
+  test('never without dirty bytes', () => {
     expect(plan({ firstDirtyOffset: 30 }, { maxCompactionLagMs: 0, minCleanableDirtyRatio: 0 }).isDue).toBe(false)
   })
 })
 
-describe('where dirt begins', () => {
-  test('at the checkpoint, or at the log start when the checkpoint is of another history', () => {
+describe('the first dirty offset', () => {
+  test('is the checkpoint, or the log start if the checkpoint is outside the log', () => {
     const log = { logStartOffset: 10, logEndOffset: 40 }
     expect([-1, 9, 10, 40, 41].map(offset => firstDirtyOffset(offset, log))).toEqual([10, 10, 10, 40, 10])
   })
 })
 
 describe('groups', () => {
-  function bases(segments: readonly SegmentFacts[], limits: Partial<CompactionConfig> = {}): number[][] {
+  function bases(segments: readonly SegmentMetadata[], limits: Partial<CompactionConfig> = {}): number[][] {
     return groupSegments(segments, { ...CONFIG, ...limits }).map(group => group.map(each => each.baseOffset))
   }
 
@@ -158,7 +158,7 @@ describe('groups', () => {
     expect(bases(SEGMENTS, { indexBytesMax: 24 })).toEqual([[0, 10, 20], [30]])
   })
 
-  test('over no more time than a segment may be long, where records go by age', () => {
+  test('span at most segment.ms under time-based retention', () => {
     const hours = (from: number, to: number) => ({ firstTimestampMs: from, maxTimestampMs: to })
     const segments = [
       segment(0, hours(1000, 2000)),

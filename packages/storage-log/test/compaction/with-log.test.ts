@@ -2,11 +2,11 @@ import { RecordBatchBuilder, validateBatch } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
-import { lastRecordsOf } from '../../src/compaction/last-records.ts'
+import { lastRecordsOf } from '../../src/compaction/plan-round.ts'
 import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
 import type { AppendResult, Log } from '../../src/index.ts'
 import { append as appendBatch, CLIENT, newDisk, openLog, readAll, SMALL, TestClock } from '../helpers.ts'
-import { CONFIG, DIRECTORY, decode, factsOf, type RecordSpec } from './log-files.ts'
+import { CONFIG, DIRECTORY, decode, metadataOf, type RecordSpec } from './log-files.ts'
 
 function append(log: Log, producer: { id: number; sequence: number }, records: readonly RecordSpec[]): AppendResult {
   const builder = new RecordBatchBuilder()
@@ -43,7 +43,7 @@ function filled(disk: MemoryDisk): Log {
 }
 
 function clean(disk: MemoryDisk, log: Log, nowMs: number): void {
-  const segments = factsOf(disk, log.logEndOffset)
+  const segments = metadataOf(disk, log.logEndOffset)
   const upToOffset = segments.at(-1)?.baseOffset ?? 0
   const lastRecords = lastRecordsOf(log.activeProducers())
   log.closeClean()
@@ -66,7 +66,7 @@ function clean(disk: MemoryDisk, log: Log, nowMs: number): void {
   for (const group of result.groups) expect(swapIn(disk, DIRECTORY, group)).toBe(true)
 }
 
-test('a compacted log opens with its indexes, and says the same as a walk over its batches', () => {
+test('a compacted log opens with its indexes, which agree with a scan of its batches', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -85,11 +85,11 @@ test('a compacted log opens with its indexes, and says the same as a walk over i
     const next = decode(readAll(log, offset)).find(batch => batch.lastOffset >= offset)
     expect(next?.lastOffset).toBeGreaterThanOrEqual(offset)
   }
-  // Indexes of sealed segments were believed.
+  // Indexes of sealed segments were trusted.
   expect(rebuilt.filter(path => path !== log.activeSegment.path)).toEqual([])
 })
 
-test('its indexes are only caches: without them the answers are the same', () => {
+test('its indexes are only caches: without them the results are the same', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -110,7 +110,7 @@ test('its indexes are only caches: without them the answers are the same', () =>
   expect(answers()).toEqual(withIndexes)
 })
 
-test('sequences survive, even when only the batches are left to tell of them', () => {
+test('sequences survive, even when they must be rebuilt from the batches', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -124,7 +124,7 @@ test('sequences survive, even when only the batches are left to tell of them', (
   expect(append(log, { id: 7, sequence: 120 }, [record]).kind).toBe('appended')
 })
 
-test('a compacted segment that is the last one after a truncation is not taken for a damaged one', () => {
+test('a compacted segment that is the last one after a truncation is not taken for a corrupt one', () => {
   const disk = newDisk()
   const clock = new TestClock()
   const config = { ...SMALL, segmentMs: 10 }

@@ -1,10 +1,10 @@
-// Checks after a power cut that the log still recognises duplicate and out-of-order batches.
-import { AppendRefused, type AppendResult, type Log } from '../../src/index.ts'
+// Checks after a power loss that the log still recognises duplicate and out-of-order batches.
+import { AppendError, type AppendResult, type Log } from '../../src/index.ts'
 import { type BatchSpec, makeBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { replay, type WrittenBatch } from './ledger.ts'
 
-/** A repeated batch is a duplicate at its old offsets, a gap in the sequence is refused. Writes nothing. */
+/** A repeated batch is a duplicate at its old offsets, a gap in the sequence is rejected. Writes nothing. */
 export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void {
   for (const [producerId, producer] of replay(batches).producers) {
     for (const batch of producer.kept) {
@@ -15,11 +15,11 @@ export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void
       )
     }
     const gap = nextOf(producerId, { ...producer, nextSequence: producer.nextSequence + 1 })
-    must(isRefused(log, gap), () => `producer ${producerId}: sequence ${gap.baseSequence} leaves a gap and is taken`)
+    must(isRejected(log, gap), () => `producer ${producerId}: sequence ${gap.baseSequence} leaves a gap and is taken`)
   }
 }
 
-/** The next batch of a producer of the log, so that it has to be taken; null when there is none. */
+/** A valid next batch for one of the log's producers, or null if there is none. */
 export function nextBatch(batches: readonly WrittenBatch[], choice: number): BatchSpec | null {
   const producers = [...replay(batches).producers]
   const chosen = producers[choice % Math.max(1, producers.length)]
@@ -34,13 +34,13 @@ function nextOf(
   return { timestamps: [7], producerId, producerEpoch, baseSequence, isTransactional }
 }
 
-function isRefused(log: Log, spec: BatchSpec): boolean {
+function isRejected(log: Log, spec: BatchSpec): boolean {
   const { bytes, summary } = makeBatch(spec)
   try {
     appendBytes(log, bytes, summary)
     return false
   } catch (error) {
-    return error instanceof AppendRefused && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+    return error instanceof AppendError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   }
 }
 

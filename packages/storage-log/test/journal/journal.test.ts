@@ -4,19 +4,19 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
-import { entryBytes, type FillingEnd, FrameBuilder, readFilling } from '../../src/journal/journal-frame.ts'
+import { entryBytes, FrameBuilder, type GenerationEnd, readGeneration } from '../../src/journal/journal-frame.ts'
 import { append, newDisk, openLog, readAll, SMALL } from '../helpers.ts'
 
 const NAMES = ['a', 'b', 'c', 'd'] as const
 
-/** Some logs of one directory, as a broker has them, each with what it must hold. */
+/** Several logs in one directory, each with its expected contents. */
 class Logs {
   readonly disk: MemoryDisk
   directory: LogDirectory
   readonly #logs = new Map<string, Log>()
-  /** Timestamps of the records that are in each log, and how many of them were said to be durable. */
+  /** Timestamps of the records that are in each log, and how many of them were reported as durable. */
   readonly #written = new Map<string, number[]>(NAMES.map(name => [name, []]))
-  readonly #promised = new Map<string, number>()
+  readonly #acknowledged = new Map<string, number>()
   #nextMs = 1
   /** The journal's write that waits for the end of the event loop turn. */
   #deferred: (() => void)[] = []
@@ -46,7 +46,7 @@ class Logs {
     const left = Math.max(0, written.length - count)
     this.#log(name).truncateTo(left)
     written.splice(left)
-    this.#promised.set(name, Math.min(left, this.#promised.get(name) ?? 0))
+    this.#acknowledged.set(name, Math.min(left, this.#acknowledged.get(name) ?? 0))
   }
 
   /** The topic is deleted, and one of the same name created. */
@@ -57,12 +57,12 @@ class Logs {
     this.disk.syncDirectory('/data')
     this.directory.forgetCheckpoints([{ topic: name, partition: 0 }])
     this.#written.set(name, [])
-    this.#promised.set(name, 0)
+    this.#acknowledged.set(name, 0)
     this.#open(name)
   }
 
   checkpoint(): void {
-    this.directory.journal.turn()
+    this.directory.journal.rotate()
     const logs = NAMES.map(topic => {
       const { recoveryPoint, logStartOffset } = this.#log(topic)
       return { topic, partition: 0, recoveryPoint, logStartOffset }
@@ -70,9 +70,9 @@ class Logs {
     this.directory.saveCheckpoints(logs)
   }
 
-  /** What the logs say is durable has to be there afterwards, and nothing that was cut. */
+  /** After the restart, durable records must be present and truncated records absent. */
   restart(end: () => void): void {
-    for (const name of NAMES) this.#promised.set(name, this.#log(name).durableEndOffset)
+    for (const name of NAMES) this.#acknowledged.set(name, this.#log(name).durableEndOffset)
     end()
     this.directory = LogDirectory.open(this.disk, '/data')
     this.#openAll()
@@ -80,7 +80,7 @@ class Logs {
       const found = this.contents(name)
       const written = this.#written.get(name) as number[]
       expect(found).toEqual(written.slice(0, found.length))
-      expect(found.length).toBeGreaterThanOrEqual(this.#promised.get(name) as number)
+      expect(found.length).toBeGreaterThanOrEqual(this.#acknowledged.get(name) as number)
       written.splice(found.length)
     }
   }
@@ -158,7 +158,7 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
   }
 )
 
-test('whatever happens to logs with one journal, each keeps what was durable, and nothing comes back that was cut', () => {
+test('logs that share a journal keep their durable records, and truncated records never reappear', () => {
   const steps = fc.array(anyStep, { minLength: 1, maxLength: 80, size: 'max' })
   fc.assert(
     fc.property(steps, all => {
@@ -170,7 +170,7 @@ test('whatever happens to logs with one journal, each keeps what was durable, an
   )
 })
 
-/** Two logs of one directory on a disk whose syncs end when the test says so. */
+/** Two logs of one directory on a disk whose fsyncs the test completes. */
 function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs: 'manual' }) {
   const disk = newDisk(options)
   const directory = LogDirectory.open(disk, '/data')
@@ -182,7 +182,7 @@ function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs:
     append(log)
     log.requestSync()
   }
-  // The name of the journal's file is synced once.
+  // The name of the journal's file is fsynced once.
   write(openLog(disk, { directory: '/data/other-0', journal: directory.journal }).log)
   disk.completeSyncs()
   const reopened = (name: string): Log => {
@@ -192,7 +192,7 @@ function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs:
   return { disk, directory, first, second, write, reopened }
 }
 
-test('what logs write during a sync becomes durable with the next one, all together', () => {
+test('what logs write during an fsync becomes durable with the next one, all together', () => {
   const { disk, first, second, write } = twoLogs()
   write(first)
   write(first)
@@ -266,7 +266,7 @@ test('planted: a log that outgrew its journal entry is reported as durable witho
 
 test('a deferred frame does not touch the disk after the journal was closed', () => {
   const { disk, directory, first, endTurn } = waitingLog()
-  directory.journal.turn()
+  directory.journal.rotate()
   first.closeUnclean()
   directory.release()
   const counts = { ...disk.counts }
@@ -296,11 +296,11 @@ test('planted: what was cut comes back out of the journal', () => {
     disk.completeSyncs()
     write(first)
     disk.completeSyncs()
-    directory.journal.turn()
+    directory.journal.rotate()
     disk.completeSyncs()
     first.truncateTo(1)
     for (let i = 0; i < turns; i++) {
-      directory.journal.turn()
+      directory.journal.rotate()
       disk.completeSyncs()
     }
     write(second)
@@ -316,7 +316,7 @@ test('planted: a file of the journal is used again before the logs in it are syn
   disk.completeSyncs()
   const endStall = disk.stallSyncs('a-0')
   for (let i = 0; i < 3; i++) {
-    directory.journal.turn()
+    directory.journal.rotate()
     write(second)
     disk.completeSyncs()
   }
@@ -325,7 +325,7 @@ test('planted: a file of the journal is used again before the logs in it are syn
   endStall()
 })
 
-test('a log that has written much syncs its own file, and so do all when the journal finds no room', () => {
+test('a large write fsyncs its own segment, as do all writes when the journal finds the disk full', () => {
   const { disk, first, second, write } = twoLogs()
   for (let i = 0; i < 40; i++) append(first, { valueBytes: 1000 })
   first.requestSync()
@@ -336,7 +336,7 @@ test('a log that has written much syncs its own file, and so do all when the jou
   expect([first.durableEndOffset, second.durableEndOffset]).toEqual([first.logEndOffset, 1])
 })
 
-test('a journal that cannot be synced ends the process', () => {
+test('a failed journal fsync is fatal', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { journal, path } = LogDirectory.open(disk, '/data')
   const { log, fatal } = openLog(disk, { directory: `${path}/a-0`, journal })
@@ -361,7 +361,7 @@ test('planted: what a start has put back counts as synced', () => {
   const [restored, other] = [open('a'), open('b')]
   expect(restored.logEndOffset).toBe(1)
   for (let i = 0; i < 3; i++) {
-    again.journal.turn()
+    again.journal.rotate()
     write(other)
     disk.completeSyncs()
   }
@@ -370,11 +370,11 @@ test('planted: what a start has put back counts as synced', () => {
   expect(openLog(disk, { directory: '/data/a-0', journal: last.journal }).log.logEndOffset).toBe(1)
 })
 
-test('a frame counts only behind the one that it was written behind', () => {
+test('a frame is valid only after its original predecessor', () => {
   const builder = new FrameBuilder()
-  const build = (name: string, end: FillingEnd) => {
+  const build = (name: string, end: GenerationEnd) => {
     builder.begin(entryBytes(name, 0))
-    builder.addVoid(name)
+    builder.addInvalidation(name)
     const { bytes, crc } = builder.finish(end)
     return { bytes: Buffer.from(bytes), end: { ...end, endBytes: end.endBytes + bytes.length, lastCrc: crc } }
   }
@@ -382,16 +382,16 @@ test('a frame counts only behind the one that it was written behind', () => {
   const [lost, instead] = [build('a', start), build('b', start)]
   const survivor = build('c', lost.end)
   const namesIn = (...frames: readonly { readonly bytes: Buffer }[]): string[] =>
-    readFilling(Buffer.concat(frames.map(({ bytes }) => bytes))).entries.map(({ name }) => name)
+    readGeneration(Buffer.concat(frames.map(({ bytes }) => bytes))).entries.map(({ name }) => name)
   expect([namesIn(lost, survivor), namesIn(instead, survivor)]).toEqual([['a', 'c'], ['b']])
 })
 
-test('after a crash the files take turns again', () => {
+test('the files rotate again after a crash', () => {
   const { disk, directory, first, second, write } = twoLogs()
   for (const log of [first, second]) {
     write(log)
     disk.completeSyncs()
-    directory.journal.turn()
+    directory.journal.rotate()
     disk.completeSyncs()
   }
   disk.kill()
@@ -403,13 +403,13 @@ test('after a crash the files take turns again', () => {
     for (const log of logs) append(log, { valueBytes: 300 })
     for (const log of logs) log.requestSync()
     for (let syncs = 0; syncs < 3; syncs++) disk.completeSyncs()
-    journal.turn()
+    journal.rotate()
     disk.completeSyncs()
   }
   expect(sizes().map((size, i) => (size ?? 0) > (before[i] ?? 0))).toEqual([true, true])
 })
 
-test('a damaged frame costs what it has, and somebody hears of it', () => {
+test('a corrupt frame loses only its own entries, and is reported', () => {
   const { disk, directory, first, second, write, reopened } = twoLogs()
   for (const log of [first, second]) {
     write(log)
@@ -424,12 +424,12 @@ test('a damaged frame costs what it has, and somebody hears of it', () => {
   expect([reopened('a').logEndOffset, openedIn(disk, 'b').logEndOffset]).toEqual([0, 1])
 })
 
-/** Without a start of its own. */
+/** Opens a log without opening its directory again. */
 function openedIn(disk: MemoryDisk, name: string): Log {
   return openLog(disk, { directory: `/data/${name}-0` }).log
 }
 
-test('a stop that cannot sync what nobody has opened keeps the journal', () => {
+test('shutdown keeps the journal if an unopened log cannot be fsynced', () => {
   const { disk, first, write } = twoLogs()
   write(first)
   disk.completeSyncs()
@@ -461,7 +461,7 @@ test('a file that cannot be opened fails the replay, so that its journaled recor
   expect(reopened('a').logEndOffset).toBe(1)
 })
 
-test('a log whose files were taken away begins anew, and the journal puts nothing over its records', () => {
+test('a log whose files were removed is recreated, and the journal does not overwrite its records', () => {
   const { disk, first, write, reopened } = twoLogs()
   for (let i = 0; i < 3; i++) {
     write(first)
@@ -482,7 +482,7 @@ test('a log whose files were taken away begins anew, and the journal puts nothin
   expect(readAll(reopened('a')).equals(records)).toBe(true)
 })
 
-test('without its newest segment a log gets nothing back into an older one', () => {
+test('entries are not replayed into an older segment if the newest is missing', () => {
   const { disk, first, write } = twoLogs()
   write(first)
   disk.completeSyncs()
@@ -495,14 +495,14 @@ test('without its newest segment a log gets nothing back into an older one', () 
   const newest = disk.list('/data/a-0').findLast(({ name }) => name.endsWith('.log'))?.name
   disk.crash()
   const older = `/data/a-0/00000000000000000000.log`
-  // As compaction may leave it.
+  // Shorten the segment, as compaction may.
   disk.open(older).truncate(firstBytes)
   disk.unlink(`/data/a-0/${newest}`)
   LogDirectory.open(disk, '/data')
   expect(readWhole(disk, older).length).toBe(firstBytes)
 })
 
-test('a log that is closed and deleted while others sync their files is left alone', () => {
+test('a log that is closed and deleted while others fsync their files is left alone', () => {
   const { disk, directory, write } = twoLogs()
   const { journal } = directory
   const names = Array.from({ length: 8 }, (_, i) => `/data/many-${i}`)
@@ -512,7 +512,7 @@ test('a log that is closed and deleted while others sync their files is left alo
     while (disk.pendingSyncs > 0) disk.completeSyncs()
   }
   completeAll()
-  journal.turn()
+  journal.rotate()
   expect(disk.pendingSyncs).toBe(4)
   const last = logs.at(-1) as Log
   last.closeUnclean()
@@ -521,7 +521,7 @@ test('a log that is closed and deleted while others sync their files is left alo
   expect(logs.slice(0, -1).map(log => log.activeSegment.isSynced)).toEqual(Array.from({ length: 7 }, () => true))
 })
 
-test('so many logs at most leave their files unsynced', () => {
+test('the number of logs with unsynced segments is limited', () => {
   const { disk, directory, first, write } = twoLogs()
   directory.journal.limitTo(1)
   write(first)
@@ -529,7 +529,7 @@ test('so many logs at most leave their files unsynced', () => {
   expect([first.durableEndOffset, first.activeSegment.isSynced, directory.journal.has('a-0')]).toEqual([1, true, false])
 })
 
-test('logs that wait for the journal count as well', () => {
+test('logs queued for the journal count towards the limit', () => {
   const { disk, directory, first, second, write } = twoLogs()
   const { journal } = directory
   const third = openLog(disk, { directory: '/data/c-0', journal }).log
@@ -541,13 +541,13 @@ test('logs that wait for the journal count as well', () => {
   expect([third.durableEndOffset, third.activeSegment.isSynced]).toEqual([1, true])
 })
 
-test('before a stop the logs sync their files side by side', async () => {
+test('before shutdown, the logs fsync their segments concurrently', async () => {
   const { disk, directory, first, second, write } = twoLogs()
   for (const log of [first, second]) {
     write(log)
     disk.completeSyncs()
   }
-  const settled = directory.journal.settle()
+  const settled = directory.journal.flushLogs()
   expect(disk.pendingSyncs).toBeGreaterThan(1)
   disk.completeSyncs()
   await settled

@@ -1,10 +1,10 @@
 // Applies the steps of a model-based test run to a real log and checks each result.
 import { parseLogFileName } from '../../src/file-names.ts'
-import { AppendRefused, type AppendResult } from '../../src/index.ts'
+import { AppendError, type AppendResult } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { must } from '../crash/contents.ts'
 import { DIRECTORY } from '../helpers.ts'
-import { type BatchSpec, batchOf, type Made, NO_PRODUCER } from './batch-of.ts'
+import { type BatchSpec, batchOf, NO_PRODUCER, type TestBatch } from './batch-of.ts'
 import { damage } from './damage.ts'
 import { checkBytesBetween, checkConsumer, checkEpochs, checkRead, checkTimes } from './look-ups.ts'
 import { type OracleProducer, SEQUENCES } from './oracle.ts'
@@ -98,7 +98,7 @@ function takeBare(world: World, { do: name }: { do: BareStep }): void {
     case 'sync':
       log.requestSync()
       world.syncCompleted()
-      // One that was under way did not cover everything.
+      // An fsync that was already in flight did not cover all writes.
       world.syncCompleted()
       return must(world.durable === world.end, () => `after a sync ${world.durable} of ${world.end} are durable`)
     case 'new epoch':
@@ -132,15 +132,19 @@ function recordsOf(world: World, steps: readonly RecordStep[]): BatchSpec['recor
   }))
 }
 
-function append(world: World, { bytes, summary }: Made, origin: 'client' | 'coordinator' = 'client'): AppendResult {
+function append(
+  world: World,
+  { bytes, summary }: TestBatch,
+  origin: 'client' | 'coordinator' = 'client'
+): AppendResult {
   world.leaderEpoch = Math.max(0, world.epoch, world.leaderEpoch)
   const result = world.log.append(bytes, 0, bytes.length, summary, { leaderEpoch: world.leaderEpoch, origin })
-  // A roll syncs what it leaves behind.
+  // A roll fsyncs the old segment.
   world.durable = Math.max(world.durable, Math.min(world.end, world.log.durableEndOffset))
   return result
 }
 
-function appendNew(world: World, made: Made, origin: 'client' | 'coordinator' = 'client'): void {
+function appendNew(world: World, made: TestBatch, origin: 'client' | 'coordinator' = 'client'): void {
   if (made.bytes.length > world.config.segmentBytes) return
   const { kind } = append(world, made, origin)
   must(kind === 'appended', () => `a new batch is a ${kind}`)
@@ -207,12 +211,12 @@ function retry(world: World, producer: OracleProducer, { which, slot }: { which:
   })
 }
 
-function refused(world: World, made: Made, errorName: AppendRefused['errorName']): void {
+function refused(world: World, made: TestBatch, errorName: AppendError['errorName']): void {
   let found: string = 'nothing'
   try {
     append(world, made)
   } catch (error) {
-    if (!(error instanceof AppendRefused)) throw error
+    if (!(error instanceof AppendError)) throw error
     found = error.errorName
   }
   const isTooLarge = found === 'RECORD_LIST_TOO_LARGE' && made.bytes.length > world.config.segmentBytes
@@ -232,7 +236,7 @@ function truncate(world: World, offset: number): void {
   world.log.truncateTo(offset)
   if (offset >= world.end) return
   if (world.round !== null) world.round.isStale = true
-  // A batch cannot be cut in two: the one that holds the offset goes as a whole.
+  // Truncation removes the whole batch that contains the offset.
   const cut = world.visible.find(batch => batch.lastOffset >= offset)
   emptied(world, Math.min(offset, cut?.baseOffset ?? offset))
 }
@@ -252,7 +256,7 @@ function emptied(world: World, offset: number): void {
   if (world.epochStart >= offset || world.visible.length === 0) adoptEpoch(world)
 }
 
-/** An epoch that began where nothing is left may be forgotten, one that wrote what is there may not. */
+/** An epoch without remaining records may be lost, but not an epoch that has records. */
 function adoptEpoch(world: World): void {
   const { latestEpoch } = world.log
   const least = world.visible.at(-1)?.leaderEpoch ?? -1
@@ -306,12 +310,12 @@ function retain(world: World): void {
   checkRetained(world, deletable)
 }
 
-/** The oldest segment is still wanted. */
+/** Checks that the oldest remaining segment has not expired. */
 function checkRetained(world: World, deletable: number): void {
   const bases = segmentBases(world)
   const [first = 0, second = world.end] = bases
   if (second > deletable || world.log.sizeBytes === 0) return
-  // A small active one stays when its records were deleted before their time.
+  // A small active segment is kept after DeleteRecords has deleted its records.
   if (bases.length === 1 && world.start === world.end) return
   must(second > world.start, () => `the segment ${first} lies below the log start ${world.start}`)
   const { retentionBytes, retentionMs } = world.config
@@ -336,7 +340,7 @@ function segmentBases(world: World): number[] {
 function stop(world: World, step: Extract<Step, { do: 'stop' }>): void {
   const { disk, opened } = world
   if (step.how === 'clean') opened.closeClean()
-  // Both forget the handles, and the files that the log had open.
+  // A power loss and a kill both invalidate the log's open handles.
   if (step.how === 'cut') disk.crash({ choice: { kind: 'random', index: step.seed } })
   else disk.kill()
   const isEpochLost = damage(disk, step.damage)

@@ -12,17 +12,17 @@ export interface RecordStep {
   readonly time: number | null
 }
 
-export type DamageKind = 'index' | 'timeindex' | 'txnindex' | 'snapshot' | 'epochs'
+export type CorruptionKind = 'index' | 'timeindex' | 'txnindex' | 'snapshot' | 'epochs'
 
-export interface Damage {
-  readonly kind: DamageKind
-  /** Which of the files, and where in it. */
+export interface Corruption {
+  readonly kind: CorruptionKind
+  /** Selects the file; `at` selects the position in it. */
   readonly which: number
   readonly at: number
   readonly how: 'delete' | 'cut' | 'zero' | 'flip'
 }
 
-/** One thing that happens to a log. Numbers are taken modulo what is there, so that any list of steps is a run. */
+/** One operation on a log. Numbers are taken modulo the available range, so any list of steps is a valid run. */
 export type Step =
   | {
       readonly do: 'append'
@@ -64,11 +64,11 @@ export type Step =
       readonly do: 'stop'
       readonly how: 'clean' | 'kill' | 'cut'
       readonly seed: number
-      readonly damage: readonly Damage[]
+      readonly damage: readonly Corruption[]
     }
   | { readonly do: BareStep }
 
-/** Those that take no numbers. */
+/** The steps without parameters. */
 export type BareStep =
   | 'begin sync'
   | 'end sync'
@@ -106,8 +106,8 @@ const record: fc.Arbitrary<RecordStep> = fc.record({
 })
 const records = fc.array(record, { minLength: 1, maxLength: 4 })
 
-const damage: fc.Arbitrary<Damage> = fc.record({
-  kind: fc.constantFrom<DamageKind[]>('index', 'timeindex', 'txnindex', 'snapshot', 'epochs'),
+const damage: fc.Arbitrary<Corruption> = fc.record({
+  kind: fc.constantFrom<CorruptionKind[]>('index', 'timeindex', 'txnindex', 'snapshot', 'epochs'),
   which: ANY,
   at: ANY,
   how: fc.constantFrom('delete', 'cut', 'zero', 'flip')

@@ -1,4 +1,4 @@
-// Creates log directories for the tests of `verify-log`, and helps to damage their files.
+// Creates log directories for the tests of `verify-log`, and helps to corrupt their files.
 import { type Disk, readWhole } from '@streambus/base'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { Log, type LogConfig, LogDirectory } from '../../src/index.ts'
@@ -6,7 +6,7 @@ import { SILENT_LOG_PROBE } from '../../src/log-probe.ts'
 import type { CheckedFile, Finding } from '../../src/verify/finding.ts'
 import { verifyLogDirectory } from '../../src/verify/verify-directory.ts'
 import type { PartitionFacts } from '../../src/verify/verify-partition.ts'
-import { type Made, makeBatch, makeMarker, recompressed } from '../batches.ts'
+import { makeBatch, makeMarker, recompressed, type TestBatch } from '../batches.ts'
 import { CLIENT, DIRECTORY, newDisk, SMALL, TestClock } from '../helpers.ts'
 
 export interface Verified {
@@ -32,11 +32,11 @@ export function damage(verified: Verified): Finding[] {
   return verified.findings.filter(each => each.severity === 'damage')
 }
 
-function put(log: Log, made: Made, options = CLIENT): void {
+function put(log: Log, made: TestBatch, options = CLIENT): void {
   log.append(made.bytes, 0, made.bytes.length, made.summary, options)
 }
 
-/** Several segments with plain, compressed, idempotent and transactional batches, two leader epochs, */
+/** Writes several segments with plain, compressed, idempotent and transactional batches in two leader epochs. */
 export function fill(log: Log, rounds = 24): void {
   for (let i = 0; i < rounds; i++) {
     const options = { ...CLIENT, leaderEpoch: i < rounds / 2 ? 3 : 5 }

@@ -11,7 +11,7 @@ export interface GroupState {
 export interface PartitionLag {
   readonly topic: string
   readonly partition: number
-  /** Null: the group has not committed one, and the lag counts from the log start. */
+  /** Null if the group has no committed offset; the lag then counts from the log start. */
   readonly committedOffset: number | null
   /** Null: the leader is unavailable. `records` excludes markers, aborted records and compaction gaps. */
   readonly backlog: { readonly records: number; readonly endOffset: number } | null
@@ -22,34 +22,27 @@ export interface PartitionLag {
 export interface QueueBacklog {
   readonly topic: string
   readonly partition: number
-  /** Null: the leader is unavailable. */
+  /** The number of unfinished jobs, or null if the leader is unavailable. */
   readonly jobs: number | null
-}
-
-export interface GroupCommands {
-  /** Null: there is no such share group. Rejects while the coordinator is unavailable. */
-  queueBacklogs(group: string): Promise<QueueBacklog[] | null>
-  /** Null: there is no such group. Rejects while the coordinator is unavailable. */
-  groupState(group: string): Promise<GroupState | null>
-  /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
-  partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']): Promise<PartitionLag[]>
 }
 
 const LEADER_TIMEOUT_MS = 200
 const COUNT_ONLY = { withAges: false, budgetMs: 1_000 }
 
-export function groupCommands(context: AgentContext): GroupCommands {
+export function groupCommands(context: AgentContext) {
   const { parts } = context
   return {
-    async queueBacklogs(group) {
-      const queue = found(group, await parts().clusterView.queue(group))
+    /** A share group's backlog, or null if it does not exist. Rejects while the coordinator is unavailable. */
+    async queueBacklogs(group: string): Promise<QueueBacklog[] | null> {
+      const queue = requireCoordinator(group, await parts().clusterView.queue(group))
       if (queue === null) return null
       return queue.partitions.map(({ topic, partition, measure }) => {
         return { topic, partition, jobs: measure && Object.values(measure.jobs).reduce((sum, count) => sum + count, 0) }
       })
     },
-    async groupState(group) {
-      const value = found(group, await parts().clusterView.group(group))
+    /** A group's members and offsets, or null if it does not exist. Rejects while the coordinator is unavailable. */
+    async groupState(group: string): Promise<GroupState | null> {
+      const value = requireCoordinator(group, await parts().clusterView.group(group))
       if (value === null) return null
       const { state, members } = value.description
       return {
@@ -60,19 +53,20 @@ export function groupCommands(context: AgentContext): GroupCommands {
           .map(({ topic, partition, committedOffset }) => ({ topic, partition, offset: committedOffset }))
       }
     },
-    async partitionLags(group, topics, offsets) {
+    /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
+    async partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']) {
       const lags = topics.map(topic => {
-        const committed = offsets.flatMap(each =>
-          each.topic === topic ? [[each.partition, each.offset] as const] : []
+        const committedOffsets = offsets.flatMap(commit =>
+          commit.topic === topic ? [[commit.partition, commit.offset] as const] : []
         )
-        return topicLags(context, { group, topic }, new Map(committed))
+        return topicLags(context, { group, topic }, new Map(committedOffsets))
       })
       return (await Promise.all(lags)).flat()
     }
   }
 }
 
-function found<T>(
+function requireCoordinator<T>(
   group: string,
   { value, missingBrokers }: { value: T | null; missingBrokers: readonly number[] }
 ): T | null {
@@ -83,23 +77,23 @@ function found<T>(
 async function topicLags(
   context: AgentContext,
   { group, topic }: { readonly group: string; readonly topic: string },
-  committed: ReadonlyMap<number, number>
+  committedOffsets: ReadonlyMap<number, number>
 ): Promise<PartitionLag[]> {
   const { data, lag } = context.parts()
   const partitions = partitionsOf(context, topic).indexes
   // This also waits until the high watermark covers what was acknowledged with acks=1.
-  const ends = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
+  const endOffsets = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
   const queries = partitions.map(partition => ({
     group,
     topic,
     partition,
-    committedOffset: committed.get(partition) ?? 0
+    committedOffset: committedOffsets.get(partition) ?? 0
   }))
   const backlogs = await lag.backlogs.measure(queries, COUNT_ONLY)
-  return ends.map((end, partition) => ({
+  return endOffsets.map((end, partition) => ({
     topic,
     partition,
-    committedOffset: committed.get(partition) ?? null,
+    committedOffset: committedOffsets.get(partition) ?? null,
     backlog: end instanceof Error ? null : (backlogs[partition] ?? null),
     hasOpenTransaction: !(end instanceof Error) && end.lastStableOffset < end.highWatermark
   }))

@@ -1,4 +1,4 @@
-// Agent commands that record the cluster's state after the start, and return to it. Each of them can be retried.
+// Agent commands that capture the cluster's initial state and restore it. Each command can be retried.
 import { isDeepStrictEqual } from 'node:util'
 import { nodePrng } from '@streambus/base/node'
 import { INTERNAL_TOPICS, type MetadataRecord, randomUuid } from '@streambus/broker'
@@ -19,89 +19,82 @@ export interface ShardCount {
   readonly total: number
 }
 
-export interface ResetCommands {
-  /** `timeoutMs`: how long to wait for the leader of `_schemas`. */
-  baseline(timeoutMs: number): Promise<Baseline>
-  /** Aborts the transactions that this broker coordinates, and deletes their transactional ids. */
-  deleteTransactions(): Promise<ShardCount>
-  /** Deletes the groups that this broker coordinates, with their members and offsets. */
-  deleteGroups(): Promise<ShardCount>
-  /** Restores the topics, schemas, dynamic settings, ACLs, users and quotas of the whole cluster. */
-  restore(baseline: Baseline): Promise<void>
-}
-
 const LEADER_TIMEOUT_MS = 200
 
-export function resetCommands(context: AgentContext): ResetCommands {
+export function resetCommands(context: AgentContext) {
   const { parts } = context
   return {
-    baseline: async timeoutMs => ({
+    /** `timeoutMs`: how long to wait for the leader of `_schemas`. */
+    baseline: async (timeoutMs: number): Promise<Baseline> => ({
       metadata: parts().controller.image.records(),
       schemas: await schemaRecords(context, timeoutMs)
     }),
-    async deleteTransactions() {
+    /** Aborts the transactions that this broker coordinates, and deletes their transactional ids. */
+    async deleteTransactions(): Promise<ShardCount> {
       const { runtime, coordinator, topic } = parts().coordinators.transactions
       const cleared = runtime.activePartitions().length
       const deletions = Array.from(parts().coordinators.transactions.all(), async ({ transactionalId, state }) => {
         // A new epoch aborts the transaction and waits for its markers.
         if (state === 'Ongoing' || state.startsWith('Prepare'))
           await coordinator.init(transactionalId, { timeoutMs: 1, current: null })
-        await runtime.decide(transactionalId, shard => shard.delete(transactionalId))
+        await runtime.execute(transactionalId, shard => shard.delete(transactionalId))
       })
       await Promise.all(deletions)
       return { cleared, total: topic.partitionCount }
     },
-    async deleteGroups() {
+    /** Deletes the groups that this broker coordinates, with their members and offsets. */
+    async deleteGroups(): Promise<ShardCount> {
       const { runtime, topic } = parts().coordinators.groups
       const shards = [...runtime.shards()]
       const deletions = shards
         .flatMap(shard => [...shard.groups()])
         .map(async ({ groupId }) => {
-          while (!(await runtime.decide(groupId, shard => shard.deleteGroup(groupId, { withMembers: true }))));
+          while (!(await runtime.execute(groupId, shard => shard.deleteGroup(groupId, { withMembers: true }))));
         })
       await Promise.all(deletions)
       return { cleared: shards.length, total: topic.partitionCount }
     },
-    restore: baseline => restore(context, baseline)
+    /** Restores the topics, schemas, dynamic settings, ACLs, users and quotas of the whole cluster. */
+    restore: (baseline: Baseline) => restore(context, baseline)
   }
 }
 
 async function restore(context: AgentContext, baseline: Baseline): Promise<void> {
   const { controller } = context.parts()
-  const present = topicTemplates(controller.image.records())
-  const wanted = topicTemplates(baseline.metadata)
+  const currentTopics = topicTemplates(controller.image.records())
+  const desiredTopics = topicTemplates(baseline.metadata)
   const schemas = await restoredSchemas(context, baseline.schemas)
   // The registry's topic stays even if the baseline has none, because it holds the highest schema id.
-  const schemasTopic = wanted.get(SCHEMAS_TOPIC) ?? present.get(SCHEMAS_TOPIC)
-  if (schemasTopic !== undefined) wanted.set(SCHEMAS_TOPIC, schemasTopic)
-  const kept = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
-  const checks = Array.from(wanted.values(), async topic => {
-    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, present.get(topic.name))) return
-    if (await isUnwritten(context, topic)) kept.add(topic.name)
+  const schemasTopic = desiredTopics.get(SCHEMAS_TOPIC) ?? currentTopics.get(SCHEMAS_TOPIC)
+  if (schemasTopic !== undefined) desiredTopics.set(SCHEMAS_TOPIC, schemasTopic)
+  const unchangedTopics = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
+  const checks = Array.from(desiredTopics.values(), async topic => {
+    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, currentTopics.get(topic.name))) return
+    if (await isUnwritten(context, topic)) unchangedTopics.add(topic.name)
   })
   await Promise.all(checks)
-  // One batch, so that a connected client cannot auto-create a topic between its deletion and its creation.
+  // Commit one batch, so that a client cannot auto-create a topic between its deletion and its re-creation.
   const decide = (): { records: MetadataRecord[]; respond: () => null } => {
-    const removed = Array.from(controller.image.topics()).filter(({ name }) => !kept.has(name))
-    const created = Array.from(wanted.values()).filter(({ name }) => !kept.has(name))
+    const topicsToRemove = Array.from(controller.image.topics()).filter(({ name }) => !unchangedTopics.has(name))
+    const topicsToCreate = Array.from(desiredTopics.values()).filter(({ name }) => !unchangedTopics.has(name))
     const records = [
-      ...removed.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
+      ...topicsToRemove.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
       ...revertingRecords(controller.image.records(), baseline.metadata),
-      ...created.flatMap(topic => topicRecords(topic, randomUuid(nodePrng)))
+      ...topicsToCreate.flatMap(topic => topicRecords(topic, randomUuid(nodePrng)))
     ]
     return { records, respond: () => null }
   }
   const rejection = await controller.execute<string | null>('create_topics', decide, ({ errorMessage }) => errorMessage)
   if (rejection !== null) throw new Error(rejection)
   if (schemas === null || schemas.length === 0) return
-  const placed = schemas.map(record => ({ ...record, partition: 0, timestamp: undefined }))
-  await appendRecords(context, SCHEMAS_TOPIC, placed)
+  const schemaLog = schemas.map(record => ({ ...record, partition: 0, timestamp: undefined }))
+  await appendRecords(context, SCHEMAS_TOPIC, schemaLog)
 }
 
 async function isUnwritten({ parts }: AgentContext, { name, partitions }: TopicTemplate): Promise<boolean> {
   const request = { topic: name, partitions: [...partitions.keys()], timestamp: null }
-  const ends = await parts().data.reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS })
-  return ends.every(end => !(end instanceof Error) && end.highWatermark === 0)
+  const endOffsets = await parts().data.reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS })
+  return endOffsets.every(end => !(end instanceof Error) && end.highWatermark === 0)
 }
 
 async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<NewRecord[]> {
@@ -111,12 +104,12 @@ async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<
   return records.flatMap(({ key, value }) => (key === null ? [] : [{ key, value }]))
 }
 
-/** The records for a new `_schemas`; null if the present one has no change. */
+/** The records for a re-created `_schemas` topic, or null if the current topic needs no change. */
 async function restoredSchemas(context: AgentContext, baseline: readonly NewRecord[]): Promise<NewRecord[] | null> {
-  const present = await schemaRecords(context, LEADER_TIMEOUT_MS)
-  if (isDeepStrictEqual(present, baseline)) return null
+  const currentRecords = await schemaRecords(context, LEADER_TIMEOUT_MS)
+  if (isDeepStrictEqual(currentRecords, baseline)) return null
   // A client may have cached an id, which must never come to mean another schema.
   const { idReservations } = await import('@streambus/schema-registry')
-  const restored = [...baseline, ...idReservations([...baseline, ...present])]
-  return isDeepStrictEqual(present, restored) ? null : restored
+  const restoredRecords = [...baseline, ...idReservations([...baseline, ...currentRecords])]
+  return isDeepStrictEqual(currentRecords, restoredRecords) ? null : restoredRecords
 }

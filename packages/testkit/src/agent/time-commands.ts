@@ -1,33 +1,19 @@
-// The broker's side of `advanceTime`: keeps the time skips, and runs the work that they have made due.
+// The broker's side of `advanceTime`: stores the skipped time, and runs the retention and expiry that become due.
 import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/base'
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
 import type { AgentContext } from './context.ts'
 
-/** In the first log directory, for a new `startBroker` on the same `dataDir`. */
-const FILE = 'testkit-time-skips.json'
+/** Stores the time skips in the first log directory, so that a later `startBroker` on the same `dataDir` has them. */
+const TIME_SKIPS_FILE = 'testkit-time-skips.json'
 /** After this time, `expireCoordinatorState` reports what it is waiting for. */
 const MARKERS_MS_MAX = 1_000
 
 /** Offsets by `topic-partition`. */
 export type EndOffsets = ReadonlyMap<string, number>
-/** What is not finished yet, so the caller must try again; null: nothing. */
-export type Pending = string | null
+/** Describes unfinished work, for which the caller must poll again. Null when the work is complete. */
+export type PendingWork = string | null
 
-export interface TimeCommands {
-  /** Skips that are known already are ignored. */
-  addTimeSkips(skips: readonly TimeSkip[]): Promise<void>
-  saveTimeSkips(): Promise<void>
-  forgetTimeSkips(): Promise<void>
-  /** For the partitions led here: the offset that the high watermark will reach without further writes. */
-  ledEndOffsets(): Promise<EndOffsets>
-  /** Whether every leader is among those that reported `ends`, and this broker's in-sync replicas have reached them. */
-  checkReplicated(ends: EndOffsets): Promise<Pending>
-  expireCoordinatorState(): Promise<Pending>
-  /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
-  expireLogs(): Promise<void>
-}
-
-/** The skips of one broker. */
+/** The time that `advanceTime` has skipped on one broker. */
 export class SkippedTime {
   /** The broker's clock with the skips. */
   readonly clock: Clock
@@ -35,7 +21,7 @@ export class SkippedTime {
   readonly #disk: BrokerOptions['disk']
   readonly #path: string
 
-  constructor({ clock, disk, config }: BrokerOptions, known: readonly TimeSkip[]) {
+  constructor({ clock, disk, config }: BrokerOptions, initialSkips: readonly TimeSkip[]) {
     this.clock = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
@@ -44,9 +30,9 @@ export class SkippedTime {
       skips: this.#skips
     }
     this.#disk = disk
-    this.#path = `${config.values['log.dirs'][0]}/${FILE}`
+    this.#path = `${config.values['log.dirs'][0]}/${TIME_SKIPS_FILE}`
     if (disk.exists(this.#path)) this.add(JSON.parse(readWhole(disk, this.#path).toString()) as TimeSkip[])
-    this.add(known)
+    this.add(initialSkips)
   }
 
   add(skips: readonly TimeSkip[]): void {
@@ -64,7 +50,7 @@ export class SkippedTime {
   }
 }
 
-/** Its start also applies retention and compaction for the time that was skipped while it was down. */
+/** A broker that, on startup, applies retention and compaction for the time that was skipped while it was down. */
 export class CatchingUpBroker extends Broker {
   readonly #time: SkippedTime
 
@@ -73,8 +59,8 @@ export class CatchingUpBroker extends Broker {
     this.#time = time
   }
 
-  override async start(cancelled: AbortSignal | null = null): Promise<Addresses> {
-    const addresses = await super.start(cancelled)
+  override async start(signal: AbortSignal | null = null): Promise<Addresses> {
+    const addresses = await super.start(signal)
     if (this.#time.clock.skips?.length) {
       this.#time.save()
       await this.parts?.maintenance.catchUp()
@@ -83,24 +69,28 @@ export class CatchingUpBroker extends Broker {
   }
 }
 
-export function timeCommands(context: AgentContext, time: SkippedTime): TimeCommands {
+export function timeCommands(context: AgentContext, time: SkippedTime) {
   const { parts } = context
   return {
-    addTimeSkips: async skips => time.add(skips),
+    /** Adds time skips, ignoring those that this broker already has. */
+    addTimeSkips: async (skips: readonly TimeSkip[]) => time.add(skips),
     saveTimeSkips: async () => time.save(),
     forgetTimeSkips: async () => time.forget(),
-    async ledEndOffsets() {
+    /** For each partition that this broker leads, the offset that its high watermark will reach without new writes. */
+    async leaderEndOffsets(): Promise<EndOffsets> {
       const { partitions } = parts()
-      const ends = new Map<string, number>()
-      for (const { topic, index } of partitions.offline()) ends.set(`${topic}-${index}`, 0)
-      for (const { replica, isShortOfReplicas } of partitions.leaderships()) {
-        const end = isShortOfReplicas ? replica.highWatermark : replica.log.logEndOffset
-        ends.set(`${replica.topic}-${replica.index}`, end)
+      const endOffsets = new Map<string, number>()
+      for (const { topic, index } of partitions.offline()) endOffsets.set(`${topic}-${index}`, 0)
+      for (const { replica, isUnderMinIsr } of partitions.leaderships()) {
+        const end = isUnderMinIsr ? replica.highWatermark : replica.log.logEndOffset
+        endOffsets.set(`${replica.topic}-${replica.index}`, end)
       }
-      return ends
+      return endOffsets
     },
-    checkReplicated: async ends => checkReplicated(context, ends),
+    /** Checks that `endOffsets` covers every partition with a leader, and that local ISR members have reached them. */
+    checkReplicated: async (endOffsets: EndOffsets) => checkReplicated(context, endOffsets),
     expireCoordinatorState: () => expireCoordinatorState(context, time.clock),
+    /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
     async expireLogs() {
       await parts().maintenance.catchUp()
       parts().shares.catchUp()
@@ -108,13 +98,13 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
   }
 }
 
-function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): Pending {
+function checkReplicated({ nodeId, parts }: AgentContext, endOffsets: EndOffsets): PendingWork {
   const { controller, partitions } = parts()
   for (const topic of controller.image.topics()) {
     for (const { index, leader, isr } of topic.partitions) {
       if (leader < 0) continue
       const name = `${topic.name}-${index}`
-      const end = ends.get(name)
+      const end = endOffsets.get(name)
       if (end === undefined) return `broker ${leader}, the leader of ${name}, is not serving it`
       const replica = isr.includes(nodeId) ? partitions.find(topic.name, index) : undefined
       if (replica !== undefined && replica.highWatermark < end) {
@@ -125,12 +115,12 @@ function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): Pen
   return null
 }
 
-async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<Pending> {
-  const late = Promise.withResolvers<Pending>()
-  const pending = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
-  const timer = clock.after(MARKERS_MS_MAX, () => late.resolve(pending))
+async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<PendingWork> {
+  const timeout = Promise.withResolvers<PendingWork>()
+  const pendingReason = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
+  const timer = clock.after(MARKERS_MS_MAX, () => timeout.resolve(pendingReason))
   try {
-    return (await Promise.race([parts().coordinators.catchUp(), late.promise])) ?? null
+    return (await Promise.race([parts().coordinators.catchUp(), timeout.promise])) ?? null
   } catch (error) {
     if (error instanceof CoordinatorError) return `broker ${nodeId}: ${error.message}`
     throw error

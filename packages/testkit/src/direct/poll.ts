@@ -1,14 +1,15 @@
 // Polls the brokers until a condition holds, and reports the last observation on a timeout.
 import type { Clock } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/wire-client'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { Rig } from '../rig/rig.ts'
 
 export const WAIT_TIMEOUT_MS = 4_000
-/** For calls without a timeout option: longer than the failover of a broker that hangs. */
+/** The timeout of calls without a timeout option. It is longer than the failover of a hung broker. */
 export const FAILOVER_MS = 12_000
 const POLL_MS = 10
+const TIMER_MS_MAX = 2 ** 31 - 1
 /** The time that the last attempt may take beyond the timeout. */
 const GRACE_MS = 500
 
@@ -28,16 +29,41 @@ export async function poll<T>(
   const deadlineMs = clock.monotonicMs() + timeoutMs
   let seen = 'the broker has not responded'
   for (let limitMs = Math.max(timeoutMs, WAIT_TIMEOUT_MS); ; limitMs = deadlineMs - clock.monotonicMs()) {
-    const observation = await within(clock, limitMs + GRACE_MS, observe())
-    if (observation !== null && 'value' in observation) return observation.value
+    const observation = await waitAtMost(clock, Math.min(Math.max(0, limitMs + GRACE_MS), TIMER_MS_MAX), observe())
+    if (observation !== undefined && 'value' in observation) return observation.value
     seen = observation?.seen ?? seen
     if (clock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)
     await sleep(clock, POLL_MS)
   }
 }
 
-/** For a failure that may pass, such as a missing topic or a failover. */
-export function asSeen(error: Error): { readonly seen: string } {
+/** What `retryWhilePending` is still waiting for. */
+export class Pending {
+  readonly reason: string
+
+  constructor(reason = '') {
+    this.reason = reason
+  }
+}
+
+/** Unlike `poll`, lets every attempt finish. On a timeout, throws `${message} … s`, with the last reason. */
+export async function retryWhilePending<T>(
+  message: string,
+  { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
+  attempt: () => Promise<T | Pending>
+): Promise<T> {
+  const deadlineMs = nodeClock.monotonicMs() + timeoutMs
+  for (;;) {
+    const result = await attempt()
+    if (!(result instanceof Pending)) return result
+    if (nodeClock.monotonicMs() > deadlineMs)
+      throw new Error(`${message} ${timeoutMs / 1000} s${result.reason === '' ? '' : `: ${result.reason}`}`)
+    await sleep(nodeClock, intervalMs)
+  }
+}
+
+/** Turns a transient error, such as a missing topic or a failover, into an observation, so that polling continues. */
+export function errorAsObservation(error: Error): { readonly seen: string } {
   return { seen: error.message }
 }
 
@@ -46,13 +72,6 @@ export function asSeen(error: Error): { readonly seen: string } {
  * metadata quorum it is any agent, because partition leaders may still serve.
  */
 export async function currentAgent(rig: Rig): Promise<AgentCommands> {
-  const confirmed = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
-  return Promise.any(confirmed).catch(() => rig.anyAgent)
-}
-
-/** Null after `ms`. */
-async function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | null> {
-  const expired = Promise.withResolvers<null>()
-  const timer = clock.after(Math.min(Math.max(0, ms), 2 ** 31 - 1), () => expired.resolve(null))
-  return Promise.race([promise, expired.promise]).finally(() => timer.cancel())
+  const confirmations = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
+  return Promise.any(confirmations).catch(() => rig.anyAgent)
 }

@@ -46,7 +46,7 @@ export interface Faults {
   /** Makes another in-sync replica the leader, and resolves with its node id. Default: partition 0. */
   moveLeader(topic: string, partition?: number): Promise<number>
   /** Resolves with the node id of the new coordinator, once it has loaded its state. */
-  moveCoordinator(of: { readonly group: string } | { readonly transactionalId: string }): Promise<number>
+  moveCoordinator(target: { readonly group: string } | { readonly transactionalId: string }): Promise<number>
   /** Bumps the producer epoch and aborts the open transaction, as a second producer with this id would. */
   fenceProducer(transactionalId: string): Promise<void>
   /** Leaves no free space on the disks of these brokers. Default: all brokers. */
@@ -64,18 +64,18 @@ export interface LoggedRequest {
   readonly api: ApiName
   readonly version: number
   readonly clientId: string
-  /** The broker that received it. */
+  /** The broker that received the request. */
   readonly nodeId: number
-  /** When it was received, in milliseconds since the epoch. */
+  /** When the request was received, in milliseconds since the epoch. */
   readonly timestamp: number
   readonly topics: readonly string[]
   readonly group: string | null
   readonly transactionalId: string | null
-  /** The faults that affected it. */
+  /** The faults that affected the request. */
   readonly faults: readonly RequestFaultKind[]
 }
 
-/** Oldest first. The two extra properties are not enumerable, so the log compares like a plain array. */
+/** Client requests, oldest first. The extra properties are not enumerable, so the log compares like an array. */
 export interface RequestLog extends Array<LoggedRequest> {
   /** How many older requests, matching or not, were dropped because a broker's log was full. */
   readonly dropped: number

@@ -8,15 +8,15 @@ export interface RigNode {
   readonly agent: AgentCommands | null
 }
 
-/** Outlives restarts of its brokers. */
+/** The state that the test process keeps for its brokers, across their restarts. */
 export class Rig {
-  /** In the order of their node ids. */
+  /** The brokers, ordered by node id. */
   readonly nodes: RigNode[] = []
   readonly faults = new FaultBoard(() => this.agents)
   readonly state: AgentState = { faults: this.faults.state, timeSkips: [] }
   /** Resolves when the last call of `advanceTime` has ended. */
   advancing: Promise<void> = Promise.resolve()
-  /** What agents can call in the test process. */
+  /** The functions of the test process that agents can call. */
   readonly host: AgentHost = { ...this.faults.host, state: async () => this.state }
 
   /** The agents of the running brokers. */
@@ -24,7 +24,7 @@ export class Rig {
     return this.nodes.flatMap(({ agent }) => agent ?? [])
   }
 
-  /** Throws if no broker is running. */
+  /** The agent of any running broker. Throws if no broker is running. */
   get anyAgent(): AgentCommands {
     const [agent] = this.agents
     if (agent === undefined) throw new Error('no broker is running')

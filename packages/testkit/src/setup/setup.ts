@@ -1,16 +1,16 @@
-// The steps that all three starters share: validation, settings, startup, topics and cleanup.
+// The validation, startup and cleanup shared by `startBroker`, `SpawnedBroker.start` and `startCluster`.
+
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { Spec } from '@streambus/apply'
 import { microtask } from '@streambus/base'
-import { nodeClock } from '@streambus/base/node'
 import { registerSamples, type Sample } from '@streambus/metrics'
-import { sleep } from '@streambus/wire-client'
 import type { Registry } from 'prom-client'
 import { topicEntries } from '../create-topics.ts'
+import { Pending, retryWhilePending } from '../direct/poll.ts'
 import { recordBaseline } from '../direct/reset.ts'
-import { refuseOldNode } from '../node-version.ts'
+import { requireSupportedNode } from '../node-version.ts'
 import { Rig } from '../rig/rig.ts'
 import { type SettingValues, settingsAsText } from '../setting-values.ts'
 import { type TempDir, tempDir } from '../temp-dir.ts'
@@ -18,13 +18,13 @@ import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { levelOf } from './logger.ts'
 import type { SetupOptions } from './options.ts'
 import { reapOnExit } from './reaper.ts'
-import type { Secured } from './security.ts'
+import type { SecuritySetup } from './security.ts'
 import { type Settings, testDefaults, withFreePorts } from './settings.ts'
 
 /** One broker of a setup. */
 export interface NodePlan<Node> {
   readonly host?: string | undefined
-  /** These override the option `config`. */
+  /** This broker's settings, which override the shared `config` option. */
   readonly config?: SettingValues
   create(options: NodeOptions): Node
 }
@@ -34,29 +34,28 @@ export interface Plan<Node> {
   readonly nodes: readonly NodePlan<Node>[]
   /** Each broker of a cluster has a subdirectory, and an `instance` label on its metrics. */
   readonly isCluster?: boolean
-  /** Collects a metric of a stopped broker, too. Default: through the agents. */
+  /** A metric collector that also works for a stopped broker. Default: query the running brokers' agents. */
   readonly collect?: (node: Node, name: string) => Promise<readonly Sample[]>
   /** Runs when the brokers have started, before the topics are created. */
   readonly onStarted?: (nodes: readonly Node[]) => Promise<void>
 }
 
 const MEMORY_DIRECTORY = '/data'
-const READY_MS_MAX = 120_000
-const POLL_MS = 5
+const POLL_OPTIONS = { timeoutMs: 120_000, intervalMs: 5 }
 
 export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly rig = new Rig()
   readonly nodes: Node[] = []
   readonly dataDir: string
-  secured: Secured | null = null
+  secured: SecuritySetup | null = null
   readonly #options: SetupOptions
   readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
   readonly #cleanups: (() => void)[] = []
-  readonly #temporary: TempDir[] = []
-  readonly #reported = new WeakSet<Error>()
+  readonly #tempDirs: TempDir[] = []
+  readonly #reportedErrors = new WeakSet<Error>()
   #collect: (name: string) => Promise<readonly Sample[]> = name => this.#collectFromAgents(name)
   #registry: Registry | undefined
-  #leaveRegistry: (() => void) | null = null
+  #removeSamples: (() => void) | null = null
   #isStopped = false
 
   private constructor(options: SetupOptions, plan: Plan<Node>) {
@@ -68,7 +67,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   /** On failure, throws and leaves nothing running. */
   static async start<Node extends BrokerNode>(options: SetupOptions, plan: Plan<Node>): Promise<Setup<Node>> {
-    refuseOldNode()
+    requireSupportedNode()
     const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
     const setup = new Setup(options, plan)
     try {
@@ -77,7 +76,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       await Promise.all(setup.nodes.map(node => node.start()))
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
-      await recordBaseline(setup.rig, () => setup.#revive())
+      await recordBaseline(setup.rig, () => setup.#restartDownBrokers())
     } catch (error) {
       await setup.kill().catch(() => {})
       setup.#cleanUp()
@@ -88,9 +87,9 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   get registry(): Registry {
     if (this.#registry === undefined) {
-      // Without the rest of prom-client, whose entry point takes 35 ms to load, twenty times as long.
-      const Type = createRequire(import.meta.url)('prom-client/lib/registry.js') as new () => Registry
-      this.#registry = new Type()
+      // Load only the registry class: prom-client's entry point takes 35 ms, twenty times as long.
+      const RegistryClass = createRequire(import.meta.url)('prom-client/lib/registry.js') as new () => Registry
+      this.#registry = new RegistryClass()
       registerSamples(this.#registry, this.#collect, 'all')
     }
     return this.#registry
@@ -103,12 +102,12 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   /** Restarts a broker on its data. */
   async restart(node: Node): Promise<void> {
     if (this.#isStopped) this.#reopen()
-    this.#joinRegistry()
+    this.#registerMetrics()
     await node.start()
   }
 
   kill(): Promise<void> {
-    this.#leave()
+    this.#unregisterMetrics()
     return allSettled(this.nodes.map(node => node.kill()))
   }
 
@@ -116,15 +115,15 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   async stop(): Promise<void> {
     try {
       if (this.#plan.isCluster === true && this.#options.dataDir === undefined) await this.kill()
-      // One at a time, so that leadership can move.
+      // Stop the brokers one at a time, so that leadership can move.
       else for (const node of this.nodes.toReversed()) await node.stop()
     } finally {
       await this.kill().catch(() => {})
       this.#cleanUp()
     }
     const { fatal } = this
-    if (fatal === null || this.#options.onFatal !== undefined || this.#reported.has(fatal)) return
-    this.#reported.add(fatal)
+    if (fatal === null || this.#options.onFatal !== undefined || this.#reportedErrors.has(fatal)) return
+    this.#reportedErrors.add(fatal)
     throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
   }
 
@@ -134,40 +133,43 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (memory || (this.secured !== null && dataDir === undefined)) {
       throw new Error('stop() has removed the data: restart a broker after kill(), or pass dataDir')
     }
-    for (const directory of this.#temporary) {
+    for (const directory of this.#tempDirs) {
       fs.mkdirSync(directory.path, { mode: 0o700 })
       this.#removeOnStop(directory)
     }
     this.#isStopped = false
   }
 
-  async #revive(): Promise<void> {
+  async #restartDownBrokers(): Promise<void> {
     if (this.#isStopped) throw new Error('reset() was called after stop()')
-    this.#joinRegistry()
-    const down = this.nodes.filter(({ agent }) => agent === null)
-    await allSettled(down.map(async node => (node.isRunning ? node.resume?.() : node.start())))
+    this.#registerMetrics()
+    const downNodes = this.nodes.filter(({ agent }) => agent === null)
+    await allSettled(downNodes.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
 
   async #createNodes({ starter, nodes, isCluster, collect }: Plan<Node>): Promise<void> {
     const { config = {}, memory = false, logger, secure } = this.#options
-    let all: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: own = {} }, index) => ({
+    let allSettings: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: nodeConfig = {} }, index) => ({
       ...testDefaults(host),
       'log.dirs': isCluster === true ? path.join(this.dataDir, String(index + 1)) : this.dataDir,
       ...(logger !== undefined && { 'log.level': levelOf(logger) }),
-      ...settingsAsText({ ...config, ...own }),
+      ...settingsAsText({ ...config, ...nodeConfig }),
       ...(logger !== undefined && { 'log.format': 'json' })
     }))
-    if (all.some(settings => settings['cluster.listener'] !== 'none')) all = await Promise.all(all.map(withFreePorts))
+    if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
+      allSettings = await Promise.all(allSettings.map(withFreePorts))
     if (secure === true) {
       const home = memory ? this.#temporaryDirectory() : this.dataDir
-      this.secured = await (await import('./security.ts')).secure(all, home, starter)
-      all = this.secured.settings
+      this.secured = await (await import('./security.ts')).secure(allSettings, home, starter)
+      allSettings = this.secured.settings
     }
-    const shared = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
-    this.nodes.push(...nodes.map((node, index) => node.create({ ...shared, settings: all[index] as Settings })))
+    const nodeOptions = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
+    this.nodes.push(
+      ...nodes.map((node, index) => node.create({ ...nodeOptions, settings: allSettings[index] as Settings }))
+    )
     this.rig.nodes.push(...this.nodes)
     if (collect !== undefined) this.#collect = name => collect(this.nodes[0] as Node, name)
-    this.#joinRegistry()
+    this.#registerMetrics()
   }
 
   async #createResources(spec: Spec | null): Promise<void> {
@@ -179,42 +181,42 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (this.#plan.isCluster !== true) return
     names.push(...(spec?.topics ?? []).map(({ name }) => name))
     await until('the topics did not reach all brokers', async () => {
-      const served = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
-      return served.includes(false) ? null : true
+      const readiness = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
+      return readiness.includes(false) ? null : true
     })
   }
 
-  #joinRegistry(): void {
+  #registerMetrics(): void {
     const { registry } = this.#options
-    if (registry !== undefined) this.#leaveRegistry ??= registerSamples(registry, this.#collect, 'own')
+    if (registry !== undefined) this.#removeSamples ??= registerSamples(registry, this.#collect, 'own')
   }
 
   /** Frees the caller's registry for another broker. */
-  #leave(): void {
-    this.#leaveRegistry?.()
-    this.#leaveRegistry = null
+  #unregisterMetrics(): void {
+    this.#removeSamples?.()
+    this.#removeSamples = null
   }
 
   /** A broker that is down has no series, as in Prometheus. */
   async #collectFromAgents(name: string): Promise<Sample[]> {
-    const each = this.nodes.map(async ({ agent }, index) => {
+    const nodeSamples = this.nodes.map(async ({ agent }, index) => {
       const samples = (await agent?.metricSamples(name).catch(() => [])) ?? []
       if (this.#plan.isCluster !== true) return samples
       return samples.map(sample => ({ ...sample, labels: { ...sample.labels, instance: String(index + 1) } }))
     })
-    return (await Promise.all(each)).flat()
+    return (await Promise.all(nodeSamples)).flat()
   }
 
   #onFatal(error: Error): void {
     const { onFatal } = this.#options
-    if (this.nodes.length === 1) this.#leave()
-    // Outside the broker's stack, so that an exception of the callback cannot interrupt the shutdown.
+    if (this.nodes.length === 1) this.#unregisterMetrics()
+    // Defer the callback, so that an exception in it cannot interrupt the broker's shutdown.
     if (onFatal !== undefined) microtask(() => onFatal(error))
   }
 
   #temporaryDirectory(): string {
     const directory = tempDir(this.#plan.isCluster === true ? 'cluster' : 'broker')
-    this.#temporary.push(directory)
+    this.#tempDirs.push(directory)
     this.#removeOnStop(directory)
     return directory.path
   }
@@ -229,21 +231,15 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   }
 }
 
-/** Polls until `look` returns a value. */
-export async function until<T>(problem: string, look: () => Promise<T | null>): Promise<T> {
-  const untilMs = nodeClock.monotonicMs() + READY_MS_MAX
-  for (;;) {
-    const found = await look()
-    if (found !== null) return found
-    if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
-    await sleep(nodeClock, POLL_MS)
-  }
+/** Polls until `check` returns a value. */
+export function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
+  return retryWhilePending<T>(`${problem} within`, POLL_OPTIONS, async () => (await check()) ?? new Pending())
 }
 
 /** Waits for all, and then rejects with the first error. */
 async function allSettled(promises: readonly Promise<void>[]): Promise<void> {
-  const failed = (await Promise.allSettled(promises)).find(({ status }) => status === 'rejected')
-  if (failed?.status === 'rejected') throw failed.reason
+  const failure = (await Promise.allSettled(promises)).find(({ status }) => status === 'rejected')
+  if (failure?.status === 'rejected') throw failure.reason
 }
 
 /** Throws with the file's errors, before anything is started. */

@@ -4,94 +4,92 @@ export type FaultyOperation = 'open' | 'write' | 'read' | 'sync' | 'truncate' | 
 export interface Fault {
   /** The operating system's code, such as ENOSPC or EIO. */
   readonly code: string
-  /** Only a path that contains this text is hit. Default: every path. */
+  /** The fault affects only paths that contain this text. Default: every path. */
   readonly path?: string
   /** For `write`: this many bytes reach the file first, as on a nearly full disk. Default 0. */
   readonly shortBytes?: number
-  /** For `read` and `write`: only an access that touches these bytes, `until` exclusive, is hit. Default: every one. */
-  readonly range?: { readonly from: number; readonly until: number }
+  /** Limits a `read` or `write` fault to accesses that overlap this byte range. Default: all accesses. */
+  readonly range?: ByteRange
   /**
    * For `sync`: the pages that could not be written count as clean afterwards, as on Linux. Reads show them, a later
-   * sync says OK, and a power cut reveals what was there before. Default false: they stay dirty.
+   * sync succeeds, and a power loss restores the old contents. Default false: they stay dirty.
    */
   readonly marksClean?: boolean
 }
 
-interface Armed {
+interface ArmedFault {
   readonly operation: FaultyOperation
   readonly fault: Fault
   readonly isOnce: boolean
 }
 
 /** Which bytes an operation touches. */
-export interface Touched {
+export interface ByteRange {
   readonly from: number
   readonly until: number
 }
 
-/** The faults that wait for their operation. Those that strike once die with the process, bad sectors do not. */
+/** The injected faults of one disk. A process kill clears one-time faults, but not bad sectors. */
 export class Faults {
-  #armed: Armed[] = []
-  readonly #lies: { path: string }[] = []
-  readonly #stalls: { path: string; waiting: (() => void)[] }[] = []
+  #armedFaults: ArmedFault[] = []
+  readonly #skippedSyncs = new Set<{ path: string }>()
+  readonly #stalls = new Set<{ path: string; waiting: (() => void)[] }>()
 
-  /** Returns what takes the fault away again. */
+  /** Adds a fault, and returns a function that removes it. */
   arm(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
-    const armed = { operation, fault, isOnce }
-    this.#armed.push(armed)
+    const armedFault = { operation, fault, isOnce }
+    this.#armedFaults.push(armedFault)
     return () => {
-      this.#armed = this.#armed.filter(each => each !== armed)
+      this.#armedFaults = this.#armedFaults.filter(candidate => candidate !== armedFault)
     }
   }
 
-  take(operation: FaultyOperation, path: string, touched?: Touched): Fault | null {
-    const index = this.#armed.findIndex(
-      armed => armed.operation === operation && path.includes(armed.fault.path ?? '') && overlaps(armed.fault, touched)
+  take(operation: FaultyOperation, path: string, access?: ByteRange): Fault | null {
+    const index = this.#armedFaults.findIndex(
+      armedFault =>
+        armedFault.operation === operation &&
+        path.includes(armedFault.fault.path ?? '') &&
+        overlaps(armedFault.fault, access)
     )
-    const armed = this.#armed[index]
+    const armed = this.#armedFaults[index]
     if (armed === undefined) return null
-    if (armed.isOnce) this.#armed.splice(index, 1)
+    if (armed.isOnce) this.#armedFaults.splice(index, 1)
     return armed.fault
   }
 
-  forgetOnce(): void {
-    this.#armed = this.#armed.filter(armed => !armed.isOnce)
+  clearOneTimeFaults(): void {
+    this.#armedFaults = this.#armedFaults.filter(armedFault => !armedFault.isOnce)
     for (const stall of this.#stalls) stall.waiting = []
   }
 
-  lie(path: string): () => void {
-    const lie = { path }
-    this.#lies.push(lie)
-    return () => remove(this.#lies, lie)
+  skipSyncs(path: string): () => void {
+    const rule = { path }
+    this.#skippedSyncs.add(rule)
+    return () => void this.#skippedSyncs.delete(rule)
   }
 
-  isLie(path: string): boolean {
-    return this.#lies.some(lie => path.includes(lie.path))
+  skipsSync(path: string): boolean {
+    return [...this.#skippedSyncs].some(rule => path.includes(rule.path))
   }
 
-  /** Returns what ends the stall and the syncs that waited in it. */
+  /** Stalls matching fsyncs. Returns a function that ends the stall and completes them. */
   stall(path: string): () => void {
     const stall = { path, waiting: [] as (() => void)[] }
-    this.#stalls.push(stall)
+    this.#stalls.add(stall)
     return () => {
-      remove(this.#stalls, stall)
+      this.#stalls.delete(stall)
       for (const finish of stall.waiting.splice(0)) finish()
     }
   }
 
   /** True when `finish` will be called at the end of a stall. */
   isStalled(path: string, finish: () => void): boolean {
-    const stall = this.#stalls.find(each => path.includes(each.path))
+    const stall = [...this.#stalls].find(candidate => path.includes(candidate.path))
     stall?.waiting.push(finish)
     return stall !== undefined
   }
 }
 
-function overlaps({ range }: Fault, touched: Touched | undefined): boolean {
-  return range === undefined || touched === undefined || (touched.from < range.until && touched.until > range.from)
-}
-
-function remove<T>(list: T[], item: T): void {
-  const index = list.indexOf(item)
-  if (index >= 0) list.splice(index, 1)
+function overlaps({ range }: Fault, access: ByteRange | undefined): boolean {
+  return range === undefined || access === undefined || (access.from < range.until && access.until > range.from)
 }

@@ -1,5 +1,5 @@
 // The contents of one file on the simulated disk, as cached in memory and as stored on the device.
-/** What a disk writes as a whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512
 
 /** Numbers changes in the order in which they were made, over all files and directories of one disk. */
@@ -7,15 +7,15 @@ export interface Sequence {
   next: number
 }
 
-/** A part of the unsynced changes of one file that a power cut may take or leave on its own. */
+/** One unsynced change of a file, which a power loss keeps or drops independently. `cut` is a truncation. */
 export interface FileChange {
   readonly sequence: number
   readonly kind: 'sector' | 'size' | 'cut'
-  /** The sector's number; the new size in bytes of the other two. */
+  /** The sector number for `sector`; otherwise the new file size in bytes. */
   readonly value: number
 }
 
-/** Whole sectors as the page cache held them after a write: what a write-back would bring to the device. */
+/** The dirty sectors after a write, as a write-back would store them. */
 interface PendingWrite {
   readonly sequence: number
   readonly from: number
@@ -24,32 +24,32 @@ interface PendingWrite {
   readonly newSize: number
 }
 
-interface PendingCut {
+interface PendingTruncation {
   readonly sequence: number
-  readonly cutTo: number
+  readonly truncateTo: number
 }
 
-type Pending = PendingWrite | PendingCut
+type UnsyncedChange = PendingWrite | PendingTruncation
 
 /**
- * One file's contents, twice: as the page cache sees them and as the device has them, with the changes in between in
- * their order. A sector that never reached the device reads as it was there before, or as zeros behind the old end.
+ * A file's contents in the page cache and on the device, and the ordered list of unsynced changes. After a power loss,
+ * an unwritten sector has its old contents, or zeros beyond the old end of the file.
  */
 export class MemoryInode {
   readonly id: number
   readonly #sequence: Sequence
-  #live: Buffer
-  #durable: Buffer
+  #pageCache: Buffer
+  #deviceBytes: Buffer
   #durableSize: number
-  #pending: Pending[] = []
+  #unsyncedChanges: UnsyncedChange[] = []
   size: number
 
   /** `content` is on the device already. */
   constructor(id: number, sequence: Sequence, content: Buffer = Buffer.alloc(0)) {
     this.id = id
     this.#sequence = sequence
-    this.#live = content
-    this.#durable = content
+    this.#pageCache = content
+    this.#deviceBytes = content
     this.#durableSize = content.length
     this.size = content.length
   }
@@ -58,21 +58,21 @@ export class MemoryInode {
     if (bytes.length === 0) return
     const oldSize = this.size
     const end = position + bytes.length
-    this.#ownLive(end)
-    this.#live.fill(0, oldSize, Math.max(oldSize, position))
-    this.#live.set(bytes, position)
+    this.#copyOnWrite(end)
+    this.#pageCache.fill(0, oldSize, Math.max(oldSize, position))
+    this.#pageCache.set(bytes, position)
     this.size = Math.max(oldSize, end)
     const from = floorToSector(position)
     const until = Math.min(this.size, floorToSector(end + SECTOR_BYTES - 1))
-    const pages = Buffer.from(this.#live.subarray(from, until))
+    const pages = Buffer.from(this.#pageCache.subarray(from, until))
     const newSize = this.size > oldSize ? this.size : -1
-    this.#pending.push({ sequence: this.#sequence.next++, from, bytes: pages, newSize })
+    this.#unsyncedChanges.push({ sequence: this.#sequence.next++, from, bytes: pages, newSize })
   }
 
   read(target: Uint8Array, position: number): number {
     const end = Math.min(this.size, position + target.length)
     if (end <= position) return 0
-    target.set(this.#live.subarray(position, end))
+    target.set(this.#pageCache.subarray(position, end))
     return end - position
   }
 
@@ -80,103 +80,103 @@ export class MemoryInode {
     if (size > this.size) return this.write(Buffer.alloc(size - this.size), this.size)
     if (size === this.size) return
     this.size = size
-    this.#pending.push({ sequence: this.#sequence.next++, cutTo: size })
+    this.#unsyncedChanges.push({ sequence: this.#sequence.next++, truncateTo: size })
   }
 
-  /** Flips one bit, in the page cache and on the device: rot, not a write. */
+  /** Simulates bit rot: flips one bit in both the page cache and the device. */
   flipBit(position: number, bit: number): void {
     const mask = 1 << bit
-    this.#ownLive(0)
-    if (position < this.size) this.#live[position] = (this.#live[position] as number) ^ mask
-    if (position < this.#durableSize) this.#durable[position] = (this.#durable[position] as number) ^ mask
+    this.#copyOnWrite(0)
+    if (position < this.size) this.#pageCache[position] = (this.#pageCache[position] as number) ^ mask
+    if (position < this.#durableSize) this.#deviceBytes[position] = (this.#deviceBytes[position] as number) ^ mask
   }
 
-  /** Takes what is written now; `apply` makes it durable, `drop` calls it clean without having written it. */
+  /** Starts an fsync of the changes so far. `apply` makes them durable; `drop` only marks them clean. */
   capture(): { apply(): void; drop(): void } {
     const until = this.#sequence.next
     return { apply: () => this.#settle(until, true), drop: () => this.#settle(until, false) }
   }
 
-  /** Later syncs that end first have taken the changes of earlier ones along. */
+  /** Completes the changes before `until`. A later fsync that finished first may already have covered them. */
   #settle(until: number, isWritten: boolean): void {
     let count = 0
-    for (const change of this.#pending) {
+    for (const change of this.#unsyncedChanges) {
       if (change.sequence >= until) break
       if (isWritten) this.#writeBack(change)
       count++
     }
-    this.#pending.splice(0, count)
+    this.#unsyncedChanges.splice(0, count)
   }
 
-  #writeBack(change: Pending): void {
-    if ('cutTo' in change) {
-      this.#durableSize = Math.min(this.#durableSize, change.cutTo)
+  #writeBack(change: UnsyncedChange): void {
+    if ('truncateTo' in change) {
+      this.#durableSize = Math.min(this.#durableSize, change.truncateTo)
       return
     }
     const end = change.from + change.bytes.length
-    const image = this.#durable === this.#live ? Buffer.from(this.#durable) : this.#durable
-    this.#durable = grown(image, end)
-    this.#durable.fill(0, this.#durableSize, Math.max(this.#durableSize, change.from))
-    this.#durable.set(change.bytes, change.from)
+    const image = this.#deviceBytes === this.#pageCache ? Buffer.from(this.#deviceBytes) : this.#deviceBytes
+    this.#deviceBytes = growBuffer(image, end)
+    this.#deviceBytes.fill(0, this.#durableSize, Math.max(this.#durableSize, change.from))
+    this.#deviceBytes.set(change.bytes, change.from)
     this.#durableSize = Math.max(this.#durableSize, end)
   }
 
-  /** What a power cut may take or leave, oldest first. */
+  /** The file's unsynced changes, oldest first. */
   changes(): FileChange[] {
     const changes: FileChange[] = []
-    for (const pending of this.#pending) {
-      const { sequence } = pending
-      if ('cutTo' in pending) changes.push({ sequence, kind: 'cut', value: pending.cutTo })
+    for (const change of this.#unsyncedChanges) {
+      const { sequence } = change
+      if ('truncateTo' in change) changes.push({ sequence, kind: 'cut', value: change.truncateTo })
       else {
-        const first = pending.from / SECTOR_BYTES
-        const count = Math.ceil(pending.bytes.length / SECTOR_BYTES)
-        for (let i = 0; i < count; i++) changes.push({ sequence, kind: 'sector', value: first + i })
-        if (pending.newSize >= 0) changes.push({ sequence, kind: 'size', value: pending.newSize })
+        const firstSector = change.from / SECTOR_BYTES
+        const count = Math.ceil(change.bytes.length / SECTOR_BYTES)
+        for (let i = 0; i < count; i++) changes.push({ sequence, kind: 'sector', value: firstSector + i })
+        if (change.newSize >= 0) changes.push({ sequence, kind: 'size', value: change.newSize })
       }
     }
     return changes
   }
 
   /**
-   * The file after a power cut; `survivors` says of each of `changes()` whether the device has it (missing: no). A
-   * surviving sector brings the size along that it needs, a new size alone reads as zeros. Cuts go through the
-   * filesystem's journal: when anything later survives, so do they.
+   * The file after a power loss. `survivors[i]` is true if `changes()[i]` reached the device. A surviving sector
+   * extends the file as needed, and a surviving size alone adds zeros. Truncations are journaled, so they survive if
+   * any later change does.
    */
   image(sequence: Sequence, survivors: readonly boolean[] = []): MemoryInode {
     const lastSurvivor = survivors.lastIndexOf(true)
-    const content = new ImageContent(this.#durable.subarray(0, this.#durableSize))
+    const content = new ImageContent(this.#deviceBytes.subarray(0, this.#durableSize))
     let index = 0
-    for (const pending of lastSurvivor < 0 ? [] : this.#pending) {
+    for (const change of lastSurvivor < 0 ? [] : this.#unsyncedChanges) {
       if (index > lastSurvivor) break
-      if ('cutTo' in pending) {
-        content.cut(pending.cutTo)
+      if ('truncateTo' in change) {
+        content.truncate(change.truncateTo)
         index++
         continue
       }
-      for (let at = 0; at < pending.bytes.length; at += SECTOR_BYTES) {
+      for (let position = 0; position < change.bytes.length; position += SECTOR_BYTES) {
         if (survivors[index++] === true) {
-          content.put(pending.bytes.subarray(at, at + SECTOR_BYTES), pending.from + at)
+          content.put(change.bytes.subarray(position, position + SECTOR_BYTES), change.from + position)
         }
       }
-      if (pending.newSize >= 0 && survivors[index++] === true) content.grow(pending.newSize)
+      if (change.newSize >= 0 && survivors[index++] === true) content.grow(change.newSize)
     }
     return new MemoryInode(this.id, sequence, content.finish())
   }
 
-  /** The file after a power cut that kept so many of the bytes behind the durable size, and no overwritten ones. */
+  /** The file after a power loss that keeps `keepBytes` of the unsynced appended bytes, and no unsynced overwrite. */
   imageWithTail(sequence: Sequence, keepBytes: (unsyncedBytes: number) => number): MemoryInode {
-    const unsynced = Math.max(0, this.size - this.#durableSize)
-    const kept = Math.min(unsynced, Math.max(0, keepBytes(unsynced)))
-    const content = Buffer.alloc(this.#durableSize + kept)
-    this.#live.copy(content, 0, 0, Math.min(this.size, content.length))
-    this.#durable.copy(content, 0, 0, this.#durableSize)
+    const tailBytes = Math.max(0, this.size - this.#durableSize)
+    const survivingBytes = Math.min(tailBytes, Math.max(0, keepBytes(tailBytes)))
+    const content = Buffer.alloc(this.#durableSize + survivingBytes)
+    this.#pageCache.copy(content, 0, 0, Math.min(this.size, content.length))
+    this.#deviceBytes.copy(content, 0, 0, this.#durableSize)
     return new MemoryInode(this.id, sequence, content)
   }
 
-  /** The two contents share one buffer until the first change. */
-  #ownLive(size: number): void {
-    if (this.#live === this.#durable) this.#live = Buffer.from(this.#live)
-    this.#live = grown(this.#live, size)
+  /** Copy on write: the cached and the durable contents share one buffer until the first change. */
+  #copyOnWrite(size: number): void {
+    if (this.#pageCache === this.#deviceBytes) this.#pageCache = Buffer.from(this.#pageCache)
+    this.#pageCache = growBuffer(this.#pageCache, size)
   }
 }
 
@@ -184,9 +184,9 @@ class ImageContent {
   #bytes: Buffer
   #size: number
 
-  constructor(durable: Buffer) {
-    this.#bytes = Buffer.from(durable)
-    this.#size = durable.length
+  constructor(deviceBytes: Buffer) {
+    this.#bytes = Buffer.from(deviceBytes)
+    this.#size = deviceBytes.length
   }
 
   put(sector: Buffer, position: number): void {
@@ -196,12 +196,12 @@ class ImageContent {
 
   grow(size: number): void {
     if (size <= this.#size) return
-    this.#bytes = grown(this.#bytes, size)
+    this.#bytes = growBuffer(this.#bytes, size)
     this.#bytes.fill(0, this.#size, size)
     this.#size = size
   }
 
-  cut(size: number): void {
+  truncate(size: number): void {
     this.#size = Math.min(this.#size, size)
   }
 
@@ -210,7 +210,7 @@ class ImageContent {
   }
 }
 
-/** A directory's names, as seen now and as the device has them. */
+/** A directory's entries, in the cache and on the device. */
 export class MemoryDirectory {
   readonly entries = new Map<string, MemoryNode>()
   readonly durable = new Map<string, MemoryNode>()
@@ -228,7 +228,7 @@ function floorToSector(position: number): number {
   return position - (position % SECTOR_BYTES)
 }
 
-function grown(buffer: Buffer, size: number): Buffer {
+function growBuffer(buffer: Buffer, size: number): Buffer {
   if (size <= buffer.length) return buffer
   const next = Buffer.alloc(Math.max(size, buffer.length * 2, 256))
   buffer.copy(next)

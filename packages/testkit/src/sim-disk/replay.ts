@@ -6,14 +6,14 @@ import { type CrashChoice, NOTHING_SURVIVES, survivors } from './survival.ts'
 import type { DiskOperation, DiskTrace, SyncOutcome } from './trace.ts'
 import type { DiskTree, PendingChange } from './tree.ts'
 
-/** Goes through a trace once, forward, and can stop after any operation to see what a power cut would leave. */
+/** Replays a trace forward, and can simulate a power loss after any operation. */
 export class TraceReplay {
   readonly #trace: DiskTrace
   readonly #tree: DiskTree
   readonly #files: Map<number, MemoryInode>
   readonly #syncs = new Map<number, ReturnType<MemoryInode['capture']>>()
-  #at = 0
-  #pending: PendingChange[] | null = null
+  #position = 0
+  #pendingChanges: PendingChange[] | null = null
 
   constructor(trace: DiskTrace) {
     this.#trace = trace
@@ -23,21 +23,24 @@ export class TraceReplay {
 
   /** How many operations have been done. */
   get at(): number {
-    return this.#at
+    return this.#position
   }
 
   advanceTo(at: number): void {
-    assert(at >= this.#at && at <= this.#trace.operations.length, `a replay at ${this.#at} cannot go to ${at}`)
-    while (this.#at < at) this.#apply(this.#trace.operations[this.#at++] as DiskOperation)
-    this.#pending = null
+    assert(
+      at >= this.#position && at <= this.#trace.operations.length,
+      `a replay at ${this.#position} cannot go to ${at}`
+    )
+    while (this.#position < at) this.#apply(this.#trace.operations[this.#position++] as DiskOperation)
+    this.#pendingChanges = null
   }
 
   get pending(): readonly PendingChange[] {
-    this.#pending ??= this.#tree.pending()
-    return this.#pending
+    this.#pendingChanges ??= this.#tree.pending()
+    return this.#pendingChanges
   }
 
-  /** A disk of its own, as it would be found after a power cut now. */
+  /** An independent copy of the disk, as a power loss at this point would leave it. */
   image(choice: CrashChoice, options: MemoryDiskOptions = {}): MemoryDisk {
     return new MemoryDisk(options, this.#tree.image(this.pending, survivors(choice, this.pending)))
   }

@@ -4,8 +4,8 @@ import { SeededPrng } from '../seeded-prng.ts'
 import type { PendingChange } from './tree.ts'
 
 /**
- * What of the pending changes a power cut leaves: everything, nothing, one alone, all but one, the oldest ones, or a
- * random subset. In half of the random ones each directory keeps the oldest of its name changes, as a journal does.
+ * Which unsynced changes survive a power loss: all, none, only one, all but one, the oldest ones, or a random subset.
+ * In half of the random subsets, each directory keeps a prefix of its changes, as on a journaling file system.
  */
 export type CrashChoice =
   | { readonly kind: 'all' | 'none' }
@@ -17,44 +17,44 @@ export const NOTHING_SURVIVES: CrashChoice = { kind: 'none' }
 export const EVERYTHING_SURVIVES: CrashChoice = { kind: 'all' }
 
 /** For each pending change, whether the device has it. */
-export function survivors(choice: CrashChoice, pending: readonly PendingChange[]): boolean[] {
+export function survivors(choice: CrashChoice, changes: readonly PendingChange[]): boolean[] {
   switch (choice.kind) {
     case 'all':
     case 'none':
-      return pending.map(() => choice.kind === 'all')
+      return changes.map(() => choice.kind === 'all')
     case 'only':
-      return pending.map((_, i) => i === choice.index)
+      return changes.map((_, i) => i === choice.index)
     case 'without':
-      return pending.map((_, i) => i !== choice.index)
+      return changes.map((_, i) => i !== choice.index)
     case 'first':
-      return pending.map((_, i) => i < choice.index)
+      return changes.map((_, i) => i < choice.index)
     case 'random':
-      return randomSurvivors(new SeededPrng(choice.index), pending)
+      return randomSurvivors(new SeededPrng(choice.index), changes)
   }
 }
 
-function randomSurvivors(prng: SeededPrng, pending: readonly PendingChange[]): boolean[] {
+function randomSurvivors(prng: SeededPrng, changes: readonly PendingChange[]): boolean[] {
   const keepsOrder = prng.chance(0.5)
-  const share = prng.pick([0.1, 0.3, 0.5, 0.7, 0.9])
-  const lost = new Set<unknown>()
-  return pending.map(({ directory }) => {
-    const survives = prng.chance(share) && !(keepsOrder && lost.has(directory))
-    if (directory !== null && !survives) lost.add(directory)
+  const probability = prng.pick([0.1, 0.3, 0.5, 0.7, 0.9])
+  const directoriesWithLoss = new Set<unknown>()
+  return changes.map(({ directory }) => {
+    const survives = prng.chance(probability) && !(keepsOrder && directoriesWithLoss.has(directory))
+    if (directory !== null && !survives) directoriesWithLoss.add(directory)
     return survives
   })
 }
 
-/** Whether each directory kept the oldest of its name changes: other pictures are harsher than a journal allows. */
-export function isJournalled(pending: readonly PendingChange[], survives: readonly boolean[]): boolean {
-  const lost = new Set<unknown>()
-  return pending.every(({ directory }, i) => {
+/** Whether each directory kept a prefix of its changes, which a journaling file system guarantees. */
+export function isJournalled(changes: readonly PendingChange[], survives: readonly boolean[]): boolean {
+  const directoriesWithLoss = new Set<unknown>()
+  return changes.every(({ directory }, i) => {
     if (directory === null) return true
-    if (survives[i] !== true) lost.add(directory)
-    return survives[i] !== true || !lost.has(directory)
+    if (survives[i] !== true) directoriesWithLoss.add(directory)
+    return survives[i] !== true || !directoriesWithLoss.has(directory)
   })
 }
 
-/** Every choice that is worth a look with so many pending changes, and `randoms` random ones from `seed` on. */
+/** The systematic choices for `pendingCount` unsynced changes, plus `randoms` random ones with seeds from `seed` on. */
 export function crashChoices(pendingCount: number, randoms: number, seed: number): CrashChoice[] {
   if (pendingCount === 0) return [NOTHING_SURVIVES]
   const choices: CrashChoice[] = [EVERYTHING_SURVIVES, NOTHING_SURVIVES]

@@ -1,13 +1,13 @@
-// Records every change to a simulated disk, with marks for what had been promised at that point.
+// Records every change to a simulated disk, with marks for what the test expects to be durable at that point.
 import type { DiskTree } from './tree.ts'
 
-/** One change of a disk. Files go by number, because a file outlives its name. */
+/** One change of a disk. Files are identified by inode number, because they can be renamed or unlinked. */
 export type DiskOperation =
   | {
       readonly kind: 'create' | 'unlink' | 'makeDirectory' | 'removeDirectory'
       readonly path: string
     }
-  /** `until`: the number of the first change that it does not cover. */
+  /** `until` is the sequence number of the first change that the fsync does not cover. */
   | { readonly kind: 'syncDirectory'; readonly path: string; readonly until?: number }
   | { readonly kind: 'rename'; readonly path: string; readonly to: string }
   | {
@@ -21,16 +21,16 @@ export type DiskOperation =
   | { readonly kind: 'syncBegin'; readonly path: string; readonly file: number; readonly sync: number }
   | { readonly kind: 'syncEnd'; readonly path: string; readonly sync: number; readonly outcome: SyncOutcome }
 
-/** `lost`: the sync failed and its pages count as clean. `nothing`: it failed or lied and they stay dirty. */
+/** `lost`: the fsync failed and marked its pages clean. `nothing`: it failed or was skipped, and they stay dirty. */
 export type SyncOutcome = 'durable' | 'lost' | 'nothing'
 
-/** What happened to a disk, as one list, with marks between the operations that say what was promised by then. */
+/** The operations on a disk, in order. Marks between them record what had been acknowledged by then. */
 export class DiskTrace<Mark = unknown> {
   readonly operations: DiskOperation[] = []
   readonly #marks: { at: number; mark: Mark }[] = []
   readonly #base: DiskTree
 
-  /** `base` is copied; nothing may be pending in it. */
+  /** Starts a trace from a copy of `base`, which must have no unsynced changes. */
   constructor(base: DiskTree) {
     this.#base = base.image([], [])
   }
@@ -39,14 +39,14 @@ export class DiskTrace<Mark = unknown> {
     this.operations.push(operation)
   }
 
-  /** From here on, until the next mark. Several at one place: the last one counts. */
+  /** Sets a mark that applies until the next one. Of several marks at one position, the last applies. */
   mark(mark: Mark): void {
     this.#marks.push({ at: this.operations.length, mark })
   }
 
-  /** The last mark that was set when the first `at` operations were done, and after how many; null without one. */
+  /** The mark that applies after the first `at` operations, with its position; null if there is none. */
   markAt(at: number): { readonly at: number; readonly mark: Mark } | null {
-    return this.#marks.findLast(each => each.at <= at) ?? null
+    return this.#marks.findLast(entry => entry.at <= at) ?? null
   }
 
   /** A disk as it was when the recording began. */

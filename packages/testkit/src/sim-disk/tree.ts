@@ -2,40 +2,40 @@
 import { DiskError } from '@streambus/base'
 import { MemoryDirectory, MemoryInode, type MemoryNode, type Sequence } from './inode.ts'
 
-/** One name set or taken away; all effects of a change reach the device together or not at all. */
+/** Adds or removes one directory entry. All effects of one change reach the device atomically. */
 interface Effect {
   readonly directory: MemoryDirectory
   readonly name: string
   readonly node: MemoryNode | null
 }
 
-interface NameChange {
+interface DirectoryEntryChange {
   readonly sequence: number
   readonly text: string
   readonly effects: readonly Effect[]
 }
 
-/** One change that a power cut may take or leave on its own. */
+/** One unsynced change, which a power loss keeps or drops independently. `cut` is a truncation. */
 export interface PendingChange {
   readonly sequence: number
   readonly kind: 'name' | 'sector' | 'size' | 'cut'
-  /** The file whose contents change; null for a name. */
+  /** The file whose contents change, or null for a directory entry change. */
   readonly file: MemoryInode | null
-  /** The directory whose names change; null for contents. */
+  /** The directory whose entries change, or null for a change of file contents. */
   readonly directory: MemoryDirectory | null
-  /** For people. */
+  /** A description for failure messages. */
   readonly text: string
 }
 
 /**
- * Names and files as now and as on the device. It has no errors but those of names that are not there: faults, handles
- * and limits are the disk's around it. A rename is one change (journalling filesystems promise that), everything else
- * may be lost or kept on its own until its directory is synced.
+ * The directories and files, in the cache and on the device. It throws only path errors; MemoryDisk adds faults,
+ * handles and limits. A rename is atomic, as on journaling file systems. Any change may be lost independently until its
+ * directory is fsynced.
  */
 export class DiskTree {
   readonly root = new MemoryDirectory()
   readonly sequence: Sequence
-  #changes: NameChange[] = []
+  #changes: DirectoryEntryChange[] = []
   #fileCount: number
 
   constructor(fileCount = 0, sequence: Sequence = { next: 0 }) {
@@ -45,7 +45,7 @@ export class DiskTree {
 
   find(path: string): MemoryNode | undefined {
     let node: MemoryNode | undefined = this.root
-    for (const name of parts(path)) {
+    for (const name of pathComponents(path)) {
       if (!(node instanceof MemoryDirectory)) return undefined
       node = node.entries.get(name)
     }
@@ -69,14 +69,14 @@ export class DiskTree {
 
   makeDirectory(path: string): void {
     let node = this.root
-    let at = ''
-    for (const name of parts(path)) {
-      at = `${at}/${name}`
+    let currentPath = ''
+    for (const name of pathComponents(path)) {
+      currentPath = `${currentPath}/${name}`
       let next = node.entries.get(name)
       if (next === undefined) {
         checkName(name, 'mkdir', path)
         next = new MemoryDirectory()
-        this.#change(`mkdir ${at}`, [{ directory: node, name, node: next }])
+        this.#change(`mkdir ${currentPath}`, [{ directory: node, name, node: next }])
       }
       if (!(next instanceof MemoryDirectory)) throw failure('ENOTDIR', 'mkdir', path)
       node = next
@@ -101,9 +101,9 @@ export class DiskTree {
     this.#change(`unlink ${path}`, [{ directory, name, node: null }])
   }
 
-  /** False when it is not there. */
+  /** Returns false if the directory does not exist. */
   removeDirectory(path: string): boolean {
-    const names = parts(path)
+    const names = pathComponents(path)
     const name = names.pop()
     const parent = this.find(`/${names.join('/')}`)
     if (name === undefined || !(parent instanceof MemoryDirectory) || !parent.entries.has(name)) return false
@@ -111,7 +111,7 @@ export class DiskTree {
     return true
   }
 
-  /** `until`: what was changed later, by its number, stays as it is. */
+  /** Makes the directory's changes with a sequence number below `until` durable. */
   syncDirectory(path: string, until = Number.POSITIVE_INFINITY): void {
     const directory = this.directory(path, 'fsync')
     this.#changes = this.#changes.filter(change => {
@@ -121,7 +121,7 @@ export class DiskTree {
     })
   }
 
-  /** All that a power cut may take or leave now, in the order in which it was done. */
+  /** All unsynced changes, oldest first. */
   pending(): PendingChange[] {
     const pending: PendingChange[] = this.#changes.map(({ sequence, text, effects }) => {
       return { sequence, kind: 'name', file: null, directory: (effects.at(-1) as Effect).directory, text }
@@ -134,7 +134,7 @@ export class DiskTree {
     return pending.sort((a, b) => a.sequence - b.sequence)
   }
 
-  /** The tree after a power cut; `survivors` says of each of `pending` whether the device has it. */
+  /** The tree after a power loss. `survivors[i]` is true if `pending[i]` reached the device. */
   image(pending: readonly PendingChange[], survivors: readonly boolean[]): DiskTree {
     const flags = new Map<MemoryInode, boolean[]>()
     const survivingNames = new Set<number>()
@@ -144,26 +144,29 @@ export class DiskTree {
         if (survives) survivingNames.add(sequence)
         return
       }
-      const ofFile = flags.get(file)
-      if (ofFile === undefined) flags.set(file, [survives])
-      else ofFile.push(survives)
+      const fileFlags = flags.get(file)
+      if (fileFlags === undefined) flags.set(file, [survives])
+      else fileFlags.push(survives)
     })
     const names = this.#changes.filter(change => survivingNames.has(change.sequence))
     return this.#copy(names, (file, _path, sequence) => file.image(sequence, flags.get(file)))
   }
 
-  /** The tree after a power cut that took every unsynced name and left the end of files to `keep`. */
+  /**
+   * The tree after a power loss that drops all unsynced directory entries. `keep` selects how many appended bytes
+   * survive.
+   */
   imageWithTails(keep: (path: string, unsyncedBytes: number) => number): DiskTree {
     return this.#copy([], (file, path, sequence) => file.imageWithTail(sequence, bytes => keep(path, bytes)))
   }
 
-  /** Every file by its number, for those who know files by number only. */
+  /** All files by inode number. */
   files(): Map<number, MemoryInode> {
     return new Map(this.#reachableFiles().map(([, file]) => [file.id, file]))
   }
 
   #copy(
-    survivingNames: readonly NameChange[],
+    survivingNames: readonly DirectoryEntryChange[],
     copyFile: (file: MemoryInode, path: string, sequence: Sequence) => MemoryInode
   ): DiskTree {
     const next = new DiskTree(this.#fileCount, { next: this.sequence.next })
@@ -172,7 +175,7 @@ export class DiskTree {
       for (const effect of effects) {
         let entries = names.get(effect.directory)
         if (entries === undefined) names.set(effect.directory, (entries = new Map(effect.directory.durable)))
-        // A rename whose forerunners were lost still leaves its file with one name only.
+        // A renamed file has only one name, even if earlier changes were lost.
         for (const [name, node] of entries) if (node === effect.node) entries.delete(name)
         put(entries, effect)
       }
@@ -181,27 +184,27 @@ export class DiskTree {
       for (const [name, node] of names.get(from) ?? from.durable) {
         const child = `${path}/${name}`
         const isDirectory = node instanceof MemoryDirectory
-        const copied = isDirectory ? new MemoryDirectory() : copyFile(node, child, next.sequence)
-        if (isDirectory) fill(node, copied as MemoryDirectory, child)
-        to.entries.set(name, copied)
-        to.durable.set(name, copied)
+        const copy = isDirectory ? new MemoryDirectory() : copyFile(node, child, next.sequence)
+        if (isDirectory) fill(node, copy as MemoryDirectory, child)
+        to.entries.set(name, copy)
+        to.durable.set(name, copy)
       }
     }
     fill(this.root, next.root, '')
     return next
   }
 
-  /** Files that have a name now, on the device, or in a change between the two. */
+  /** The files that a cached, durable or pending directory entry refers to. */
   #reachableFiles(): [path: string, file: MemoryInode][] {
     const files: [string, MemoryInode][] = []
-    const seen = new Set<MemoryNode>()
+    const visitedNodes = new Set<MemoryNode>()
     const visit = (path: string, node: MemoryNode | null): void => {
-      if (node === null || seen.has(node)) return
-      seen.add(node)
+      if (node === null || visitedNodes.has(node)) return
+      visitedNodes.add(node)
       if (node instanceof MemoryInode) files.push([path, node])
       else
         for (const names of [node.entries, node.durable])
-          for (const [name, each] of names) visit(`${path}/${name}`, each)
+          for (const [name, child] of names) visit(`${path}/${name}`, child)
     }
     visit('', this.root)
     for (const { text, effects } of this.#changes)
@@ -215,7 +218,7 @@ export class DiskTree {
   }
 
   #parent(path: string, operation: string): { directory: MemoryDirectory; name: string } {
-    const names = parts(path)
+    const names = pathComponents(path)
     const name = names.pop()
     if (name === undefined) throw failure('EISDIR', operation, path)
     return { directory: this.directory(`/${names.join('/')}`, operation), name }
@@ -231,7 +234,7 @@ function put(names: Map<string, MemoryNode>, { name, node }: Effect): void {
   else names.set(name, node)
 }
 
-function parts(path: string): string[] {
+function pathComponents(path: string): string[] {
   return path.split('/').filter(name => name !== '')
 }
 

@@ -8,7 +8,8 @@ import { type HttpRequest, type HttpResponse, S3Http } from './s3-http.ts'
 import { parseEndpoint, type S3Location } from './store-url.ts'
 
 const DEFAULT_REGION = 'us-east-1'
-const CREDENTIALS_MS = 10_000
+const METHODS = { put: 'PUT', get: 'GET', list: 'GET', delete: 'DELETE' } as const
+const CREDENTIALS_TIMEOUT_MS = 10_000
 
 export interface S3Options extends RequestOptions {
   readonly env: Environment
@@ -16,9 +17,9 @@ export interface S3Options extends RequestOptions {
   readonly ca?: Buffer | undefined
 }
 
-export interface S3Request extends HttpRequest {
+export interface S3Request extends Omit<HttpRequest, 'method'> {
   readonly operation: StoreOperation
-  /** For messages. */
+  /** The key or prefix, for error messages. */
   readonly subject: string
   /** Whether a 2xx response is what S3 sends. Any web server responds with 200. */
   readonly isExpected: (response: HttpResponse) => boolean
@@ -34,8 +35,9 @@ export async function readCaBundle(env: Environment): Promise<Buffer | undefined
 }
 
 /** `path` precedes the keys. A custom endpoint uses path style, which needs no wildcard DNS name. */
-export function bucketAddress(bucket: string, region: string, custom?: URL): { endpoint: URL; path: string } {
-  if (custom !== undefined) return { endpoint: custom, path: `${custom.pathname.replace(/\/+$/, '')}/${bucket}` }
+export function bucketAddress(bucket: string, region: string, customEndpoint?: URL): { endpoint: URL; path: string } {
+  if (customEndpoint !== undefined)
+    return { endpoint: customEndpoint, path: `${customEndpoint.pathname.replace(/\/+$/, '')}/${bucket}` }
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`
   // AWS's wildcard certificate does not match a bucket name with dots.
   if (/^[a-z\d-]{3,63}$/.test(bucket)) return { endpoint: new URL(`https://${bucket}.${host}`), path: '' }
@@ -49,7 +51,7 @@ export class S3Client {
   readonly #credentials: CredentialSource
   readonly #requests: Requests
   readonly #http: S3Http
-  readonly #isRegionGiven: boolean
+  readonly #isRegionConfigured: boolean
   #region: string
 
   /** Throws a `misconfigured` StoreError. */
@@ -63,7 +65,7 @@ export class S3Client {
     this.#clock = clock
     this.#endpoint =
       location.endpoint ?? (variable === undefined ? undefined : parseEndpoint(env[variable] ?? '', variable))
-    this.#isRegionGiven = Boolean(region)
+    this.#isRegionConfigured = Boolean(region)
     this.#region = region || DEFAULT_REGION
     this.#credentials = new CredentialSource(env, clock)
     this.#requests = new Requests(location.url, options)
@@ -83,15 +85,16 @@ export class S3Client {
   async #attempt(request: S3Request, attempt: Attempt): Promise<HttpResponse> {
     const { operation } = request
     const what = `cannot ${operation} ${request.subject} in ${this.#location.url}`
-    const silent = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
-    attempt.expireIn(CREDENTIALS_MS, () => new StoreError('unavailable', silent))
+    const message = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
+    attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
     const region = this.#region
     const { endpoint, path } = bucketAddress(this.#location.bucket, region, this.#endpoint)
     const target = { endpoint, region, credentials, operation, what, wallMs: this.#clock.wallMs() }
-    const full = `${path}${request.path}`.replace(/^\?/, '/?')
-    const response = await this.#http.send(target, { ...request, path: full }, attempt, what).catch((error: Error) => {
+    const fullPath = `${path}${request.path}`.replace(/^\?/, '/?')
+    const httpRequest = { ...request, method: METHODS[operation], path: fullPath }
+    const response = await this.#http.send(target, httpRequest, attempt, what).catch((error: Error) => {
       throw networkError(error, target)
     })
     if (response.status < 300 && request.isExpected(response)) return response
@@ -99,10 +102,10 @@ export class S3Client {
     throw this.#adaptTo(response, region) ? new TransientError(error.message) : error
   }
 
-  /** True: a retry can succeed, with the bucket's region or with new credentials. */
+  /** Switches to the bucket's region or discards expired credentials. Returns true if a retry can then succeed. */
   #adaptTo(response: HttpResponse, usedRegion: string): boolean {
     if (errorCodeOf(response) === 'ExpiredToken') return this.#credentials.discard()
-    const region = this.#isRegionGiven ? undefined : otherRegionOf(response, usedRegion)
+    const region = this.#isRegionConfigured ? undefined : otherRegionOf(response, usedRegion)
     this.#region = region ?? this.#region
     return region !== undefined
   }

@@ -32,12 +32,11 @@ class S3Store implements ObjectStore {
 
   async put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
     const headers = { 'Content-MD5': await md5(parts), 'Content-Type': 'application/octet-stream' }
-    const send = async (extra?: Record<string, string>): Promise<void> => {
+    const send = async (extraHeaders?: Record<string, string>): Promise<void> => {
       await this.#client.send({
         ...this.#object(key),
         operation: 'put',
-        method: 'PUT',
-        headers: { ...headers, ...extra },
+        headers: { ...headers, ...extraHeaders },
         body: parts,
         isExpected: response => response.headers.etag !== undefined && errorCodeOf(response) === undefined
       })
@@ -70,26 +69,21 @@ class S3Store implements ObjectStore {
       // Consoles create empty objects as folder markers.
       yield* this.#objectsIn(xml).filter(({ key }) => isKey(key))
       if (xmlText(xml, 'IsTruncated') !== 'true') return
-      const next = xmlText(xml, 'NextContinuationToken')
-      if (!next || next === token)
+      const nextToken = xmlText(xml, 'NextContinuationToken')
+      if (!nextToken || nextToken === token)
         throw new StoreError('misconfigured', `${this.url} cannot be listed completely: the store needs ListObjectsV2`)
-      token = next
+      token = nextToken
     }
   }
 
-  /** Bulk delete is missing from some stores, and S3 does not bill single DELETEs. */
+  /** Deletes each key with its own request: some stores lack bulk delete, and S3 does not bill DELETEs. */
   async delete(keys: readonly string[]): Promise<void> {
-    const remaining = keys.toReversed()
+    const remainingKeys = keys.toReversed()
     const errors: unknown[] = []
     const work = async (): Promise<void> => {
-      for (let key = remaining.pop(); key !== undefined && errors.length === 0; key = remaining.pop()) {
+      for (let key = remainingKeys.pop(); key !== undefined && errors.length === 0; key = remainingKeys.pop()) {
         try {
-          await this.#client.send({
-            ...this.#object(key),
-            operation: 'delete',
-            method: 'DELETE',
-            isExpected: isNotHtml
-          })
+          await this.#client.send({ ...this.#object(key), operation: 'delete', isExpected: isNotHtml })
         } catch (error) {
           if (!isKind(error, 'not-found')) errors.push(error)
         }
@@ -109,13 +103,7 @@ class S3Store implements ObjectStore {
 
   async #download(key: string, range: ByteRange | undefined): Promise<HttpResponse> {
     try {
-      return await this.#client.send({
-        ...this.#object(key),
-        operation: 'get',
-        method: 'GET',
-        range,
-        isExpected: isNotHtml
-      })
+      return await this.#client.send({ ...this.#object(key), operation: 'get', range, isExpected: isNotHtml })
     } catch (error) {
       if (!(error instanceof AccessDenied)) throw error
       // S3 also responds with 403 for a missing key, unless the caller may list the whole bucket.
@@ -124,7 +112,7 @@ class S3Store implements ObjectStore {
     }
   }
 
-  /** Null: the object does not exist. A GET, because the response to a HEAD has no error code. */
+  /** The object's writer id, or null if it does not exist. Uses GET, because a HEAD response has no error code. */
   async #writerOf(key: string): Promise<string | null> {
     try {
       return String((await this.#download(key, { start: 0, length: 1 })).headers[WRITER_HEADER])
@@ -141,7 +129,6 @@ class S3Store implements ObjectStore {
     const { body } = await this.#client.send({
       operation: 'list',
       subject: prefix === '' ? 'the objects' : prefix,
-      method: 'GET',
       path: `?${query.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&')}`,
       isExpected: response => response.body.includes('</ListBucketResult>')
     })
@@ -159,14 +146,14 @@ class S3Store implements ObjectStore {
 
 async function md5(parts: readonly Uint8Array[]): Promise<string> {
   const hash = createHash('md5')
-  let sinceTurn = 0
+  let bytesSinceYield = 0
   for (const part of parts) {
-    for (let at = 0; at < part.length; at += HASH_SLICE_BYTES) {
-      const slice = part.subarray(at, at + HASH_SLICE_BYTES)
+    for (let start = 0; start < part.length; start += HASH_SLICE_BYTES) {
+      const slice = part.subarray(start, start + HASH_SLICE_BYTES)
       hash.update(slice)
-      sinceTurn += slice.length
-      if (sinceTurn < HASH_SLICE_BYTES) continue
-      sinceTurn = 0
+      bytesSinceYield += slice.length
+      if (bytesSinceYield < HASH_SLICE_BYTES) continue
+      bytesSinceYield = 0
       await nextTurn()
     }
   }

@@ -3,7 +3,7 @@ import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { errorName } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
-import type { IsrChange, Running } from '../parts.ts'
+import type { IsrChange, RunningSubsystems } from '../parts.ts'
 import type { Context } from './context.ts'
 import type { PartitionHistory } from './history.ts'
 
@@ -11,7 +11,7 @@ const UNKNOWN = 99
 
 /** Called before the first topic is created, when no replica stands in the way. */
 export async function unregisterOnlyBroker({ cluster }: Context): Promise<void> {
-  const { errorCode } = await (cluster.machine(1).running as Running).cluster.unregister(1)
+  const { errorCode } = await (cluster.machine(1).running as RunningSubsystems).cluster.unregister(1)
   holds(errorName(errorCode) === 'INVALID_REQUEST', 'INVALID_COMMAND', () => 'the only broker is unregistered')
 }
 
@@ -21,12 +21,12 @@ export function resignLastMember({ cluster }: Context, { topic, image }: Partiti
   if (isr.length !== 1 || (cluster.image.protocolVersion === 0 && eligible.length > 0)) return
   const { isServing, running } = cluster.machines.get(cluster.controllerId ?? -1) ?? {}
   if (isServing)
-    void running?.cluster.alterInSync([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
+    void running?.cluster.alterPartition([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
 }
 
 /** To a healthy cluster. */
 export async function sendInvalidCommands({ cluster, count }: Context, ledger: PartitionLedger): Promise<void> {
-  const commands = (cluster.machine(cluster.controllerId ?? -1).running as Running).cluster
+  const commands = (cluster.machine(cluster.controllerId ?? -1).running as RunningSubsystems).cluster
   const name = { topicId: ledger.topic.id, index: ledger.index }
   const { leader, leaderEpoch, partitionEpoch, replicas, isr } = cluster.partition(ledger) as PartitionImage
   const expect = (results: readonly string[], expected: string): void =>
@@ -48,13 +48,13 @@ export async function sendInvalidCommands({ cluster, count }: Context, ledger: P
       isr: members.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
     }
   }
-  await commands.alterInSync([proposal(leader, [...isr, UNKNOWN])])
+  await commands.alterPartition([proposal(leader, [...isr, UNKNOWN])])
   for (const ahead of [{ leaderEpoch: UNKNOWN }, { partitionEpoch: UNKNOWN }])
-    expect(await commands.alterInSync([{ ...proposal(leader, isr), ...ahead }]), 'NOT_CONTROLLER')
+    expect(await commands.alterPartition([{ ...proposal(leader, isr), ...ahead }]), 'NOT_CONTROLLER')
   const follower = isr.find(id => id !== leader)
   if (follower === undefined) return
-  await commands.alterInSync([proposal(follower, isr)])
-  expect(await commands.alterInSync([proposal(follower, [])]), 'INVALID_REQUEST')
+  await commands.alterPartition([proposal(follower, isr)])
+  expect(await commands.alterPartition([proposal(follower, [])]), 'INVALID_REQUEST')
   // The second one would be decided on the state before the first.
   const reversed = { ...name, replicas: replicas.toReversed() }
   expect(await commands.reassign([reversed, reversed]), 'NONE,INVALID_REQUEST')

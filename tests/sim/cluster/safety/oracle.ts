@@ -4,13 +4,13 @@ import { labelOf, type PartitionRef } from '../../../safety/session.ts'
 import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { Violation } from '../../kit/violation.ts'
 import type { Machine } from '../machine.ts'
-import type { Replica, Running } from '../parts.ts'
+import type { Replica, RunningSubsystems } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { PartitionHistory } from './history.ts'
 
 interface Watched {
   readonly id: number
-  readonly running: Running
+  readonly running: RunningSubsystems
   readonly history: PartitionHistory
 }
 
@@ -27,8 +27,8 @@ export class Oracle {
   readonly #histories = new Map<string, PartitionHistory>()
   readonly #watched = new Map<Replica, Watched>()
   /** The process that last opened a replica, by broker. */
-  readonly #processes = new Map<number, Running>()
-  readonly #openCounts = new Map<Running, number>()
+  readonly #processes = new Map<number, RunningSubsystems>()
+  readonly #openCounts = new Map<RunningSubsystems, number>()
   readonly #changed = new Set<PartitionHistory>()
   readonly #distrusted = new WeakSet<Replica>()
   #metadataIndex = -1
@@ -124,7 +124,7 @@ export class Oracle {
         const { configs } = topic
         history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
         history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
-        history.mayForget ||= configs.has('flush.policy')
+        history.mayLoseUnflushed ||= configs.has('flush.policy')
         history.proposals.update(history.image, partition, image, history.label)
         if (history.image === partition) continue
         history.update(partition)
@@ -149,21 +149,21 @@ export class Oracle {
     return history
   }
 
-  #watch(replica: Replica, id: number, running: Running): void {
+  #watch(replica: Replica, id: number, running: RunningSubsystems): void {
     const history = this.find(replica.topicId, replica.index)
     // The topic was created and deleted within one event.
     if (history === undefined) return
     if (this.#processes.get(id) !== running) this.#watchProcess(id, running)
     // The disk fault excuses a damaged log, but not the empty one with which the broker replaces it.
     const state = history.stateOf(id)
-    if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.isDamaged)
+    if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.needsRepair)
       state.isSuspect = false
     const watched = { id, running, history }
     this.#watched.set(replica, watched)
     this.#observeReplica(replica, watched)
   }
 
-  #watchProcess(id: number, running: Running): void {
+  #watchProcess(id: number, running: RunningSubsystems): void {
     this.#processes.set(id, running)
     // Recovery may only now find what the fault has done.
     if (id === this.faultyId) this.suspect(id)
@@ -173,17 +173,17 @@ export class Oracle {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
     // A resync would hide a check that takes an intact log for a corrupt one.
-    if (replica.damage !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
-      throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.damage.message}`)
-    if (replica.isDamaged && !replica.isCorrupt && !this.#distrusted.has(replica)) {
+    if (replica.corruption !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
+      throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.corruption.message}`)
+    if (replica.needsRepair && !replica.isCorrupt && !this.#distrusted.has(replica)) {
       this.#distrusted.add(replica)
       if (!replica.isUnverified || replica.log.logStartOffset < replica.log.logEndOffset)
         throw new Violation('FALSE_DAMAGE', `broker ${id} distrusts ${history.label}, which is verified or has records`)
     }
-    const isClosed = replica.isGone || machine?.running !== running
+    const isClosed = replica.isClosed || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
     const isRecovering =
-      replica.isAlone &&
+      replica.isSoleReplica &&
       replica.log.durableEndOffset < replica.highWatermark &&
       machine?.isServing !== true &&
       state.leaderEpoch < 0

@@ -1,6 +1,6 @@
 // Reads and writes ASN.1 in DER, as far as certificates need it.
 
-/** One value: its tag, its length and what it holds. */
+/** Encodes one DER value: tag, length and content. */
 export function der(tag: number, ...content: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(content)
   return Buffer.concat([Buffer.from([tag]), lengthOf(body.length), body])
@@ -12,28 +12,28 @@ export const octets = (bytes: Uint8Array): Buffer => der(0x04, bytes)
 export const utf8 = (text: string): Buffer => der(0x0c, Buffer.from(text, 'utf8'))
 export const yes = (): Buffer => der(0x01, Buffer.from([0xff]))
 
-/** Not negative; `bytes` is big-endian. */
+/** Encodes a non-negative INTEGER from big-endian bytes. */
 export function integer(bytes: Uint8Array): Buffer {
-  const first = bytes.findIndex(byte => byte !== 0)
-  const shortest = first === -1 ? Buffer.from([0]) : bytes.subarray(first)
-  return der(0x02, ...((shortest[0] as number) >= 0x80 ? [Buffer.from([0])] : []), shortest)
+  const firstNonZero = bytes.findIndex(byte => byte !== 0)
+  const significantBytes = firstNonZero === -1 ? Buffer.from([0]) : bytes.subarray(firstNonZero)
+  return der(0x02, ...((significantBytes[0] as number) >= 0x80 ? [Buffer.from([0])] : []), significantBytes)
 }
 
 export function bits(bytes: Uint8Array, unusedBits = 0): Buffer {
   return der(0x03, Buffer.from([unusedBits]), bytes)
 }
 
-/** `2.5.29.19`. */
+/** Encodes an object identifier such as `2.5.29.19`. */
 export function oid(text: string): Buffer {
   const [first = 0, second = 0, ...rest] = text.split('.').map(Number)
   return der(0x06, Buffer.from([first * 40 + second, ...rest.flatMap(base128)]))
 }
 
-/** As certificates have it: two digits for the year until 2049 (RFC 5280). */
+/** Encodes UTCTime until 2049 and GeneralizedTime from 2050 (RFC 5280). */
 export function time(atMs: number): Buffer {
   const digits = new Date(atMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '')
-  const isShort = digits < '2050'
-  return der(isShort ? 0x17 : 0x18, Buffer.from(isShort ? digits.slice(2) : digits, 'latin1'))
+  const isUtcTime = digits < '2050'
+  return der(isUtcTime ? 0x17 : 0x18, Buffer.from(isUtcTime ? digits.slice(2) : digits, 'latin1'))
 }
 
 function base128(value: number): number[] {
@@ -55,16 +55,20 @@ export interface DerElement {
   readonly whole: Buffer
 }
 
-/** The values that follow each other in `bytes`, which OpenSSL has validated before. */
+/** Splits `bytes` into consecutive DER values. The input must already have been validated by OpenSSL. */
 export function elementsOf(bytes: Buffer): DerElement[] {
-  const found: DerElement[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const short = bytes[at + 1] as number
-    const digits = short < 0x80 ? 0 : short & 0x7f
-    const from = at + 2 + digits
-    const end = from + (digits === 0 ? short : bytes.readUIntBE(at + 2, digits))
-    found.push({ tag: bytes[at] as number, content: bytes.subarray(from, end), whole: bytes.subarray(at, end) })
-    at = end
+  const elements: DerElement[] = []
+  for (let position = 0; position < bytes.length; ) {
+    const lengthByte = bytes[position + 1] as number
+    const digits = lengthByte < 0x80 ? 0 : lengthByte & 0x7f
+    const contentStart = position + 2 + digits
+    const end = contentStart + (digits === 0 ? lengthByte : bytes.readUIntBE(position + 2, digits))
+    elements.push({
+      tag: bytes[position] as number,
+      content: bytes.subarray(contentStart, end),
+      whole: bytes.subarray(position, end)
+    })
+    position = end
   }
-  return found
+  return elements
 }

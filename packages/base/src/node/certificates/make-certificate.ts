@@ -1,4 +1,7 @@
 // Creates X.509 certificates: a CA, and the server and client certificates that it signs.
+// No dependency can do this. node:crypto and jose only read certificates. node-forge 1.4 writes only RSA keys and
+// signatures (`publicKeyToAsn1`, `cert.sign`) and cannot parse a CA with another key type, but these certificates have
+// P-256 keys and an EC, RSA or EdDSA issuer. Only the DER encoding is done here; node:crypto generates keys and signs.
 import {
   createHash,
   createPrivateKey,
@@ -12,17 +15,17 @@ import { isIP } from 'node:net'
 import { bits, der, integer, octets, oid, sequence, set, time, utf8, yes } from './der.ts'
 import { keyIdentifierOf, subjectFieldOf } from './fields.ts'
 
-/** Both as PEM. */
+/** A private key and its certificate, both PEM-encoded. */
 export interface KeyAndCertificate {
   readonly key: string
   readonly certificate: string
 }
 
-export interface CertificateWish {
+export interface CertificateOptions {
   readonly commonName: string
-  /** Null: it signs itself, and then others. */
+  /** The issuing CA. Null creates a self-signed root CA. */
   readonly authority: KeyAndCertificate | null
-  /** DNS names and addresses under which clients reach the server that shows it. */
+  /** The DNS names and IP addresses for the subject alternative name extension. */
   readonly hosts?: readonly string[]
   /** With `authority`: the certificate is an intermediate CA. */
   readonly isIntermediate?: boolean
@@ -31,10 +34,10 @@ export interface CertificateWish {
 }
 
 const DAY_MS = 86_400_000
-/** Clocks of clients may be behind. */
-const EARLIER_MS = DAY_MS
+/** Certificates are backdated to tolerate clock skew. */
+const BACKDATE_MS = DAY_MS
 
-/** By the type of the signing key. */
+/** The signature algorithm for each type of signing key. */
 const SIGNATURES: Readonly<Record<string, { readonly algorithm: Buffer; readonly hash: string | null }>> = {
   ec: { algorithm: sequence(oid('1.2.840.10045.4.3.2')), hash: 'sha256' },
   rsa: { algorithm: sequence(oid('1.2.840.113549.1.1.11'), der(0x05)), hash: 'sha256' },
@@ -46,30 +49,32 @@ const ORGANIZATION = '2.5.4.10'
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
-/** With a new P-256 key, which every client and every Java since 7 can verify. */
-export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
+/** Creates a certificate with a new P-256 key, which all clients support, including Java 7 and later. */
+export function makeCertificate(options: CertificateOptions): KeyAndCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const spki = publicKey.export({ type: 'spki', format: 'der' })
-  const { authority, commonName, fromMs, days } = wish
+  const { authority, commonName, fromMs, days } = options
   const subject = nameOf(commonName)
   const issuer = authority === null ? null : new X509Certificate(authority.certificate)
   const signer: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
   const { algorithm, hash = null } = SIGNATURES[signer.asymmetricKeyType ?? ''] ?? {}
   if (algorithm === undefined) throw new Error('the key of the CA must be an RSA, EC or EdDSA key')
-  const signed = sequence(
+  const tbsCertificate = sequence(
     der(0xa0, integer(Buffer.from([2]))),
     integer(serialNumber()),
     algorithm,
     issuer === null ? subject : subjectFieldOf(issuer.raw).whole,
-    sequence(time(fromMs - EARLIER_MS), time(fromMs + days * DAY_MS)),
+    sequence(time(fromMs - BACKDATE_MS), time(fromMs + days * DAY_MS)),
     subject,
     spki,
     der(
       0xa3,
-      sequence(...extensions(wish, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) }))
+      sequence(
+        ...extensions(options, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) })
+      )
     )
   )
-  const certificate = sequence(signed, algorithm, bits(sign(hash, signed, signer)))
+  const certificate = sequence(tbsCertificate, algorithm, bits(sign(hash, tbsCertificate, signer)))
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: new X509Certificate(certificate).toString()
@@ -77,21 +82,21 @@ export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
 }
 
 function extensions(
-  { authority, hosts = [], isIntermediate = false }: CertificateWish,
+  { authority, hosts = [], isIntermediate = false }: CertificateOptions,
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
-  const isAuthority = authority === null || isIntermediate
-  // Signs certificates and lists of revoked ones, or signs handshakes.
-  const usage = isAuthority ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
-  const all = [
-    extension('2.5.29.19', isAuthority ? sequence(yes()) : sequence(), true),
+  const isCa = authority === null || isIntermediate
+  // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
+  const usage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
+  const encodedExtensions = [
+    extension('2.5.29.19', isCa ? sequence(yes()) : sequence(), true),
     extension('2.5.29.15', usage, true),
     extension('2.5.29.14', octets(keys.own))
   ]
-  if (keys.issuer !== null) all.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))
-  if (!isAuthority) all.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
-  if (hosts.length > 0) all.push(extension('2.5.29.17', sequence(...hosts.map(hostName))))
-  return all
+  if (keys.issuer !== null) encodedExtensions.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))
+  if (!isCa) encodedExtensions.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
+  if (hosts.length > 0) encodedExtensions.push(extension('2.5.29.17', sequence(...hosts.map(hostName))))
+  return encodedExtensions
 }
 
 function extension(id: string, value: Buffer, isCritical = false): Buffer {
@@ -104,13 +109,15 @@ function hostName(host: string): Buffer {
 
 function addressBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number))
-  // The URL parser writes an address of IPv4 inside of one of IPv6 in hexadecimal, too.
-  const plain = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
-  const [head = '', tail = ''] = plain.split('::')
+  // The URL parser normalizes an IPv4 address embedded in an IPv6 address to hexadecimal.
+  const normalizedAddress = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
+  const [head = '', tail = ''] = normalizedAddress.split('::')
   const groups = (text: string): string[] => text.split(':').filter(group => group !== '')
   const zeros = Array.from({ length: 8 - groups(head).length - groups(tail).length }, () => '0')
-  const all = plain.includes('::') ? [...groups(head), ...zeros, ...groups(tail)] : groups(plain)
-  return Buffer.from(all.map(group => group.padStart(4, '0')).join(''), 'hex')
+  const hexGroups = normalizedAddress.includes('::')
+    ? [...groups(head), ...zeros, ...groups(tail)]
+    : groups(normalizedAddress)
+  return Buffer.from(hexGroups.map(group => group.padStart(4, '0')).join(''), 'hex')
 }
 
 function nameOf(commonName: string): Buffer {
@@ -122,7 +129,7 @@ function keyId(spki: Buffer): Buffer {
   return createHash('sha1').update(spki).digest()
 }
 
-/** Positive, and of 127 bits that nobody can foresee. */
+/** A positive, random 127-bit serial number. */
 function serialNumber(): Buffer {
   const bytes = randomBytes(16)
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40

@@ -3,48 +3,51 @@ import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type KeyAndCertificate, makeCertificate } from './make-certificate.ts'
 
-export interface PeerWish {
-  /** That all brokers of the cluster trust, as `streambus start --secure` makes it. */
+export interface PeerCertificateOptions {
+  /** The cluster CA, as created by `streambus start --secure`. */
   readonly authority: KeyAndCertificate
   readonly brokerId: number
-  /** Names and addresses under which the others reach it. */
+  /** The DNS names and IP addresses at which other brokers reach this one. */
   readonly hosts: readonly string[]
   readonly nowMs: number
 }
 
 const DAY_MS = 86_400_000
-/** Short, because nobody has to do anything for the next one. */
-const DAYS = 30
-/** Long enough to notice that renewing fails. */
-const LEFT_MS_MIN = 10 * DAY_MS
-/** No host name has a space: the certificate of a listener is never that of a peer. */
-const PEER = /^CN=peer (\d+)$/m
+/** The validity is short because renewal is automatic. */
+const VALIDITY_DAYS = 30
+/** Renewal starts this long before expiry, which leaves time to notice failures. */
+const RENEW_BEFORE_MS = 10 * DAY_MS
+/** Host names have no spaces, so a listener certificate cannot pass as a peer certificate. */
+const PEER_SUBJECT = /^CN=peer (\d+)$/m
 
-/** The current one while it is good for some time yet, else a new one with a new key. To be asked once a day or so. */
-export function peerCertificate(current: KeyAndCertificate | null, wish: PeerWish): KeyAndCertificate {
-  if (current !== null && isGood(new X509Certificate(current.certificate), wish)) return current
-  const { authority, brokerId, hosts, nowMs: fromMs } = wish
-  return makeCertificate({ commonName: `peer ${brokerId}`, authority, hosts, fromMs, days: DAYS })
+/** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */
+export function peerCertificate(current: KeyAndCertificate | null, options: PeerCertificateOptions): KeyAndCertificate {
+  if (current !== null && isReusable(new X509Certificate(current.certificate), options)) return current
+  const { authority, brokerId, hosts, nowMs: fromMs } = options
+  return makeCertificate({ commonName: `peer ${brokerId}`, authority, hosts, fromMs, days: VALIDITY_DAYS })
 }
 
 /**
- * Which broker has shown this certificate; null: it is none of this cluster, or has run out. To be asked at both ends
- * of a connection between brokers, after a handshake in which both have proved that they have the key.
+ * Returns the broker id in a peer certificate, or null if it is expired or not from this cluster's CA. Both ends of an
+ * inter-broker connection must call this after the mTLS handshake.
  */
 export function peerIdOf(
   certificate: X509Certificate,
   { authority, nowMs }: { readonly authority: string; readonly nowMs: number }
 ): number | null {
-  const [, id] = PEER.exec(certificate.subject) ?? []
-  const isInTime = Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo)
-  if (id === undefined || !isInTime) return null
+  const [, id] = PEER_SUBJECT.exec(certificate.subject) ?? []
+  const isValidNow = Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo)
+  if (id === undefined || !isValidNow) return null
   return certificate.verify(new X509Certificate(authority).publicKey) ? Number(id) : null
 }
 
-function isGood(certificate: X509Certificate, { authority, brokerId, hosts, nowMs }: PeerWish): boolean {
-  const isOwn = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
-  const isLasting = Date.parse(certificate.validTo) - nowMs > LEFT_MS_MIN
-  const isFor = (host: string): boolean =>
+function isReusable(
+  certificate: X509Certificate,
+  { authority, brokerId, hosts, nowMs }: PeerCertificateOptions
+): boolean {
+  const matchesBrokerId = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
+  const isFarFromExpiry = Date.parse(certificate.validTo) - nowMs > RENEW_BEFORE_MS
+  const coversHost = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined
-  return isOwn && isLasting && hosts.every(isFor)
+  return matchesBrokerId && isFarFromExpiry && hosts.every(coversHost)
 }

@@ -1,6 +1,5 @@
 // Chooses the log directory of a container, so that a volume at a Kafka image's data path keeps the data.
-import type { ReadFile } from './files.ts'
-import type { ImageVariables, Lookup } from './variables.ts'
+import type { ImageVariables, Lookup, ReadFile } from './variables.ts'
 
 /** The default log directories of Confluent, Bitnami and Apache, each with the mount points that contain it. */
 const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
@@ -13,7 +12,6 @@ const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
 /** Evidence of Kafka in a log directory that lacks `meta.properties.copy`, which only StreamBus writes. */
 const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint', '__cluster_metadata-0/quorum-state']
 
-/** `exists`: whether a file exists. */
 export function holdsKafkaData(directory: string, exists: (path: string) => boolean): boolean {
   return !exists(`${directory}/meta.properties.copy`) && KAFKA_FILES.some(name => exists(`${directory}/${name}`))
 }
@@ -27,34 +25,36 @@ export interface DirectoryInput {
   readonly readFile: ReadFile
 }
 
-/** Kafka's data counts as data: the broker then refuses the directory, instead of starting empty beside it. */
+/** A directory with Kafka's data can be chosen too, so that startup fails instead of using an empty directory. */
 export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
   const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
   const hasOwnData = (path: string): boolean => hasData(path) && !holdsKafkaData(path, file => image.exists(file))
-  const directoriesInForce = (): readonly string[] =>
+  const effectiveDirectories = (): readonly string[] =>
     (lookup('log.dirs') || lookup('log.dir') || preset).split(',').map(path => path.trim().replace(/(?<=.)\/+$/, ''))
   const mounts = mountPoints(readFile)
   const volumes = Object.entries(DATA_PATHS)
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
-  if (hasOwnData(preset) && !directoriesInForce().some(hasOwnData)) {
-    // Earlier releases ignored the variables and Kafka's file, and their data must stay in use.
+  if (hasOwnData(preset) && !effectiveDirectories().some(hasOwnData)) {
+    // Earlier releases ignored Kafka's variables and file. The data that those releases wrote must stay in use.
     for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
     if (hasKafkaFile) image.set('log.dirs', preset)
-    if (directoriesInForce().includes(preset))
+    if (effectiveDirectories().includes(preset))
       image.notes.push(`${preset} already has data, so it stays the log directory`)
   }
   // The images of Confluent and Bitnami set log.dirs, which overrides log.dir.
-  const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !directoriesInForce().includes(path))
-  if (hasImageVolume && !directoriesInForce().some(hasData)) image.settings.delete('log.dir')
+  const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !effectiveDirectories().includes(path))
+  if (hasImageVolume && !effectiveDirectories().some(hasData)) image.settings.delete('log.dir')
   if (lookup('log.dirs') === '' && lookup('log.dir') === '' && !hasData(preset)) {
-    const chosen = volumes.find(hasData) ?? volumes[0]
-    if (chosen !== undefined) image.setDefault('log.dirs', chosen)
+    const dataVolume = volumes.find(hasData) ?? volumes[0]
+    if (dataVolume !== undefined) image.setDefault('log.dirs', dataVolume)
   }
-  for (const path of volumes.filter(each => !directoriesInForce().includes(each))) {
-    const what = holdsKafkaData(path, file => image.exists(file)) ? 'holds Apache Kafka data' : 'is a data volume'
-    image.notes.push(`${path} ${what}, but is not used: log.dirs is ${directoriesInForce().join(',')}`)
+  for (const path of volumes.filter(each => !effectiveDirectories().includes(each))) {
+    const description = holdsKafkaData(path, file => image.exists(file))
+      ? 'holds Apache Kafka data'
+      : 'is a data volume'
+    image.notes.push(`${path} ${description}, but is not used: log.dirs is ${effectiveDirectories().join(',')}`)
   }
 }
 

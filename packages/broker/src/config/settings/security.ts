@@ -6,7 +6,7 @@ import { boolean, int, list, listOf, long, oneOf, password, type Setting, string
 const JAAS_EXAMPLE = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret"'
 const STORE_TYPES = ['PEM', 'PKCS12', 'JKS'] as const
 
-/** Kafka's names. Each may be given for one listener alone: `listener.name.internal.ssl.keystore.location`. */
+/** Kafka's TLS settings. Each may have a listener prefix: `listener.name.internal.ssl.keystore.location`. */
 export const TLS_SETTINGS = {
   'ssl.keystore.type': oneOf({
     values: STORE_TYPES,
@@ -62,7 +62,7 @@ export const TLS_SETTINGS = {
     dynamic: 'cluster',
     doc: 'Whether clients authenticate with a certificate (mTLS), whose subject becomes the principal. On a SASL_SSL listener it applies only with the listener prefix (KIP-684), and SASL determines the principal.'
   }),
-  'ssl.principal.mapping.rules': rules(
+  'ssl.principal.mapping.rules': mappingRulesSetting(
     'Comma-separated rules that map the subject of a client certificate to a principal: RULE:pattern/replacement/, optionally followed by L or U for lower or upper case. Patterns are Java regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
   ),
   'ssl.enabled.protocols': listOf({
@@ -80,14 +80,14 @@ export const TLS_SETTINGS = {
   })
 } as const
 
-/** Kafka's names, for all listeners or for one, as above. */
+/** Kafka's SASL settings. Each may have a listener prefix. */
 export const SASL_SETTINGS = {
   'sasl.enabled.mechanisms': listOf({
     values: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'],
     default: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
     doc: 'SASL mechanisms enabled on SASL listeners.'
   }),
-  'sasl.jaas.config': jaas(
+  'sasl.jaas.config': jaasSetting(
     `For PLAIN, users in addition to those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ssl.truststore options for the identity provider.`
   ),
   'connections.max.reauth.ms': long({
@@ -135,8 +135,8 @@ export const SASL_SETTINGS = {
   })
 } as const
 
-/** Not Kafka's. */
-export const ENTRY_SETTINGS = {
+/** Authentication settings that Kafka does not have. */
+export const AUTHENTICATION_SETTINGS = {
   'scram.users.file': string({
     default: '',
     doc: 'File with the initial SCRAM users, one per line, in the format of kafka-storage --add-scram. Each line is applied once, and only while the cluster has no users.'
@@ -153,7 +153,7 @@ export const ENTRY_SETTINGS = {
   })
 } as const
 
-function rules(doc: string): Setting<string> {
+function mappingRulesSetting(doc: string): Setting<string> {
   const base = string({ default: 'DEFAULT', dynamic: 'cluster', doc })
   return {
     ...base,
@@ -164,7 +164,7 @@ function rules(doc: string): Setting<string> {
   }
 }
 
-function jaas(doc: string): Setting<string> {
+function jaasSetting(doc: string): Setting<string> {
   return {
     ...password({ default: '', doc }),
     parse(text) {
@@ -175,11 +175,11 @@ function jaas(doc: string): Setting<string> {
 }
 
 const LOGIN_MODULES = ['PlainLoginModule', 'ScramLoginModule', 'OAuthBearerLoginModule']
-/** Options that would decide about clients or about the connection to the identity provider. */
+/** JAAS options that cannot be ignored: they affect token validation or the connection to the identity provider. */
 const UNSUPPORTED_OPTION =
   /^unsecuredValidator\w+$|^ssl\.(?!truststore\.(location|password|type|certificates)$)[a-z.]+$/
 
-/** What the value must be instead, without quoting it; null: it is valid. `mechanism`: the prefix that it has. */
+/** Returns the error, which never quotes the value, or null if it is valid. `mechanism` is the setting's prefix. */
 export function jaasProblem(text: string, mechanism: string | null): string | null {
   if (text.trim() === '') return null
   const entry = parseJaas(text)

@@ -1,39 +1,36 @@
 // Describes groups and their members for the APIs and tools that list or show them.
 import type { ClassicGroup } from './classic/classic-group.ts'
-import { assignedPartitions } from './classic/subscription.ts'
+import { assignedPartitions } from './classic/classic-member.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerMember } from './consumer/consumer-member.ts'
-import { byTopicName } from './consumer/named-partitions.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
-import { type TopicPartitions, union } from './consumer/topic-partitions.ts'
+import { byTopicName, type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupType } from './group.ts'
 
-const EMPTY = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 export interface GroupDescription {
   readonly groupId: string
   readonly type: GroupType
   readonly state: string
   readonly protocolType: string
-  /** What assigns: a protocol of the members or an assignor here. Empty while the members have not agreed on one. */
+  /** The classic protocol name or the server-side assignor. Empty until one is selected. */
   readonly protocol: string
-  /** The epoch, of a group of the consumer protocol. */
+  /** The generation of a classic group, or the epoch of a consumer protocol group. */
   readonly generation: number
   readonly members: readonly MemberDescription[]
 }
 
-export interface MemberDescription {
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly clientId: string
-  readonly clientHost: string
+type MemberClient = Pick<ConsumerMember, 'memberId' | 'instanceId' | 'clientId' | 'clientHost'>
+
+export interface MemberDescription extends MemberClient {
   readonly metadata: Buffer
   readonly assignment: Buffer
-  /** By topic, what a consumer was assigned; null for other protocols. */
+  /** A consumer's assigned partitions by topic; null for other protocol types. */
   readonly owned: ReadonlyMap<string, readonly number[]> | null
 }
 
-/** As it is now. What members say of themselves is told only of a stable group, as in Kafka. */
+/** As in Kafka, the protocol and member metadata are included only for a stable group. */
 export function describeClassic(group: ClassicGroup): GroupDescription {
   const isStable = group.state === 'Stable'
   return {
@@ -44,18 +41,15 @@ export function describeClassic(group: ClassicGroup): GroupDescription {
     protocol: isStable ? (group.protocol ?? '') : '',
     generation: group.generation,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
-      metadata: isStable ? member.metadataFor(group.protocol) : EMPTY,
+      ...clientOf(member),
+      metadata: isStable ? member.metadataFor(group.protocol) : EMPTY_BUFFER,
       assignment: member.assignment,
       owned: group.protocolTypeName === 'consumer' ? assignedPartitions(member.assignment) : null
     }))
   }
 }
 
-/** What is only told of groups of the consumer protocol. */
+/** The details of a consumer protocol group, for ConsumerGroupDescribe. */
 export interface ConsumerDescription {
   readonly groupId: string
   readonly state: string
@@ -65,18 +59,13 @@ export interface ConsumerDescription {
   readonly members: readonly ConsumerMemberDescription[]
 }
 
-export interface ConsumerMemberDescription {
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly rackId: string | null
+export interface ConsumerMemberDescription
+  extends MemberClient,
+    Pick<ConsumerMember, 'rackId' | 'subscribedTopics' | 'subscribedRegex'> {
   readonly epoch: number
-  readonly clientId: string
-  readonly clientHost: string
-  readonly subscribedTopics: readonly string[]
-  readonly subscribedRegex: string
   readonly assigned: readonly NamedAssignment[]
   readonly target: readonly NamedAssignment[]
-  /** It speaks the classic protocol. */
+  /** The member uses the classic protocol. */
   readonly isClassic: boolean
 }
 
@@ -86,15 +75,14 @@ export interface NamedAssignment {
   readonly partitions: readonly number[]
 }
 
-/** Leaves out deleted topics. */
+/** Adds the topic names to an assignment, and omits deleted topics. */
 export function namedAssignment(partitions: TopicPartitions, topics: GroupTopics): NamedAssignment[] {
-  return [...partitions].flatMap(([topicId, numbers]) => {
+  return [...partitions].flatMap(([topicId, partitionIds]) => {
     const topic = topics.topicById(topicId)
-    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: numbers }]
+    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: partitionIds }]
   })
 }
 
-/** As it is now. */
 export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): ConsumerDescription {
   return {
     groupId: group.groupId,
@@ -103,23 +91,20 @@ export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): Con
     assignmentEpoch: group.assignmentEpoch,
     assignor: group.protocolName,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
+      ...clientOf(member),
       rackId: member.rackId,
       epoch: member.memberEpoch,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
       subscribedTopics: member.subscribedTopics,
       subscribedRegex: member.subscribedRegex,
-      assigned: namedAssignment(heldBy(member), topics),
+      assigned: namedAssignment(ownedBy(member), topics),
       target: namedAssignment(group.targetOf(member.memberId), topics),
       isClassic: member.classic !== null
     }))
   }
 }
 
-/** The same shape for groups of both types, for people. */
-export function overview(group: ClassicGroup | ConsumerGroup, topics: GroupTopics): GroupDescription {
+/** Describes a classic or consumer protocol group in one common format. */
+export function describeGroup(group: ClassicGroup | ConsumerGroup, topics: GroupTopics): GroupDescription {
   if (group.type === 'classic') return describeClassic(group)
   return {
     groupId: group.groupId,
@@ -129,18 +114,19 @@ export function overview(group: ClassicGroup | ConsumerGroup, topics: GroupTopic
     protocol: group.protocolName,
     generation: group.epoch,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
-      metadata: EMPTY,
-      assignment: EMPTY,
-      owned: new Map(byTopicName(heldBy(member), topics).map(({ topic, partitions }) => [topic, partitions]))
+      ...clientOf(member),
+      metadata: EMPTY_BUFFER,
+      assignment: EMPTY_BUFFER,
+      owned: new Map(byTopicName(ownedBy(member), topics).map(({ topic, partitions }) => [topic, partitions]))
     }))
   }
 }
 
-/** Until it has given them up, it reads also what it was told to give up. */
-function heldBy({ assigned, pendingRevocation }: ConsumerMember): TopicPartitions {
+/** A member still consumes the partitions that are pending revocation. */
+function ownedBy({ assigned, pendingRevocation }: ConsumerMember): TopicPartitions {
   return union(assigned, pendingRevocation)
+}
+
+function clientOf({ memberId, instanceId, clientId, clientHost }: MemberClient): MemberClient {
+  return { memberId, instanceId, clientId, clientHost }
 }

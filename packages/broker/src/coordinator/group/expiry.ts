@@ -1,100 +1,96 @@
 // Regularly deletes offsets that have expired and groups that are no longer used.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { Decision, ShardTimers } from '../runtime/shard.ts'
-import type { Group } from './group.ts'
-import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings } from './group-settings.ts'
-import type { Expired, OffsetVerbs } from './offsets/offset-verbs.ts'
+import type { Group, GroupResult } from './group.ts'
+import type { GroupContext } from './group-context.ts'
+import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
-/** Offsets and groups looked at in one turn, which all shards may have at the same time. */
-const SEEN_MAX = 2_000
+/** The offsets and groups that a shard scans per event loop turn. All shards may scan in the same turn. */
+const SCANNED_PER_TURN_MAX = 2_000
 /**
- * A group whose last offset was deleted by hand stays for so long: whoever cleans up deletes it next, and should find
- * it. As long as with Kafka's defaults.
+ * A group whose last offset was deleted manually is kept this long, so that a following DeleteGroups finds it. This
+ * matches Kafka's defaults.
  */
-const BARE_MS = 600_000
-const EXPIRY = 'expiry'
+const EMPTY_GROUP_RETENTION_MS = 600_000
+const EXPIRY_TIMER_KEY = 'expiry'
 
-export interface ExpiryOptions<G extends Group> {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly probe: GroupProbe
-  readonly offsets: OffsetVerbs
-  /** Lives on while groups come and go. */
-  readonly groups: () => Iterator<G>
-  /** What makes the group unknown is committed. */
-  readonly forget: (group: G) => void
+export interface ExpiryOptions extends GroupContext {
+  readonly offsets: OffsetMetadataManager
+  /** Returns an iterator that stays valid while groups are added and removed. */
+  readonly groups: () => Iterator<Group>
+  /** Called once the group's tombstones are committed. */
+  readonly forget: (group: Group) => void
 }
 
-/** One round looks at every group, in as many turns as it takes; the next one follows after the setting's interval. */
-export class Expiry<G extends Group> {
-  readonly #options: ExpiryOptions<G>
-  /** When a round has first seen that a group has neither members nor offsets. */
-  readonly #bareSinceMs = new WeakMap<G, number>()
-  #left: Iterator<G> | null = null
-  /** More of its offsets are over than fitted in the last decision. */
-  #unfinished: G | null = null
+/** Scans all groups over several event loop turns, every `offsets.retention.check.interval.ms`. */
+export class Expiry {
+  readonly #options: ExpiryOptions
+  /** When a scan first found each group without members and offsets. */
+  readonly #emptySinceMs = new WeakMap<Group, number>()
+  #remainingGroups: Iterator<Group> | null = null
+  /** A group whose expired offsets did not all fit in the last batch. */
+  #unfinishedGroup: Group | null = null
 
-  constructor(options: ExpiryOptions<G>) {
+  constructor(options: ExpiryOptions) {
     this.#options = options
   }
 
-  /** Begins with a pause. */
+  /** Schedules the next scan after one check interval. */
   start(): void {
     const { timers, settings } = this.#options
-    timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
+    timers.setSweep(EXPIRY_TIMER_KEY, settings().expiryCheckMs, nowMs => this.#scanBatch(nowMs))
   }
 
-  #step(nowMs: number): Decision<GroupRecord, void> {
+  #scanBatch(nowMs: number): GroupResult {
     const { timers, probe, forget } = this.#options
     const tombstones = new Tombstones()
-    const ends: GroupRecord[] = []
-    const gone: G[] = []
+    const groupTombstones: GroupRecord[] = []
+    const expiredGroups: Group[] = []
     let expiredCount = 0
-    let seenCount = 0
-    for (let group = this.#next(); group !== null; group = this.#next()) {
-      const expired = this.#options.offsets.expire(group, nowMs, tombstones)
-      expiredCount += expired.expiredCount
-      seenCount += expired.expiredCount + expired.keptCount + 1
-      if (expired.isCut) {
-        this.#unfinished = group
+    let scannedCount = 0
+    for (let group = this.#nextGroup(); group !== null; group = this.#nextGroup()) {
+      const result = this.#options.offsets.expire(group, nowMs, tombstones)
+      expiredCount += result.expiredCount
+      scannedCount += result.expiredCount + result.retainedCount + 1
+      if (result.hasMore) {
+        this.#unfinishedGroup = group
         break
       }
-      if (this.#isOver(group, expired, nowMs)) {
-        gone.push(group)
-        if (group.isStored) ends.push(...group.tombstones())
+      if (this.#isExpired(group, result, nowMs)) {
+        expiredGroups.push(group)
+        if (group.isStored) groupTombstones.push(...group.tombstones())
       }
-      if (seenCount >= SEEN_MAX) break
+      if (scannedCount >= SCANNED_PER_TURN_MAX) break
     }
-    if (this.#left === null) this.start()
-    else timers.setSweep(EXPIRY, 0, laterMs => this.#step(laterMs))
+    if (this.#remainingGroups === null) this.start()
+    else timers.setSweep(EXPIRY_TIMER_KEY, 0, laterMs => this.#scanBatch(laterMs))
     const committed = (): void => {
-      for (const group of gone) forget(group)
+      for (const group of expiredGroups) forget(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
     }
-    return { records: [...tombstones.records, ...ends], answer: undefined, committed }
+    return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }
   }
 
-  #next(): G | null {
-    const unfinished = this.#unfinished
-    this.#unfinished = null
-    if (unfinished !== null) return unfinished
-    this.#left ??= this.#options.groups()
-    const { done, value } = this.#left.next()
+  #nextGroup(): Group | null {
+    const unfinishedGroup = this.#unfinishedGroup
+    this.#unfinishedGroup = null
+    if (unfinishedGroup !== null) return unfinishedGroup
+    this.#remainingGroups ??= this.#options.groups()
+    const { done, value } = this.#remainingGroups.next()
     if (done !== true) return value
-    this.#left = null
+    this.#remainingGroups = null
     return null
   }
 
-  #isOver(group: G, { expiredCount, keptCount }: Expired, nowMs: number): boolean {
-    if (keptCount > 0 || !group.isUnused) {
-      this.#bareSinceMs.delete(group)
+  #isExpired(group: Group, { expiredCount, retainedCount }: ExpiryResult, nowMs: number): boolean {
+    if (retainedCount > 0 || !group.isUnused) {
+      this.#emptySinceMs.delete(group)
       return false
     }
     if (expiredCount > 0) return true
-    const sinceMs = this.#bareSinceMs.get(group) ?? nowMs
-    this.#bareSinceMs.set(group, sinceMs)
-    return this.#options.timers.ageMs(sinceMs, nowMs) >= BARE_MS
+    const sinceMs = this.#emptySinceMs.get(group) ?? nowMs
+    this.#emptySinceMs.set(group, sinceMs)
+    return this.#options.timers.ageMs(sinceMs, nowMs) >= EMPTY_GROUP_RETENTION_MS
   }
 }

@@ -1,20 +1,23 @@
 // The group coordinator as request handlers use it, with one method for each kind of request.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import type { Log } from '@streambus/storage-log'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
-import type { JoinRequest, Leaver, SyncRequest } from './classic/classic-verbs.ts'
+import { respond, respondIfLeader } from '../runtime/shard.ts'
+import type { JoinRequest, MemberIdentity, SyncRequest } from './classic/classic-group-manager.ts'
+import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
-import type { ConsumerHeartbeat, HeartbeatAnswer } from './consumer/heartbeat.ts'
-import type { LazyPatterns } from './consumer/lazy-patterns.ts'
+import type { ConsumerHeartbeat, HeartbeatResponse } from './consumer/heartbeat.ts'
+import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type ConsumerDescription, describeClassic, describeConsumer, type GroupDescription } from './describe.ts'
 import type { GroupType, OffsetCaller } from './group.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
+import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
-import type { TopicPartition } from './offsets/offset-verbs.ts'
 import { ShareCoordinator } from './share/share-coordinator.ts'
 
 export interface GroupSummary {
@@ -25,9 +28,9 @@ export interface GroupSummary {
 }
 
 export interface FetchedOffset extends TopicPartition {
-  /** Null: nothing is committed. */
+  /** Null if the partition has no committed offset. */
   readonly committed: CommittedOffset | null
-  /** A transaction that has not ended may commit another one. */
+  /** An open transaction has a pending offset commit for this partition. */
   readonly isUnstable: boolean
 }
 
@@ -36,10 +39,7 @@ export interface GroupCoordinatorOptions {
   readonly patterns: LazyPatterns
 }
 
-/**
- * The groups whose coordinator this broker is, as requests see them. Answers are given once all that they rest on is
- * committed. Rejects with CoordinatorError.
- */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class GroupCoordinator {
   readonly share: ShareCoordinator
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
@@ -51,144 +51,138 @@ export class GroupCoordinator {
     this.share = new ShareCoordinator(runtime, options.topics)
   }
 
-  /**
-   * Resolves when the rebalance that this leads to has come as far as the member's share in it. A refusal is an answer,
-   * too.
-   */
-  join(groupId: string, request: JoinRequest): Promise<JoinAnswer> {
-    const { promise, resolve, reject } = Promise.withResolvers<JoinAnswer>()
+  /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */
+  join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
+    const { promise, resolve, reject } = Promise.withResolvers<JoinResponse>()
     this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
+      .execute(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
       .catch((error: unknown) => resolve(joinFailure(errorNameOf(error), request.memberId)))
       .catch(reject)
     return promise
   }
 
-  sync(groupId: string, request: SyncRequest): Promise<SyncAnswer> {
-    const { promise, resolve, reject } = Promise.withResolvers<SyncAnswer>()
+  sync(groupId: string, request: SyncRequest): Promise<SyncResponse> {
+    const { promise, resolve, reject } = Promise.withResolvers<SyncResponse>()
     this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
-      // Answered already when the decision was one that could fail later.
+      .execute(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
+      // If the assignment could not be committed, the promise already has an error response.
       .catch(reject)
     return promise
   }
 
-  heartbeat(groupId: string, member: Leaver, generation: number): Promise<void> {
-    return this.#runtime.decide(groupId, shard => shard.heartbeat(groupId, member, generation))
+  heartbeat(groupId: string, member: MemberIdentity, generation: number): Promise<void> {
+    return this.#runtime.execute(groupId, shard => shard.heartbeat(groupId, member, generation))
   }
 
-  /** An error for each, in their order. */
-  leave(groupId: string, leavers: readonly Leaver[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leavers, nowMs))
+  /** Resolves with one error code per member, in request order. */
+  leave(groupId: string, leavingMembers: readonly MemberIdentity[]): Promise<readonly ErrorName[]> {
+    return this.#runtime.execute(groupId, (shard, nowMs) => shard.leave(groupId, leavingMembers, nowMs))
   }
 
   /** Handles a consumer protocol heartbeat: the member joins, stays or leaves. */
-  async consumerHeartbeat(groupId: string, request: ConsumerHeartbeat): Promise<HeartbeatAnswer> {
+  async consumerHeartbeat(groupId: string, request: ConsumerHeartbeat): Promise<HeartbeatResponse> {
     const { subscribedRegex } = request
     if (subscribedRegex !== null && subscribedRegex !== '') {
       const compile = await this.#options.patterns.load()
       compile(subscribedRegex)
     }
     return this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
-      .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_REQUEST'))
+      .execute(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
+      .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_REQUEST'))
   }
 
-  /** An error for each, in their order. */
+  /** Resolves with one error code per partition, in request order. */
   commitOffsets(groupId: string, caller: OffsetCaller, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
-      .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_COMMIT_OFFSET_SIZE'))
+      .execute(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
+      .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_COMMIT_OFFSET_SIZE'))
   }
 
-  /** What the group's partition knows of a producer's transaction; null while the group is not led here. */
-  transactionOf(
-    groupId: string,
-    producerId: number
-  ): { firstOffset: number; admission: number; producerEpoch: number } | null {
+  /** The producer's transaction state in the group's offsets partition; null if this broker is not its leader. */
+  transactionOf(groupId: string, producerId: number): ReturnType<Log['transactionOf']> | null {
     return this.#runtime.transactionOf(groupId, producerId)
   }
 
-  /** What is committed for each of `wanted`; with null for all that the group has. */
+  /** Returns the committed offsets of the given partitions, or all of the group's offsets for null. */
   fetchOffsets(
     groupId: string,
     caller: OffsetCaller,
-    wanted: readonly TopicPartition[] | null
+    requestedPartitions: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const offsets = shard.offsetsOf(groupId, caller)
-      if (wanted === null) {
+      if (requestedPartitions === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
-        return { records: [], answer: everything(offsets, isUnstable), isLatest: true }
+        return respondIfLeader(allOffsets(offsets, isUnstable))
       }
-      const answer = wanted.map(({ topic, partition }) => {
+      const response = requestedPartitions.map(({ topic, partition }) => {
         const committed = offsets.get(topic)?.get(partition) ?? null
         return { topic, partition, committed, isUnstable: shard.isUnstable(groupId, topic, partition) }
       })
-      return { records: [], answer, isLatest: true }
+      return respondIfLeader(response)
     })
   }
 
-  /** An error for each, in their order. */
+  /** Resolves with one error code per partition, in request order. */
   deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.decide(groupId, shard => shard.deleteOffsets(groupId, partitions))
+    return this.#runtime.execute(groupId, shard => shard.deleteOffsets(groupId, partitions))
   }
 
   async deleteGroup(groupId: string): Promise<void> {
-    const isGone = await this.#runtime.decide(groupId, shard => shard.deleteGroup(groupId))
-    if (!isGone) return this.deleteGroup(groupId)
+    const isDeleted = await this.#runtime.execute(groupId, shard => shard.deleteGroup(groupId))
+    if (!isDeleted) return this.deleteGroup(groupId)
   }
 
-  /** Null: there is no such classic group. */
+  /** Resolves with null if no classic group has this id. */
   describe(groupId: string): Promise<GroupDescription | null> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group?.type === 'classic' ? describeClassic(group) : null }
+      return respond(group?.type === 'classic' ? describeClassic(group) : null)
     })
   }
 
-  /** Null: there is no such group of the consumer protocol. */
+  /** Resolves with null if no consumer protocol group has this id. */
   describeConsumer(groupId: string): Promise<ConsumerDescription | null> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null }
+      return respond(group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null)
     })
   }
 
-  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while a part of them is not known yet. */
+  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly GroupSummary[]> {
-    const { answers, isLoading } = await this.#runtime.decideAll(shard => {
-      const answer = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
+    const { responses, isLoading } = await this.#runtime.executeAll(shard => {
+      const response = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
         return { groupId, protocolType: protocolTypeName, state: stateName, type }
       })
-      return { records: [], answer }
+      return respond(response)
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    return answers.flat()
+    return responses.flat()
   }
 }
 
-/** What of a rejection a client hears. Throws what is no refusal: a bug. */
+/** Returns the error name of a CoordinatorError. Any other error is a bug, and is rethrown. */
 export function errorNameOf(error: unknown): ErrorName {
   if (error instanceof CoordinatorError) return error.errorName
   throw error
 }
 
-/** Rethrows; what does not fit in a batch has another name in each API. */
-function insteadOfTooLarge(error: unknown, errorName: ErrorName): never {
+/** Rethrows `error`, with RECORD_LIST_TOO_LARGE replaced by the API's own error code. */
+function rethrowTooLargeAs(error: unknown, errorName: ErrorName): never {
   const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
   throw isTooLarge ? new CoordinatorError(errorName, error.message) : error
 }
 
-function everything(
+function allOffsets(
   offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>,
   isUnstable: (topic: string, partition: number) => boolean
 ): FetchedOffset[] {
-  const all: FetchedOffset[] = []
+  const fetchedOffsets: FetchedOffset[] = []
   for (const [topic, partitions] of offsets) {
     for (const [partition, committed] of partitions) {
-      all.push({ topic, partition, committed, isUnstable: isUnstable(topic, partition) })
+      fetchedOffsets.push({ topic, partition, committed, isUnstable: isUnstable(topic, partition) })
     }
   }
-  return all
+  return fetchedOffsets
 }

@@ -1,51 +1,43 @@
 // Manages all groups and offsets that are stored in one partition of __consumer_offsets.
-import { type Prng, unreachable } from '@streambus/base'
+
+import { unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import {
-  type CoordinatorShard,
-  type Decision,
-  nothing,
-  type ShardTimers,
-  type TransactionalWrite
-} from '../runtime/shard.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { type CoordinatorShard, nothing, type TransactionalWrite } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
-import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
-import { ClassicVerbs, type JoinRequest, type Leaver, type SyncRequest } from './classic/classic-verbs.ts'
+import {
+  ClassicGroupManager,
+  type JoinRequest,
+  type MemberIdentity,
+  type SyncRequest
+} from './classic/classic-group-manager.ts'
+import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
+import { ClassicMembers } from './consumer/classic-members.ts'
 import { ConsumerGroup, type ConsumerRecord } from './consumer/consumer-group.ts'
-import { type ConsumerParts, consumerParts } from './consumer/consumer-parts.ts'
-import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatAnswer, JOIN_EPOCH } from './consumer/heartbeat.ts'
-import type { Patterns } from './consumer/regex-refresh.ts'
-import type { GroupTopics } from './consumer/subscriptions.ts'
+import { ConsumerGroupManager } from './consumer/consumer-group-manager.ts'
+import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from './consumer/heartbeat.ts'
+import { MemberTimeouts } from './consumer/member-timeouts.ts'
+import { upgrade } from './consumer/migration.ts'
+import { RegexRefresh } from './consumer/regex-refresh.ts'
 import { Expiry } from './expiry.ts'
-import type { OffsetCaller } from './group.ts'
-import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
-import type { OffsetListener } from './offsets/offset-listener.ts'
-import { type CommittedOffset, OffsetStore } from './offsets/offset-store.ts'
-import { type Commit, OffsetVerbs, type TopicPartition } from './offsets/offset-verbs.ts'
+import type { Group, GroupResult, OffsetCaller } from './group.ts'
+import type { GroupContext } from './group-context.ts'
+import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from './offsets/offset-metadata-manager.ts'
+import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
 import { ShareShard } from './share/share-shard.ts'
 
-export interface GroupShardOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly timing: (groupId: string) => GroupTiming
-  readonly shareSettings: (groupId: string) => ShareSettings
-  readonly prng: Prng
-  readonly probe: GroupProbe
+export interface GroupShardOptions extends GroupContext {
   readonly offsets: OffsetListener
-  readonly topics: GroupTopics
-  readonly patterns: Patterns
 }
 
 export interface CommitRequest {
-  readonly commits: readonly Commit[]
-  /** −1: as the broker does. */
+  readonly commits: readonly PartitionCommit[]
+  /** −1 selects the broker's offset retention. */
   readonly retentionMs: number
   /** The offsets take effect when this transaction is committed. */
   readonly transaction?: TransactionalWrite
@@ -53,7 +45,6 @@ export interface CommitRequest {
 
 /** A group of any type. */
 export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup
-type Decided<T> = Decision<GroupRecord, T>
 /** The first versions of OffsetCommit and TxnOffsetCommit that may return GROUP_ID_NOT_FOUND. */
 const GROUP_NOT_FOUND_VERSION = 9
 const TXN_GROUP_NOT_FOUND_VERSION = 6
@@ -62,28 +53,38 @@ const TXN_GROUP_NOT_FOUND_VERSION = 6
 export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #options: GroupShardOptions
   readonly #groups = new Map<string, AnyGroup>()
-  readonly #classic: ClassicVerbs
-  readonly #consumer: ConsumerParts
-  readonly #offsets: OffsetVerbs
+  readonly #classicManager: ClassicGroupManager
+  readonly #consumerManager: ConsumerGroupManager
+  readonly #classicMembers: ClassicMembers
+  readonly #timeouts: MemberTimeouts
+  readonly #offsets: OffsetMetadataManager
   readonly #orphans: OrphanedOffsets
-  readonly #expiry: Expiry<AnyGroup>
+  readonly #expiry: Expiry
   readonly share: ShareShard
   readonly store = new OffsetStore()
-  readonly #pending = new PendingOffsets()
+  readonly #pendingOffsets = new PendingOffsets()
   #isLoaded = false
 
   constructor(options: GroupShardOptions) {
     this.#options = options
-    this.#classic = new ClassicVerbs({ ...options, find: groupId => this.#classicGroup(groupId) })
-    this.#consumer = consumerParts({ ...options, find: groupId => this.#consumerGroup(groupId) })
+    this.#classicManager = new ClassicGroupManager({ ...options, find: groupId => this.#classicGroup(groupId) })
+    const consumerContext = { ...options, find: (groupId: string) => this.#consumerGroup(groupId) }
+    const timeouts = new MemberTimeouts(consumerContext)
+    const regexes = new RegexRefresh({
+      ...consumerContext,
+      onEpochBump: ({ groupId }, nowMs) => timeouts.reportRebalance(groupId, 'topics_changed', nowMs)
+    })
+    this.#timeouts = timeouts
+    this.#consumerManager = new ConsumerGroupManager({ ...options, timeouts, regexes })
+    this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
-    this.#offsets = new OffsetVerbs({ ...options, store: this.store, pending: this.#pending })
-    this.#orphans = new OrphanedOffsets(this.store, this.#pending, options.timers)
+    this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pendingOffsets })
+    this.#orphans = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
     this.#expiry = new Expiry({
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
-      forget: group => this.#forget(group)
+      forget: group => this.#removeExpired(group)
     })
   }
 
@@ -98,8 +99,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   replay(record: GroupRecord, writtenMs: number, producerId: number): void {
     switch (record.kind) {
       case 'offset':
-        if (producerId >= 0) return this.#pending.add(producerId, record)
-        this.#pending.overtaken(record)
+        if (producerId >= 0) return this.#pendingOffsets.add(producerId, record)
+        this.#pendingOffsets.supersede(record)
         return this.#replayOffset(record)
       case 'classic-group':
         return this.#replayClassic(record)
@@ -121,9 +122,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
   }
 
-  /** What it was to commit takes effect now, or never. */
+  /** Applies the transaction's pending offsets on commit, and discards them on abort. */
   transactionEnded(producerId: number, isCommit: boolean, nowMs: number): void {
-    for (const record of this.#pending.end(producerId, isCommit)) {
+    for (const record of this.#pendingOffsets.end(producerId, isCommit)) {
       this.#replayOffset(record)
       if (this.#isLoaded && !this.#groups.has(record.groupId)) this.#findOrCreate(record.groupId, nowMs)
     }
@@ -131,23 +132,23 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   loaded(nowMs: number): void {
     this.#isLoaded = true
-    // What only has offsets is a group, too.
+    // Offsets without a group record belong to an empty classic group.
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
-      if (group.type === 'classic') this.#classic.loaded(group, nowMs)
-      else if (group.type === 'consumer') this.#consumer.lifetimes.loaded(group)
+      if (group.type === 'classic') this.#classicManager.loaded(group, nowMs)
+      else if (group.type === 'consumer') this.#timeouts.loaded(group)
     }
     this.share.loaded()
     this.#expiry.start()
   }
 
   unloaded(error: ErrorName): void {
-    for (const group of this.#groups.values()) if (group.type === 'classic') this.#classic.forget(group, error)
+    for (const group of this.#groups.values()) if (group.type === 'classic') this.#classicManager.forget(group, error)
     this.#groups.clear()
   }
 
-  /** `reply` is called once. */
-  join(groupId: string, request: JoinRequest, reply: (answer: JoinAnswer) => void, nowMs: number): Decided<void> {
+  /** Handles JoinGroup, and calls `reply` once. */
+  join(groupId: string, request: JoinRequest, reply: (response: JoinResponse) => void, nowMs: number): GroupResult {
     const { memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
     if (sessionTimeoutMs < sessionTimeoutMinMs || sessionTimeoutMs > sessionTimeoutMaxMs) {
@@ -158,140 +159,141 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       reply(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId))
       return nothing()
     }
-    const present = this.#consumerGroup(groupId)
-    if (present?.isEmpty === false) return this.#consumer.classicMembers.join(present, request, reply, nowMs)
+    const existingGroup = this.#consumerGroup(groupId)
+    if (existingGroup?.isEmpty === false) return this.#classicMembers.join(existingGroup, request, reply, nowMs)
     if (memberId !== '' && this.#classicGroup(groupId) === undefined) {
       reply(joinFailure('UNKNOWN_MEMBER_ID', memberId))
       return nothing()
     }
-    if (present === undefined) return this.#classic.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
-    // An empty group becomes what its first member is; until that has joined its offsets age as they did.
-    const group = ClassicGroup.emptySince(groupId, present.emptySinceMs)
+    if (existingGroup === undefined)
+      return this.#classicManager.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
+    // An empty group takes the protocol of its first member. The conversion must not restart offset retention.
+    const group = ClassicGroup.emptySince(groupId, existingGroup.emptySinceMs)
     this.#groups.set(groupId, group)
-    const records = [...present.tombstones(), group.toRecord(() => Buffer.alloc(0))]
-    const step = this.#classic.join(group, request, reply, nowMs)
-    return { ...step, records: [...records, ...step.records], isApplied: true }
+    const records = [...existingGroup.tombstones(), group.toRecord(() => Buffer.alloc(0))]
+    const joinResult = this.#classicManager.join(group, request, reply, nowMs)
+    return { ...joinResult, records: [...records, ...joinResult.records], isApplied: true }
   }
 
-  /** `reply` is called once, unless it throws CoordinatorError. */
-  sync(groupId: string, request: SyncRequest, reply: (answer: SyncAnswer) => void, nowMs: number): Decided<void> {
-    const group = this.#member(groupId)
-    if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
-    return this.#consumer.classicMembers.sync(group, request, reply)
+  /** Handles SyncGroup. Either calls `reply` once, or throws CoordinatorError. */
+  sync(groupId: string, request: SyncRequest, reply: (response: SyncResponse) => void, nowMs: number): GroupResult {
+    const group = this.#groupForClassicRequest(groupId)
+    if (group.type === 'classic') return this.#classicManager.sync(group, request, reply, nowMs)
+    return this.#classicMembers.sync(group, request, reply)
   }
 
-  heartbeat(groupId: string, member: Leaver, generation: number): Decided<void> {
-    const group = this.#member(groupId)
-    if (group.type === 'classic') this.#classic.heartbeat(group, member, generation)
-    else this.#consumer.classicMembers.heartbeat(group, member, generation)
+  heartbeat(groupId: string, member: MemberIdentity, generation: number): GroupResult {
+    const group = this.#groupForClassicRequest(groupId)
+    if (group.type === 'classic') this.#classicManager.heartbeat(group, member, generation)
+    else this.#classicMembers.heartbeat(group, member, generation)
     return nothing()
   }
 
-  leave(groupId: string, leavers: readonly Leaver[], nowMs: number): Decided<readonly ErrorName[]> {
-    const group = this.#member(groupId)
-    if (group.type === 'classic') return this.#classic.leave(group, leavers, nowMs)
-    return this.#consumer.classicMembers.leave(group, leavers, nowMs)
+  leave(groupId: string, leavingMembers: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
+    const group = this.#groupForClassicRequest(groupId)
+    if (group.type === 'classic') return this.#classicManager.leave(group, leavingMembers, nowMs)
+    return this.#classicMembers.leave(group, leavingMembers, nowMs)
   }
 
-  /** For the testkit: no request leads here. */
-  forceRebalance(group: ClassicGroup, nowMs: number): Decided<void> {
-    return this.#classic.forceRebalance(group, nowMs)
+  /** Used only by the testkit. */
+  forceRebalance(group: ClassicGroup, nowMs: number): GroupResult {
+    return this.#classicManager.forceRebalance(group, nowMs)
   }
 
-  /** Joins, goes on or leaves, by the request's member epoch. Throws CoordinatorError. */
-  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
-    const { verbs } = this.#consumer
+  /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
+  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
-    const present = this.#consumerGroup(groupId)
-    if (present === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
-    if (request.memberEpoch < JOIN_EPOCH) return verbs.leave(present ?? this.#newConsumerGroup(groupId), request, nowMs)
-    if (present !== undefined) return verbs.heartbeat(present, request, nowMs)
-    const { group, records } = this.#asConsumer(groupId, nowMs)
-    const decision = verbs.heartbeat(group, request, nowMs)
-    return { ...decision, records: [...records, ...decision.records] }
+    const existingGroup = this.#consumerGroup(groupId)
+    if (existingGroup === undefined && request.memberEpoch !== JOIN_EPOCH) throw groupNotFoundError(groupId)
+    if (request.memberEpoch < JOIN_EPOCH)
+      return this.#consumerManager.leave(existingGroup ?? this.#newConsumerGroup(groupId), request, nowMs)
+    if (existingGroup !== undefined) return this.#consumerManager.heartbeat(existingGroup, request, nowMs)
+    const { group, records } = this.#toConsumerGroup(groupId, nowMs)
+    const result = this.#consumerManager.heartbeat(group, request, nowMs)
+    return { ...result, records: [...records, ...result.records] }
   }
 
-  /** An error for each commit, in their order. Throws CoordinatorError when the caller may not commit. */
+  /** Responds with one error code per partition. Throws CoordinatorError if the caller may not commit. */
   commitOffsets(
     groupId: string,
     caller: OffsetCaller,
     request: CommitRequest & { readonly nowMs: number }
-  ): Decided<readonly ErrorName[]> {
+  ): GroupResult<readonly ErrorName[]> {
     const group = this.#groups.get(groupId)
-    const judge = group?.checkCommit(caller) ?? null
+    const validator = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
       const notFoundVersion = caller.isTransactional ? TXN_GROUP_NOT_FOUND_VERSION : GROUP_NOT_FOUND_VERSION
-      if (caller.apiVersion >= notFoundVersion) throw notFound(groupId)
+      if (caller.apiVersion >= notFoundVersion) throw groupNotFoundError(groupId)
       throw new CoordinatorError('ILLEGAL_GENERATION', `group ${groupId} does not exist`)
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
-    if (group?.type === 'classic') this.#classic.committed(group, caller.memberId)
-    const decision = this.#offsets.commit(groupId, request.commits, { ...request, judge })
-    return request.transaction === undefined ? decision : { ...decision, transaction: request.transaction }
+    if (group?.type === 'classic') this.#classicManager.committed(group, caller.memberId)
+    const result = this.#offsets.commit(groupId, request.commits, { ...request, validator })
+    return request.transaction === undefined ? result : { ...result, transaction: request.transaction }
   }
 
   /**
-   * The offsets of a group by topic and partition, as they are now; empty for an unknown one. Throws
-   * CoordinatorError when the caller may not see them.
+   * The group's offsets by topic and partition; empty for an unknown group. Throws CoordinatorError if the member id or
+   * epoch is invalid.
    */
   offsetsOf(groupId: string, caller: OffsetCaller): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     this.#groups.get(groupId)?.checkFetch(caller)
     return this.store.of(groupId)
   }
 
-  /** A transaction that has not ended may commit another offset. */
+  /** Whether an open transaction has a pending offset commit for the partition. */
   isUnstable(groupId: string, topic: string, partition: number): boolean {
-    return this.#pending.has(groupId, topic, partition)
+    return this.#pendingOffsets.has(groupId, topic, partition)
   }
 
-  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Decided<readonly ErrorName[]> {
-    const group = this.#existing(groupId)
+  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
+    const group = this.#requireGroup(groupId)
     group.checkOffsetDeletion()
     return this.#offsets.delete(group, partitions)
   }
 
-  /** The offsets of these topics go, whatever state their groups are in; once for every deletion. */
-  topicsDeleted(topics: ReadonlySet<string>): Decided<void> {
+  /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
+  topicsDeleted(topics: ReadonlySet<string>): GroupResult {
     return this.#orphans.topicsDeleted(topics)
   }
 
-  /** False: some of its offsets are gone, the others take another call. `withMembers` is for the testkit's reset. */
-  deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
-    const group = this.#existing(groupId)
+  /** Responds with false if more tombstones remain, so the caller must repeat it. `withMembers` is for the testkit. */
+  deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
+    const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
-    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.deletion(groupId)]
+    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shares.records]
-    if (offsets.isCut || shares.isCut) return { records, answer: false }
+    if (offsets.hasMore || shares.hasMore) return { records, response: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
-    return { records: [...records, ...group.tombstones()], answer: true, committed }
+    return { records: [...records, ...group.tombstones()], response: true, committed }
   }
 
   #replayOffset({ groupId, topic, partition, value }: OffsetRecord): void {
     const { offsets } = this.#options
-    const of = { group: groupId, topic, partition }
+    const key = { group: groupId, topic, partition }
     if (value === null) {
       this.store.remove(groupId, topic, partition)
-      return offsets.offsetDeleted(of)
+      return offsets.offsetDeleted(key)
     }
     const { offset, leaderEpoch, metadata, commitTimestamp: commitMs, expireTimestamp: expireMs } = value
-    const committed = { offset, leaderEpoch, metadata, commitMs, expireMs }
+    const committedOffset = { offset, leaderEpoch, metadata, commitMs, expireMs }
     const before = this.store.get(groupId, topic, partition)
-    this.store.put(groupId, topic, partition, committed)
-    offsets.offsetStored(of, committed, { isLive: this.#isLoaded, before })
+    this.store.put(groupId, topic, partition, committedOffset)
+    offsets.offsetStored(key, committedOffset, { isLive: this.#isLoaded, before })
   }
 
   #replayClassic({ groupId, value }: ClassicGroupRecord): void {
-    const present = this.#classicGroup(groupId)
-    if (present !== undefined) this.#classic.forget(present, 'REBALANCE_IN_PROGRESS')
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup !== undefined) this.#classicManager.forget(existingGroup, 'REBALANCE_IN_PROGRESS')
     if (value === null) {
-      if (present !== undefined) this.#groups.delete(groupId)
+      if (existingGroup !== undefined) this.#groups.delete(groupId)
       return
     }
     const group = ClassicGroup.fromRecord(groupId, value)
     this.#groups.set(groupId, group)
-    // All other records of classic groups are held already when they are written.
-    if (this.#isLoaded) this.#classic.loaded(group, group.stateSinceMs)
+    // After loading, only a downgrade gets here: other classic group records are applied before they are written.
+    if (this.#isLoaded) this.#classicManager.loaded(group, group.stateSinceMs)
   }
 
   #replayConsumer(record: ConsumerRecord, writtenMs: number): void {
@@ -299,8 +301,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     let group = this.#consumerGroup(groupId)
     if (group === undefined) {
       if (record.value === null) return
-      const classic = this.#classicGroup(groupId)
-      if (classic !== undefined) this.#classic.forget(classic, 'REBALANCE_IN_PROGRESS')
+      const classicGroup = this.#classicGroup(groupId)
+      if (classicGroup !== undefined) this.#classicManager.forget(classicGroup, 'REBALANCE_IN_PROGRESS')
       this.#groups.set(groupId, (group = this.#newConsumerGroup(groupId)))
     }
     if (group.replay(record, writtenMs)) this.#groups.delete(groupId)
@@ -321,51 +323,50 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   #findOrCreate(groupId: string, nowMs: number): ClassicGroup {
-    const present = this.#classicGroup(groupId)
-    if (present !== undefined) return present
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup !== undefined) return existingGroup
     const group = new ClassicGroup(groupId, nowMs)
     this.#groups.set(groupId, group)
     return group
   }
 
-  /** The group as it will be once `records` are written. */
-  #asConsumer(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
+  /** Creates or upgrades a consumer protocol group, and returns it with the records that store the conversion. */
+  #toConsumerGroup(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
     const group = this.#newConsumerGroup(groupId)
-    const present = this.#classicGroup(groupId)
-    if (present === undefined) return { group, records: [] }
-    if (present.isEmpty) return { group, records: present.isStored ? present.tombstones() : [] }
-    const { migration, lifetimes } = this.#consumer
-    const records = migration.upgrade(present, nowMs)
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup === undefined) return { group, records: [] }
+    if (existingGroup.isEmpty) return { group, records: existingGroup.isStored ? existingGroup.tombstones() : [] }
+    const records = upgrade(this.#options, existingGroup, nowMs)
     if (records === null) throw notConsumerGroup(groupId)
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
     }
-    lifetimes.loaded(group)
+    this.#timeouts.loaded(group)
     return { group, records }
   }
 
-  #existing(groupId: string): AnyGroup {
+  #requireGroup(groupId: string): AnyGroup {
     const group = this.#groups.get(groupId)
-    if (group === undefined) throw notFound(groupId)
+    if (group === undefined) throw groupNotFoundError(groupId)
     return group
   }
 
-  /** The group that a request of a classic member names. */
-  #member(groupId: string): ClassicGroup | ConsumerGroup {
+  /** Finds the group for a classic protocol request, or throws UNKNOWN_MEMBER_ID. */
+  #groupForClassicRequest(groupId: string): ClassicGroup | ConsumerGroup {
     const group = this.#classicGroup(groupId) ?? this.#consumerGroup(groupId)
     if (group !== undefined) return group
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
-  /** Unless somebody has come meanwhile. Of a group that is stored its tombstones have been replayed. */
-  #forget(group: AnyGroup): void {
-    const present = this.#groups.get(group.groupId)
-    if (present !== undefined && (present !== group || !group.isUnused)) return
+  /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
+  #removeExpired(group: Group): void {
+    const existingGroup = this.#groups.get(group.groupId)
+    if (existingGroup !== undefined && (existingGroup !== group || !group.isUnused)) return
     this.#groups.delete(group.groupId)
     this.#options.probe.groupDeleted(group.groupId)
   }
 }
 
-function notFound(groupId: string): CoordinatorError {
+function groupNotFoundError(groupId: string): CoordinatorError {
   return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`)
 }

@@ -7,41 +7,40 @@ import type { ConfigValues } from '../../config/schema.ts'
 import { shareGroupSettings } from '../../config/share-group.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { HostProbe } from '../runtime/shard-host.ts'
-import type { LazyPatterns } from './consumer/lazy-patterns.ts'
-import type { GroupTopics } from './consumer/subscriptions.ts'
-import { type GroupDescription, overview } from './describe.ts'
+import type { ShardProbe } from '../runtime/shard-host.ts'
+import type { LazyPatterns } from './consumer/subscription-regex.ts'
+import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
-import type { GroupListener } from './offsets/offset-listener.ts'
+import type { GroupListener } from './offsets/offset-store.ts'
 import type { ShareGroupSnapshot } from './share/share-shard.ts'
 
 export interface GroupsOptions {
   readonly controller: Commands
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   readonly clock: Clock
   readonly prng: Prng
-  /** Settings in force now. */
+  /** Returns the current broker settings. */
   readonly settings: () => ConfigValues
-  /** Receives every commit, for the lag. */
+  /** Receives every offset commit, to compute consumer lag. */
   readonly listener: GroupListener
   readonly patterns: LazyPatterns
   readonly probe: GroupProbe
-  readonly hostProbe: HostProbe
+  readonly hostProbe: ShardProbe
   readonly pendingLeadership?: PendingLeadership
 }
 
-/** The group coordinator of this broker over the partitions that it leads, and what there is to see of its groups. */
+/** This broker's group coordinator, with read-only views of its groups. */
 export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
-  readonly #topics: GroupTopics
+  readonly #topics: Commands['image']
   #sweptVersion = -1
 
   constructor(options: GroupsOptions) {
@@ -61,32 +60,38 @@ export class Groups {
       clock,
       format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
       createShard: timers => {
-        const shared = { prng, probe, offsets: listener, topics: this.#topics, patterns }
+        const dependencies = { prng, probe, offsets: listener, topics: this.#topics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         const shareSettings = (groupId: string) =>
           shareMembership(controller.image.configsOf('group', groupId), settings())
-        return new GroupShard({ ...shared, timers, timing, shareSettings, settings: () => groupSettings(settings()) })
+        return new GroupShard({
+          ...dependencies,
+          timers,
+          timing,
+          shareSettings,
+          settings: () => groupSettings(settings())
+        })
       },
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
     this.coordinator = new GroupCoordinator(this.runtime, { topics: controller.image, patterns })
-    controller.onImage(changed => {
-      this.#forgetDeleted(changed)
+    controller.onImage(changedTopics => {
+      this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()
       return null
     })
   }
 
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.runtime.close(error)
   }
 
-  /** Null also for a share group. */
+  /** Returns null for a share group, an unknown group, or a group that another broker coordinates. */
   describe(groupId: string): GroupDescription | null {
     const group = this.runtime.shardOf(groupId)?.find(groupId)
-    return group === undefined || group.type === 'share' ? null : overview(group, this.#topics)
+    return group === undefined || group.type === 'share' ? null : describeGroup(group, this.#topics)
   }
 
   /** The share groups of the shards that are active on this broker. */
@@ -94,7 +99,7 @@ export class Groups {
     for (const { share } of this.runtime.shards()) for (const group of share.groups()) yield share.snapshot(group)
   }
 
-  /** Null: there is no such share group, or its shard is not active on this broker. */
+  /** Null if there is no such share group, or its shard is not active on this broker. */
   shareGroup(groupId: string): ShareGroupSnapshot | null {
     const share = this.runtime.shardOf(groupId)?.share
     const group = share?.find(groupId)
@@ -108,11 +113,11 @@ export class Groups {
     for (const { share } of this.runtime.shards()) share.states.sweepIfNeeded()
   }
 
-  /** In the same turn as their deletion, so that no commit for a topic of the same name comes between. */
-  #forgetDeleted(changed: ReadonlySet<string>): void {
-    const deleted = new Set<string>()
-    for (const name of changed) if (this.#topics.topicByName(name) === undefined) deleted.add(name)
-    if (deleted.size > 0) this.runtime.tellAll(shard => shard.topicsDeleted(deleted))
+  /** Deletes the offsets of deleted topics synchronously, before a commit for a recreated topic can arrive. */
+  #deleteOrphanedOffsets(changedTopics: ReadonlySet<string>): void {
+    const deletedTopics = new Set<string>()
+    for (const name of changedTopics) if (this.#topics.topicByName(name) === undefined) deletedTopics.add(name)
+    if (deletedTopics.size > 0) this.runtime.scheduleAll(shard => shard.topicsDeleted(deletedTopics))
   }
 }
 
@@ -126,16 +131,16 @@ function withListener(probe: GroupProbe, listener: GroupListener): GroupProbe {
   }
 }
 
-function groupTiming(own: ReadonlyMap<string, string>, broker: ConfigValues): GroupTiming {
+function groupTiming(overrides: ReadonlyMap<string, string>, broker: ConfigValues): GroupTiming {
   return {
-    sessionTimeoutMs: groupValue('consumer.session.timeout.ms', own, broker),
-    heartbeatIntervalMs: groupValue('consumer.heartbeat.interval.ms', own, broker),
-    assignmentIntervalMs: groupValue('consumer.assignment.interval.ms', own, broker)
+    sessionTimeoutMs: groupValue('consumer.session.timeout.ms', overrides, broker),
+    heartbeatIntervalMs: groupValue('consumer.heartbeat.interval.ms', overrides, broker),
+    assignmentIntervalMs: groupValue('consumer.assignment.interval.ms', overrides, broker)
   }
 }
 
-function shareMembership(own: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
-  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(own, broker)
+function shareMembership(overrides: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
+  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(overrides, broker)
   return { sessionTimeoutMs, heartbeatIntervalMs, membersMax: broker['group.share.max.size'] }
 }
 

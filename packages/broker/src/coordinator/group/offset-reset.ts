@@ -1,7 +1,9 @@
 // Reads and resets the committed offsets of a group on its coordinator, for an administrator on any broker.
+
 import type { ErrorName } from '@streambus/protocol'
-import type { RpcHandlers } from '../../inter-broker/table.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import { respondIfLeader } from '../runtime/shard.ts'
 import type { Groups } from './groups.ts'
 
 /** Commits without a member id are rejected while the group has members. */
@@ -13,33 +15,35 @@ export function offsetResetHandlers(
 ): RpcHandlers<'committedOffsets' | 'resetOffsets'> {
   return {
     committedOffsets: groupId =>
-      runtime.decide(groupId, shard => {
+      runtime.execute(groupId, shard => {
         const offsets = [...shard.offsetsOf(groupId, ADMINISTRATOR)].flatMap(([topic, partitions]) =>
           Array.from(partitions, ([partition, { offset }]) => ({ topic, partition, offset }))
         )
-        return { records: [], answer: shard.find(groupId) === undefined ? null : offsets, isLatest: true as const }
+        return respondIfLeader(shard.find(groupId) === undefined ? null : offsets)
       }),
-    // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
+    // An atomic compare-and-set, so that a reset never overwrites a concurrent commit, even if it is retried.
     resetOffsets: (groupId, resets) =>
-      runtime.decide(groupId, (shard, nowMs) => {
-        const committed = shard.offsetsOf(groupId, ADMINISTRATOR)
-        const found = resets.map(({ topic, partition }) => committed.get(topic)?.get(partition)?.offset ?? null)
+      runtime.execute(groupId, (shard, nowMs) => {
+        const groupOffsets = shard.offsetsOf(groupId, ADMINISTRATOR)
+        const currentOffsets = resets.map(
+          ({ topic, partition }) => groupOffsets.get(topic)?.get(partition)?.offset ?? null
+        )
         const commits = resets
-          .filter(({ from }, at) => found[at] === from)
+          .filter(({ from }, at) => currentOffsets[at] === from)
           .map(({ topic, partition, offset }) => {
             const topicId = image.topicByName(topic)?.id ?? ''
             return { topic, topicId, partition, offset, leaderEpoch: -1, metadata: null }
           })
-        const decision =
+        const result =
           commits.length === 0
-            ? { records: [], answer: [] as readonly ErrorName[], isLatest: true as const }
+            ? respondIfLeader([] as readonly ErrorName[])
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
-        const errors = decision.answer.values()
-        const answer = resets.map(({ from }, at) => {
-          const previous = found[at] ?? null
+        const errors = result.response.values()
+        const response = resets.map(({ from }, at) => {
+          const previous = currentOffsets[at] ?? null
           return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
         })
-        return { ...decision, answer }
+        return { ...result, response }
       })
   }
 }

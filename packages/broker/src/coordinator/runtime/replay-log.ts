@@ -10,7 +10,7 @@ import {
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
-import type { Replica } from '../../partition/replica.ts'
+import type { Replica } from '../../replica/replica.ts'
 import type { RecordFormat } from './shard.ts'
 
 const READ_BYTES = 256 * 1024
@@ -26,32 +26,32 @@ export interface ReplayOptions<R> {
 }
 
 /**
- * Every record of the log in order, from its start to where it ends now; a step for each read. Throws LogCorrupt,
- * DiskError, and what `onRecord` throws.
+ * Replays the log up to its current end, and yields after each read. Throws LogCorrupt, DiskError, or the error of
+ * `onRecord`.
  */
 export function* replayLog<R>(options: ReplayOptions<R>): Generator<void, void> {
   const { replica } = options
   const untilOffset = replica.log.logEndOffset
   let fromOffset = replica.sharedLogStart
   while (fromOffset < untilOffset) {
-    const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
-    if (read.buffer !== null) replayBatches(read.buffer, options)
-    fromOffset = read.nextOffset
-    read.release()
+    const readResult = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    if (readResult.buffer !== null) replayBatches(readResult.buffer, options)
+    fromOffset = readResult.nextOffset
+    readResult.release()
     yield
   }
 }
 
 function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
   const { format, onRecord, onSkipped } = options
-  walkBatches(buffer, (at, sizeBytes) => {
+  walkBatches(buffer, (position, sizeBytes) => {
     if (sizeBytes <= HEADER_BYTES) return
-    const batch = buffer.subarray(at, at + sizeBytes)
+    const batch = buffer.subarray(position, position + sizeBytes)
     // A flipped bit can decode as a valid offset or transaction state.
     if (readCrc(batch, 0) !== computeCrc(batch, 0, sizeBytes)) {
       const error = new Error('the batch fails its CRC check')
-      if (options.replica.isAlone) return onSkipped(readBaseOffset(batch, 0), error)
-      options.replica.damaged(error, options.replica.log.logEndOffset)
+      if (options.replica.isSoleReplica) return onSkipped(readBaseOffset(batch, 0), error)
+      options.replica.markCorrupt(error, options.replica.log.logEndOffset)
       throw error
     }
     const producerId = isTransactional(batch, 0) ? readProducerId(batch, 0) : -1

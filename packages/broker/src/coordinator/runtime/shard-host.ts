@@ -2,34 +2,34 @@
 import { ageMs, type Clock, DiskError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import type { Leadership } from '../../partition/leadership.ts'
-import { PendingAnswers } from './pending-answers.ts'
+import { AppendError } from '@streambus/storage-log'
+import type { Leadership } from '../../replica/leadership.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { DeferredResponses } from './deferred-responses.ts'
 import { replayLog } from './replay-log.ts'
 import {
+  type CoordinatorResult,
   type CoordinatorShard,
   type Deadline,
-  type Decision,
   nothing,
   type RecordFormat,
   type ShardTimers,
-  type TimerDecision,
+  type TimerOperation,
   type TransactionalWrite
 } from './shard.ts'
 import { Timers } from './timers.ts'
 
-/** A timer whose decision could not be written decides again after this time. */
+/** The backoff before a timer fires again after its records could not be written. */
 const TIMER_RETRY_MS = 500
 
-/** What a host reports. */
-export interface HostProbe {
+/** Receives a shard's events, for logs and metrics. */
+export interface ShardProbe {
   loaded(partition: number, tookMs: number, records: number): void
-  /** A record was left out, because it is damaged (`error`) or of a kind that this version does not know. */
+  /** A record was skipped because it is corrupt (`error` is set) or has an unknown type. */
   skipped(partition: number, offset: number, error: Error | null): void
   /** The log could not be read: the shard is not available. */
   loadFailed(partition: number, error: Error): void
-  /** A decision of a timer threw what no verb may throw. */
+  /** A background operation threw an error other than CoordinatorError. */
   bug(error: unknown): void
 }
 
@@ -38,53 +38,52 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
   readonly clock: Clock
   readonly format: RecordFormat<R>
-  /** `epoch`: of the leadership that the shard rests on. */
+  /** `epoch` is the partition's leader epoch, which is also the coordinator epoch. */
   readonly createShard: (timers: ShardTimers<R>, epoch: number) => S
-  /** How long an answer waits for its records to be committed. */
+  /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: () => number
-  readonly probe: HostProbe
+  readonly probe: ShardProbe
 }
 
-/** A timer that a time skip affects. */
-interface AgingTimer<R> {
-  readonly decide: TimerDecision<R>
+/** A timer that fires earlier when a test advances broker time. */
+interface SkippableTimer<R> {
+  readonly operation: TimerOperation<R>
   readonly delayMs: number
-  /** Null for a sweep. */
+  /** Null for a periodic expiry scan. */
   readonly deadline: Deadline | null
 }
 
 type State = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * A shard and the partition that its records are in: loads it, writes what it decides, holds back answers until what
- * they rest on is committed. A record is appended before it is replayed, and appends are synchronous, so there is
- * never anything to take back.
+ * Defers each response until the log is committed up to the state that it reflects. Records are appended synchronously
+ * before they are replayed, so a failed append needs no rollback.
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
   readonly #options: HostOptions<S, R>
   readonly #timers: Timers
-  readonly #aging = new Map<string, AgingTimer<R>>()
-  readonly #pending: PendingAnswers
+  readonly #skippableTimers = new Map<string, SkippableTimer<R>>()
+  readonly #deferredResponses: DeferredResponses
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
   #state: State = 'loading'
-  /** What is decided as soon as the log is read. */
-  #awaiting: (() => void)[] = []
-  /** Where the log ended after the last decision that wrote. */
+  /** The operations to run as soon as the shard is loaded. */
+  #afterLoad: (() => void)[] = []
+  /** The log end offset after the last append. */
   #endOffset = 0
 
   constructor(options: HostOptions<S, R>) {
     this.leadership = options.leadership
     this.#options = options
     this.#timers = new Timers(options.clock)
-    this.#pending = new PendingAnswers(options.clock, options.commitTimeoutMs)
+    this.#deferredResponses = new DeferredResponses(options.clock, options.commitTimeoutMs)
     this.#shard = options.createShard(
       {
-        set: (key, delayMs, decide) => this.#setTimer(key, delayMs, decide),
-        setDeadline: (key, deadline, decide) =>
-          this.#setAging(key, { decide, deadline, delayMs: this.#leftMs(deadline) }),
-        setSweep: (key, delayMs, decide) => this.#setAging(key, { decide, deadline: null, delayMs }),
+        set: (key, delayMs, operation) => this.#setTimer(key, delayMs, operation),
+        setDeadline: (key, deadline, operation) =>
+          this.#setSkippableTimer(key, { operation, deadline, delayMs: this.#remainingMs(deadline) }),
+        setSweep: (key, delayMs, operation) => this.#setSkippableTimer(key, { operation, deadline: null, delayMs }),
         ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
         cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key)
@@ -94,7 +93,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     options.leadership.watch(this)
   }
 
-  /** Null while it is loading or gone; for what only looks, such as metrics. */
+  /** The shard, for read-only use such as metrics; null unless it is active. */
   get shard(): S | null {
     return this.#state === 'active' ? this.#shard : null
   }
@@ -103,20 +102,20 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return this.#state === 'loading'
   }
 
-  /** Its log could not be read. */
+  /** True if the shard's log could not be read. */
   get isFailed(): boolean {
     return this.#state === 'failed'
   }
 
-  /** Reads the log in steps; until the last of them requests are refused. */
+  /** Replays the log in steps. Requests get COORDINATOR_LOAD_IN_PROGRESS until it finishes. */
   *load(): Generator<void, void> {
     const { clock, format, probe } = this.#options
     const { replica } = this.leadership
     const { index } = replica
     const startedMs = clock.monotonicMs()
-    let records = 0
+    let recordCount = 0
     const onRecord = (record: R, writtenMs: number, producerId: number): void => {
-      records++
+      recordCount++
       this.#shard.replay(record, writtenMs, producerId)
     }
     const onTransactionEnd = (producerId: number, isCommit: boolean, writtenMs: number): void =>
@@ -136,90 +135,98 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#state = 'active'
     this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
-    probe.loaded(index, clock.monotonicMs() - startedMs, records)
-    for (const decide of this.#awaiting.splice(0)) decide()
+    probe.loaded(index, clock.monotonicMs() - startedMs, recordCount)
+    for (const operation of this.#afterLoad.splice(0)) operation()
   }
 
-  /** Rejects with CoordinatorError, or with what the decision threw. */
-  async decide<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
+  /** Runs an operation and commits its records. Rejects with CoordinatorError, or with the error that `run` throws. */
+  async execute<T>(run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     this.#checkActive()
     try {
-      const decision = run(this.#shard, this.#options.clock.wallMs())
-      const answered = new Promise<T>((resolve, reject) => this.#carryOut(decision, resolve, reject))
-      const [answer] = await Promise.all([answered, decision.isLatest === true ? this.#confirm() : undefined])
-      return answer
+      const result = run(this.#shard, this.#options.clock.wallMs())
+      const responsePromise = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
+      const [response] = await Promise.all([
+        responsePromise,
+        result.confirmsLeadership === true ? this.#confirmLeadership() : undefined
+      ])
+      return response
     } catch (error) {
-      if (error instanceof CoordinatorError && !ASKS_AGAIN.has(error.errorName)) await this.#confirm()
+      if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName)) await this.#confirmLeadership()
       throw error
     }
   }
 
-  /** Groups and transactions may have gone on elsewhere, unknown to this broker. */
-  async #confirm(): Promise<void> {
+  /** Guards against a stale response: another broker may have become the coordinator without this one knowing. */
+  async #confirmLeadership(): Promise<void> {
     if ((await this.leadership.confirmLeadership()) !== null) throw notCoordinator()
   }
 
   /**
-   * For what nobody waits for: decided now, or before anything else when it is loading, or never when it is loaded
-   * elsewhere. What cannot be written is for the shard to try again.
+   * Runs an operation without waiting for its result. A loading shard runs it right after the load, and an unloaded
+   * shard drops it. The shard itself must retry a failed write.
    */
-  tell(run: (shard: S, nowMs: number) => Decision<R, void>): void {
+  schedule(run: (shard: S, nowMs: number) => CoordinatorResult<R, void>): void {
     if (this.#state === 'loading') {
-      this.#awaiting.push(() => this.tell(run))
+      this.#afterLoad.push(() => this.schedule(run))
       return
     }
     if (this.#state !== 'active') return
-    this.decide(run).catch((error: unknown) => {
+    this.execute(run).catch((error: unknown) => {
       if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
     })
   }
 
   /**
-   * Ends a transaction that has records here. Resolves when that is committed; rejects with CoordinatorError, or
-   * AppendRefused for a marker that another one has overtaken.
+   * Appends a transaction marker, and resolves when it is committed. Rejects with CoordinatorError, or with
+   * `AppendError` for a stale marker.
    */
   endTransaction(marker: EndMarker): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#checkActive()
-      const appended = this.leadership.appendMarker(marker)
-      this.#endOffset = appended.lastOffset + 1
-      this.leadership.commitLater(appended)
+      const appendResult = this.leadership.appendMarker(marker)
+      this.#endOffset = appendResult.lastOffset + 1
+      this.leadership.commitLater(appendResult)
       this.#shard.transactionEnded?.(marker.producerId, marker.isCommit, marker.timestamp)
-      this.#carryOut({ records: [], answer: undefined }, resolve, reject)
+      this.#applyResult({ records: [], response: undefined }, resolve, reject)
     })
   }
 
   /**
-   * After a time skip: runs the sweeps and the deadlines that have passed. Resolves when their records are committed.
-   * Rejects with CoordinatorError, also while the shard is loading.
+   * Runs the expiry scans and the overdue timers after broker time was advanced. Resolves when their records are
+   * committed. Rejects with CoordinatorError, also while the shard is loading.
    */
   async catchUp(): Promise<void> {
     this.#checkActive()
-    for (const [key, timer] of Array.from(this.#aging)) {
-      this.#setAging(key, { ...timer, delayMs: timer.deadline === null ? 0 : this.#leftMs(timer.deadline) })
+    for (const [key, timer] of Array.from(this.#skippableTimers)) {
+      this.#setSkippableTimer(key, {
+        ...timer,
+        delayMs: timer.deadline === null ? 0 : this.#remainingMs(timer.deadline)
+      })
     }
-    // A long sweep continues through further timers without a delay.
-    const nextDue = (): [string, AgingTimer<R>] | undefined => [...this.#aging].find(([, { delayMs }]) => delayMs === 0)
-    for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].decide)
-    await this.decide(nothing)
+    // A long expiry scan continues by setting further timers with zero delay.
+    const nextDueTimer = (): [string, SkippableTimer<R>] | undefined =>
+      [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
+    for (let dueTimer = nextDueTimer(); dueTimer !== undefined; dueTimer = nextDueTimer())
+      await this.#fire(dueTimer[0], dueTimer[1].operation)
+    await this.execute(nothing)
   }
 
-  /** Nothing is decided here any more; whoever waits gets the error. */
+  /** Unloads the shard and fails its pending requests. */
   close(error: ErrorName): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#awaiting = []
+    this.#afterLoad = []
     this.leadership.unwatch(this)
     this.#timers.cancelAll()
-    this.#aging.clear()
-    this.#pending.failAll()
+    this.#skippableTimers.clear()
+    this.#deferredResponses.failAll()
     this.#shard.unloaded(error)
   }
 
   /** FetchWatcher: the high watermark has moved, or the leadership has ended. */
   wake(): void {
     if (this.leadership.endedBy !== null) return this.close('NOT_COORDINATOR')
-    this.#pending.advance(this.leadership.replica.highWatermark)
+    this.#deferredResponses.advance(this.leadership.replica.highWatermark)
   }
 
   #checkActive(): void {
@@ -235,30 +242,34 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
   }
 
-  #carryOut<T>(decision: Decision<R, T>, resolve: (answer: T) => void, reject: (error: Error) => void): void {
-    const { records, answer, committed, failed } = decision
+  #applyResult<T>(
+    result: CoordinatorResult<R, T>,
+    resolve: (response: T) => void,
+    reject: (error: Error) => void
+  ): void {
+    const { records, response, committed, failed } = result
     if (records.length > 0) {
       let writtenMs: number
       try {
-        writtenMs = this.#append(records, decision.transaction)
+        writtenMs = this.#append(records, result.transaction)
       } catch (error) {
-        const refused = refusedBy(error)
-        failed?.(refused.errorName)
-        throw refused
+        const failure = appendErrorOf(error)
+        failed?.(failure.errorName)
+        throw failure
       }
-      if (decision.isApplied !== true) {
-        const producerId = decision.transaction?.producerId ?? -1
+      if (result.isApplied !== true) {
+        const producerId = result.transaction?.producerId ?? -1
         for (const record of records) this.#shard.replay(record, writtenMs, producerId)
       }
     }
-    const done = (): void => {
+    const onCommitted = (): void => {
       committed?.()
-      resolve(answer)
+      resolve(response)
     }
-    if (this.#endOffset <= this.leadership.replica.highWatermark) return done()
-    this.#pending.push({
+    if (this.#endOffset <= this.leadership.replica.highWatermark) return onCommitted()
+    this.#deferredResponses.push({
       endOffset: this.#endOffset,
-      committed: done,
+      committed: onCommitted,
       timedOut: () => {
         const errorName = this.#state === 'closed' ? 'NOT_COORDINATOR' : 'COORDINATOR_NOT_AVAILABLE'
         failed?.(errorName)
@@ -267,56 +278,56 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
-  /** Returns the wall time that is written with them. */
+  /** Appends the records as one batch, and returns their timestamp. */
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     const { clock, format } = this.#options
-    const { refusal } = this.leadership.replica.directory
-    if (refusal !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', refusal)
+    const rejection = this.leadership.replica.directory.rejection
+    if (rejection !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', rejection)
     const timestamp = clock.wallMs()
     this.#builder.reset()
     for (const record of records) this.#builder.append({ ...format.encode(record), headers: [], timestamp })
     const batch = this.#builder.build(transaction === undefined ? {} : { ...transaction, isTransactional: true })
-    const appended = this.leadership.appendOwn(batch, transaction?.admission)
-    this.#endOffset = appended.lastOffset + 1
-    this.leadership.commitLater(appended)
+    const appendResult = this.leadership.appendInternal(batch, transaction?.admission)
+    this.#endOffset = appendResult.lastOffset + 1
+    this.leadership.commitLater(appendResult)
     return timestamp
   }
 
-  #setTimer(key: string, delayMs: number, decide: TimerDecision<R>): void {
+  #setTimer(key: string, delayMs: number, operation: TimerOperation<R>): void {
     if (this.#state === 'closed') return
-    this.#aging.delete(key)
+    this.#skippableTimers.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
-      this.#fire(key, decide).catch((error: unknown) => {
+      this.#fire(key, operation).catch((error: unknown) => {
         if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
       })
     })
   }
 
-  #setAging(key: string, timer: AgingTimer<R>): void {
-    this.#setTimer(key, timer.delayMs, timer.decide)
-    if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#aging.set(key, timer)
+  #setSkippableTimer(key: string, timer: SkippableTimer<R>): void {
+    this.#setTimer(key, timer.delayMs, timer.operation)
+    if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#skippableTimers.set(key, timer)
   }
 
   #cancelTimer(key: string): void {
     this.#timers.cancel(key)
-    this.#aging.delete(key)
+    this.#skippableTimers.delete(key)
   }
 
-  #leftMs({ sinceMs, afterMs }: Deadline): number {
+  #remainingMs({ sinceMs, afterMs }: Deadline): number {
     const { clock } = this.#options
     return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
   }
 
-  async #fire(key: string, decide: TimerDecision<R>): Promise<void> {
-    const isAging = this.#aging.has(key)
+  async #fire(key: string, operation: TimerOperation<R>): Promise<void> {
+    const isSkippable = this.#skippableTimers.has(key)
     this.#cancelTimer(key)
     try {
-      await this.decide((_shard, nowMs) => decide(nowMs))
+      await this.execute((_shard, nowMs) => operation(nowMs))
     } catch (error) {
       if (error instanceof CoordinatorError && this.#state === 'active') {
-        if (isAging) this.#setAging(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
-        else this.#setTimer(key, TIMER_RETRY_MS, decide)
+        if (isSkippable) this.#setSkippableTimer(key, { operation, deadline: null, delayMs: TIMER_RETRY_MS })
+        else this.#setTimer(key, TIMER_RETRY_MS, operation)
       }
       throw error
     }
@@ -327,22 +338,22 @@ function notCoordinator(): CoordinatorError {
   return new CoordinatorError('NOT_COORDINATOR', 'this broker is not the coordinator')
 }
 
-/** Refusals after which a client looks for the coordinator by itself. */
-const ASKS_AGAIN: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
+/** The errors after which a client sends FindCoordinator again. */
+const REDISCOVERY_ERRORS: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
 
 /** Errors that an append of transactional records can return. */
 const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'])
 
-/** What of an append's failures a client hears. */
-function refusedBy(error: unknown): CoordinatorError {
+/** Maps an append failure to the error that the client receives. */
+function appendErrorOf(error: unknown): CoordinatorError {
   if (error instanceof CoordinatorError) return error
-  if (error instanceof AppendRefused && PRODUCER_ERRORS.has(error.errorName)) {
+  if (error instanceof AppendError && PRODUCER_ERRORS.has(error.errorName)) {
     return new CoordinatorError(error.errorName, error.message)
   }
-  if (error instanceof AppendRefused && error.errorName !== 'KAFKA_STORAGE_ERROR') {
+  if (error instanceof AppendError && error.errorName !== 'KAFKA_STORAGE_ERROR') {
     return new CoordinatorError('RECORD_LIST_TOO_LARGE', error.message)
   }
-  if (error instanceof AppendRefused) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
+  if (error instanceof AppendError) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
   if (error instanceof DiskError) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
   throw error
 }

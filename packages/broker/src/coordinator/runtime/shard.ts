@@ -1,21 +1,23 @@
 // Interface of a coordinator shard, which holds the state of one partition and decides what to write to it.
 import type { ErrorName } from '@streambus/protocol'
 
-/** What a shard wants to happen; nothing of it has happened yet. */
-export interface Decision<R, T> {
-  /** Written as one batch: all of them or none. */
+/** The result of a shard operation, like Kafka's CoordinatorResult: records to append, and a response. */
+export interface CoordinatorResult<R, T> {
+  /** Appended atomically, as one batch. */
   readonly records: readonly R[]
   /** The records belong to a transaction of this producer, and take effect when it is committed. */
   readonly transaction?: TransactionalWrite
-  /** Given once everything that was written up to now is committed, so that no answer speaks of what may be lost. */
-  readonly answer: T
-  /** Nothing is written, and a newer coordinator may know better: the answer waits until it is sure that none does. */
-  readonly isLatest?: true
-  /** The shard holds already what the records say: they are not replayed. */
+  /** The response. It is sent once all records so far are committed, so it never reveals state that may be lost. */
+  readonly response: T
+  /**
+   * For reads that must not be stale: the response waits until this broker has confirmed that it is still the leader.
+   */
+  readonly confirmsLeadership?: true
+  /** The shard has already applied the records, so they are not replayed. */
   readonly isApplied?: boolean
-  /** Called before the answer is given. */
+  /** Called after the commit, before the response is sent. */
   readonly committed?: () => void
-  /** Instead of `committed`: the records were not written, or are not committed yet after too long a time. */
+  /** Called instead of `committed` if the append fails or the commit times out. */
   readonly failed?: (error: ErrorName) => void
 }
 
@@ -27,8 +29,8 @@ export interface TransactionalWrite {
 }
 
 /**
- * One internal partition's share of a coordinator: decides what records to write, and holds what they add up to.
- * Synchronous, without I/O and without a clock. Verbs throw CoordinatorError.
+ * The coordinator's state machine for one partition of its internal topic. Its operations are synchronous, use no I/O
+ * or clock, and throw CoordinatorError.
  */
 export interface CoordinatorShard<R> {
   /**
@@ -40,27 +42,27 @@ export interface CoordinatorShard<R> {
   transactionEnded?(producerId: number, isCommit: boolean, nowMs: number): void
   /** The log is replayed: the shard may set its timers. */
   loaded(nowMs: number): void
-  /** Nothing is decided here any more: whoever waits for an answer gets the error. Timers are cancelled already. */
+  /** Must fail pending requests with `error`. The shard's timers are already cancelled. */
   unloaded(error: ErrorName): void
 }
 
-export type TimerDecision<R> = (nowMs: number) => Decision<R, void>
+export type TimerOperation<R> = (nowMs: number) => CoordinatorResult<R, void>
 
-/** Due when what happened at the wall time `sinceMs` is `afterMs` old. */
+/** A deadline `afterMs` after the wall time `sinceMs`. */
 export interface Deadline {
   readonly sinceMs: number
   readonly afterMs: number
 }
 
-/** Timers of a shard, by key. What they decide is written like the decision of a request. */
+/** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
   /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
-  set(key: string, delayMs: number, decide: TimerDecision<R>): void
-  /** Like `set`, for a deadline of stored state, which a test's time skips bring closer. */
-  setDeadline(key: string, deadline: Deadline, decide: TimerDecision<R>): void
-  /** Like `set`, for a periodic search for expired state, which also runs after every time skip. */
-  setSweep(key: string, delayMs: number, decide: TimerDecision<R>): void
-  /** The age by which stored state expires: it includes time skips. */
+  set(key: string, delayMs: number, operation: TimerOperation<R>): void
+  /** Like `set`, for a deadline of stored state. The timer fires earlier if a test advances broker time. */
+  setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void
+  /** Like `set`, for a periodic scan for expired state. The scan also runs whenever a test advances broker time. */
+  setSweep(key: string, delayMs: number, operation: TimerOperation<R>): void
+  /** The age of stored state for expiry, including any time by which a test has advanced broker time. */
   ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
   has(key: string): boolean
@@ -69,13 +71,23 @@ export interface ShardTimers<R> {
 /** How a shard's records are stored. */
 export interface RecordFormat<R> {
   encode(record: R): { readonly key: Buffer; readonly value: Buffer | null }
-  /** Null for what this version does not know. Throws for what is damaged. */
+  /** Returns null for an unknown record type, and throws for a corrupt record. */
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
-const NOTHING: Decision<never, void> = { records: [], answer: undefined }
+const EMPTY_RESULT: CoordinatorResult<never, void> = { records: [], response: undefined }
 
-/** Nothing to write, nothing to say. */
-export function nothing(): Decision<never, void> {
-  return NOTHING
+/** A result without records or a response. */
+export function nothing(): CoordinatorResult<never, void> {
+  return EMPTY_RESULT
+}
+
+/** A result without records. */
+export function respond<T>(response: T): CoordinatorResult<never, T> {
+  return { records: [], response }
+}
+
+/** A result without records that must not be stale; see `confirmsLeadership`. */
+export function respondIfLeader<T>(response: T): CoordinatorResult<never, T> {
+  return { records: [], response, confirmsLeadership: true }
 }

@@ -1,18 +1,17 @@
-// Timers that are cheap to postpone, because every heartbeat postpones one.
+// Timers that are cheap to postpone, because every heartbeat postpones a session timeout.
 import type { Clock, Timer } from '@streambus/base'
 
 interface Entry {
-  /** Monotonic. */
+  /** The deadline on the monotonic clock. */
   dueMs: number
   run: () => void
-  /** When the clock will call, which may be before `dueMs`. */
-  callMs: number
+  /** When the underlying timer fires, which may be before `dueMs`. */
+  firesAtMs: number
   timer: Timer
 }
 
 /**
- * Timers by key. A heartbeat moves a timer that is set back by a whole session: that costs an assignment, and the clock
- * is asked again only when it calls too early.
+ * Timers by key. Postponing one only updates its deadline; the underlying timer is rescheduled when it fires too early.
  */
 export class Timers {
   readonly #clock: Clock
@@ -31,13 +30,13 @@ export class Timers {
     const dueMs = this.#clock.monotonicMs() + delayMs
     const entry = this.#entries.get(key)
     if (entry === undefined) {
-      const timer = this.#clock.after(delayMs, () => this.#called(key))
-      this.#entries.set(key, { dueMs, run, callMs: dueMs, timer })
+      const timer = this.#clock.after(delayMs, () => this.#onFire(key))
+      this.#entries.set(key, { dueMs, run, firesAtMs: dueMs, timer })
       return
     }
     entry.dueMs = dueMs
     entry.run = run
-    if (dueMs < entry.callMs) this.#callAt(key, entry, delayMs)
+    if (dueMs < entry.firesAtMs) this.#reschedule(key, entry, delayMs)
   }
 
   cancel(key: string): void {
@@ -54,18 +53,18 @@ export class Timers {
     this.#entries.clear()
   }
 
-  #called(key: string): void {
+  #onFire(key: string): void {
     const entry = this.#entries.get(key)
     if (entry === undefined) return
-    const leftMs = entry.dueMs - this.#clock.monotonicMs()
-    if (leftMs > 0) return this.#callAt(key, entry, leftMs)
+    const remainingMs = entry.dueMs - this.#clock.monotonicMs()
+    if (remainingMs > 0) return this.#reschedule(key, entry, remainingMs)
     this.#entries.delete(key)
     entry.run()
   }
 
-  #callAt(key: string, entry: Entry, delayMs: number): void {
+  #reschedule(key: string, entry: Entry, delayMs: number): void {
     entry.timer.cancel()
-    entry.callMs = this.#clock.monotonicMs() + delayMs
-    entry.timer = this.#clock.after(delayMs, () => this.#called(key))
+    entry.firesAtMs = this.#clock.monotonicMs() + delayMs
+    entry.timer = this.#clock.after(delayMs, () => this.#onFire(key))
   }
 }

@@ -1,13 +1,12 @@
-// Writes the markers that tell each partition how a transaction has ended.
-import type { Clock, Timer } from '@streambus/base'
-import { DiskError } from '@streambus/base'
+// Writes the commit or abort markers of a transaction to its partitions.
+import { type Clock, DiskError, type Timer } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import { NO_OTHER_BROKERS, type OtherBrokers } from '../../inter-broker/other-brokers.ts'
+import { AppendError } from '@streambus/storage-log'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
-import type { WaitFailure } from '../../partition/commit-queue.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
+import type { WaitFailure } from '../../replica/commit-queue.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 
@@ -16,31 +15,30 @@ const COMMIT_TIMEOUT_MS = 30_000
 
 export interface MarkerWriterOptions {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
-  /** Whether the epoch is still that of the id's coordinator. */
+  /** Whether this broker is still the id's coordinator in that epoch. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Whether that coordinator has committed the log that it has loaded. */
+  /** Whether all records that the coordinator loaded in that epoch are committed. */
   readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Null: this broker is alone. */
-  readonly others?: OtherBrokers
+  readonly others: OtherBrokers
 }
 
-/** `failed` may go better the next time. A number: the partition knows a newer coordinator, of this epoch. */
+/** `failed` is retriable. A number is the newer coordinator epoch that fenced the marker. */
 export type MarkerResult = 'done' | 'failed' | number
 
-interface Place {
+interface MarkerPartition {
   readonly topic: string
   readonly index: number
 }
 
-export interface PendingCommit extends Place {
+export interface PendingCommit extends MarkerPartition {
   readonly producerId: number
 }
 
-/** Ends transactions in their partitions, again and again until it is done: an open one holds back its readers. */
+/** Retries each marker until it is written, because an open transaction blocks read_committed consumers. */
 export class MarkerWriter {
   readonly #options: MarkerWriterOptions
   readonly #retries = new Set<Timer>()
@@ -57,9 +55,11 @@ export class MarkerWriter {
     return this.#pendingCount
   }
 
-  /** The commit markers that are not replicated yet. Those of an ended epoch are the next coordinator's concern. */
+  /**
+   * The commit markers that are not replicated yet. The next coordinator writes those of an ended coordinator epoch.
+   */
   get pendingCommits(): PendingCommit[] {
-    return [...this.#pendingCommits].flatMap(([pending, isCurrent]) => (isCurrent() ? [pending] : []))
+    return [...this.#pendingCommits].flatMap(([commit, isCurrent]) => (isCurrent() ? [commit] : []))
   }
 
   /** Resolves when all markers are written, or the epoch has ended. Never rejects; after `close` it may not resolve. */
@@ -69,25 +69,26 @@ export class MarkerWriter {
     const isCommit = state === 'PrepareCommit'
     const producer = { producerId, producerEpoch, endsEpoch: version >= 2 }
     const marker = { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() }
-    const beganMs = clock.monotonicMs()
-    const places: Place[] = []
-    for (const [topic, indexes] of transaction.partitions) for (const index of indexes) places.push({ topic, index })
-    this.#pendingCount += places.length
+    const startMs = clock.monotonicMs()
+    const targets: MarkerPartition[] = []
+    for (const [topic, indexes] of transaction.partitions) for (const index of indexes) targets.push({ topic, index })
+    this.#pendingCount += targets.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
-    const pending = places.map(place => ({ ...place, producerId }))
-    if (isCommit) for (const each of pending) this.#pendingCommits.set(each, isCurrent)
-    // A loaded decision may be on too few replicas. The next coordinator could lack it, and decide the opposite.
-    const isFinal = (): boolean => this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
-    while (!isFinal() && isCurrent()) await this.pause()
-    const mayWrite = isFinal()
+    const pendingMarkers = targets.map(target => ({ ...target, producerId }))
+    if (isCommit) for (const each of pendingMarkers) this.#pendingCommits.set(each, isCurrent)
+    // A loaded PrepareCommit or PrepareAbort may be uncommitted, and the next coordinator could then decide otherwise.
+    const isDecisionCommitted = (): boolean =>
+      this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
+    while (!isDecisionCommitted() && isCurrent()) await this.pause()
+    const mayWrite = isDecisionCommitted()
     await Promise.all(
-      pending.map(async each => {
+      pendingMarkers.map(async each => {
         if (mayWrite) await this.#writeTo({ topic: each.topic, index: each.index }, marker, isCurrent)
         this.#pendingCommits.delete(each)
       })
     )
-    this.#pendingCount -= places.length
-    probe.phaseEnded('markers', clock.monotonicMs() - beganMs)
+    this.#pendingCount -= targets.length
+    probe.phaseEnded('markers', clock.monotonicMs() - startMs)
   }
 
   close(): void {
@@ -96,13 +97,13 @@ export class MarkerWriter {
     this.#retries.clear()
   }
 
-  async #writeTo(place: Place, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
-    for (let own = marker; ; ) {
-      const result = await this.#attemptWhereItIsLed(place, own)
+  async #writeTo(target: MarkerPartition, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
+    for (let currentMarker = marker; ; ) {
+      const result = await this.#attemptOnLeader(target, currentMarker)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
-        // No coordinator has had that epoch: a client has made it up, or __transaction_state has begun anew.
-        own = { ...marker, coordinatorEpoch: result }
+        // This coordinator is current, so a client sent the higher epoch, or __transaction_state was recreated.
+        currentMarker = { ...marker, coordinatorEpoch: result }
         continue
       }
       this.#options.probe.markerFailed()
@@ -110,62 +111,62 @@ export class MarkerWriter {
     }
   }
 
-  async #attemptWhereItIsLed(place: Place, marker: EndMarker): Promise<MarkerResult> {
-    const { others = NO_OTHER_BROKERS } = this.#options
-    const leader = others.leaderOf(place.topic, place.index)
-    if (leader === null) return this.attempt(place, marker)
+  async #attemptOnLeader(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
+    const { others } = this.#options
+    const leader = others.leaderOf(target.topic, target.index)
+    if (leader === null) return this.attempt(target, marker)
     try {
-      return (await others.ask(leader, 'writeMarker', [place, marker])) as MarkerResult
+      return (await others.call(leader, 'writeMarker', [target, marker])) as MarkerResult
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return 'failed'
     }
   }
 
-  /** For a coordinator that knows of the topic: while this broker does not, it is starting, and its logs are closed. */
-  async attemptForOther(place: Place, marker: EndMarker): Promise<MarkerResult> {
-    const leader = this.#options.partitions.leader(place.topic, place.index)
-    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(place, marker)
+  /** Serves a remote coordinator. An unknown topic is retriable, because this broker may still be starting. */
+  async attemptForRemoteCoordinator(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
+    const leader = this.#options.partitions.leader(target.topic, target.index)
+    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(target, marker)
   }
 
-  /** In a partition that is led here. `done`: also when the producer has another epoch by now. */
-  async attempt(place: Place, marker: EndMarker): Promise<MarkerResult> {
+  /** Writes a marker to a local leader partition. A stale producer epoch also counts as `done`. */
+  async attempt(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
     try {
-      await this.end(place, marker)
+      await this.end(target, marker)
       return 'done'
     } catch (error) {
       if (error instanceof CoordinatorError || error instanceof DiskError) return 'failed'
-      if (!(error instanceof AppendRefused)) throw error
-      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(place, marker)
+      if (!(error instanceof AppendError)) throw error
+      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#coordinatorEpochIn(target, marker)
       return error.errorName === 'KAFKA_STORAGE_ERROR' ? 'failed' : 'done'
     }
   }
 
-  #epochIn({ topic, index }: Place, { producerId, coordinatorEpoch }: EndMarker): number {
+  #coordinatorEpochIn({ topic, index }: MarkerPartition, { producerId, coordinatorEpoch }: EndMarker): number {
     const leader = this.#options.partitions.leader(topic, index)
     return typeof leader === 'string' ? coordinatorEpoch : leader.replica.log.transactionOf(producerId).coordinatorEpoch
   }
 
   /**
    * Ends the producer's transaction in one partition, once. Resolves when that is committed, or when there is no such
-   * partition. Rejects with AppendRefused, CoordinatorError, DiskError.
+   * partition. Rejects with AppendError, CoordinatorError, DiskError.
    */
-  async end({ topic, index }: Place, marker: EndMarker): Promise<void> {
+  async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
-    // Its records went with the topic.
+    // The topic was deleted, and the transaction's records with it.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return
     if (typeof leader === 'string')
       throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
-    const appended = leader.appendMarker(marker)
+    const appendResult = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {
       const failed = (error: WaitFailure): void =>
         reject(new CoordinatorError(error, `the marker in ${topic}-${index} is not committed`))
-      leader.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
+      leader.whenCommitted(appendResult, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
     })
   }
 
-  /** Between two attempts. Never ends once this is closed. */
+  /** Waits for the retry backoff. Never resolves after `close`. */
   pause(): Promise<void> {
     return new Promise(resolve => {
       if (this.#isClosed) return

@@ -1,35 +1,30 @@
 // The transaction coordinator as request handlers use it, with one method for each kind of request.
+
 import type { Clock } from '@streambus/base'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { Groups } from '../group/groups.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import type { InternalTopic } from '../runtime/internal-topic.ts'
-import type { Decision } from '../runtime/shard.ts'
+import { type CoordinatorResult, respond } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
-import type { Partitions, ProducerName, Transaction, TransactionChange } from './transaction.ts'
+import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
-import type { AddRequest, InitRequest, Pause, TransactionShard } from './transaction-shard.ts'
+import type { AddRequest, InitRequest, RetryReason, TransactionShard } from './transaction-shard.ts'
 
-/** How long a request waits for the end of the transaction before; then its client tries again. */
-const ENDING_MS_MAX = 1_000
+/** How long a request waits for the previous transaction to complete before it gets CONCURRENT_TRANSACTIONS. */
+const COMPLETION_WAIT_MS_MAX = 1_000
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock
   readonly producerIds: ProducerIds
-  readonly hold: Pick<CommitHold, 'whenFreed'>
+  readonly hold: Pick<CommitHold, 'whenReleased'>
   readonly probe: Pick<TransactionProbe, 'phaseEnded'>
-  /** Where the offsets of groups are. */
-  readonly groups: {
-    readonly topic: Pick<InternalTopic, 'ensure'>
-    readonly runtime: { partitionOf(key: string): number }
-  }
+  /** Locates a group's partition of __consumer_offsets. */
+  readonly groups: Pick<Groups, 'topic' | 'runtime'>
 }
 
-/**
- * The transactional ids whose coordinator this broker is, as requests see them. Answers are given once all that they
- * rest on is committed. Rejects with CoordinatorError.
- */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class TransactionCoordinator {
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly #options: TransactionCoordinatorOptions
@@ -42,142 +37,146 @@ export class TransactionCoordinator {
     this.#options = options
   }
 
-  /** Fences whoever had the id before. */
-  async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerName> {
+  /** Handles InitProducerId, which fences the previous producer of the transactional id. */
+  async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerIdAndEpoch> {
     return this.#withProducerId(newProducerId =>
-      this.#decide(transactionalId, (shard, nowMs) => shard.init(transactionalId, { ...request, newProducerId }, nowMs))
+      this.#execute(transactionalId, (shard, nowMs) =>
+        shard.init(transactionalId, { ...request, newProducerId }, nowMs)
+      )
     )
   }
 
-  /** `version`: of the client's protocol, see Transaction. */
+  /** `version` is the client's transaction protocol version. */
   async addPartitions(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     { partitions, version }: Omit<AddRequest, 'nowMs'>
   ): Promise<void> {
-    await this.#decide(transactionalId, (shard, nowMs) =>
+    await this.#execute(transactionalId, (shard, nowMs) =>
       shard.add(transactionalId, producer, { partitions, version, nowMs })
     )
   }
 
-  /** The transaction will commit offsets of this group. */
+  /** Adds the group's partition of __consumer_offsets to the transaction. */
   async addOffsets(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     { groupId, version }: { readonly groupId: string; readonly version: number }
   ): Promise<void> {
     await this.#options.groups.topic.ensure()
-    await this.addPartitions(transactionalId, producer, { partitions: this.#offsetsOf(groupId), version })
+    await this.addPartitions(transactionalId, producer, { partitions: this.#offsetsPartitionOf(groupId), version })
   }
 
-  /** Whether the producer may write to the partitions in its transaction. */
-  async verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Promise<void> {
-    await this.#runtime.decide(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
+  /** Rejects unless the partitions belong to the producer's ongoing transaction. */
+  async verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): Promise<void> {
+    await this.#runtime.execute(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
   }
 
-  async verifyOffsets(transactionalId: string, producer: ProducerName, groupId: string): Promise<void> {
-    await this.verify(transactionalId, producer, this.#offsetsOf(groupId))
+  async verifyOffsets(transactionalId: string, producer: ProducerIdAndEpoch, groupId: string): Promise<void> {
+    await this.verify(transactionalId, producer, this.#offsetsPartitionOf(groupId))
   }
 
-  /** Resolves when the decision is final; readers learn of it a little later. */
-  async end(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<void> {
+  /** Handles EndTxn. Resolves when PrepareCommit or PrepareAbort is committed; the markers follow. */
+  async end(transactionalId: string, producer: ProducerIdAndEpoch, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
-    const beganMs = clock.monotonicMs()
-    await this.#disclose(transactionalId, (shard, nowMs) => shard.end(transactionalId, producer, isCommit, nowMs))
-    probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
+    const startMs = clock.monotonicMs()
+    await this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
+      shard.end(transactionalId, producer, isCommit, nowMs)
+    )
+    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
   }
 
-  /** The same for clients with an epoch for each transaction. Resolves with what the producer goes on with. */
-  async endWithEpoch(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<ProducerName> {
+  /** Handles EndTxn with an epoch bump (KIP-890). Resolves with the producer's next id and epoch. */
+  async endWithEpoch(
+    transactionalId: string,
+    producer: ProducerIdAndEpoch,
+    isCommit: boolean
+  ): Promise<ProducerIdAndEpoch> {
     const { clock, probe } = this.#options
-    const beganMs = clock.monotonicMs()
-    const next = await this.#withProducerId(newProducerId =>
-      this.#disclose(transactionalId, (shard, nowMs) =>
+    const startMs = clock.monotonicMs()
+    const nextProducer = await this.#withProducerId(newProducerId =>
+      this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
         shard.endWithEpoch(transactionalId, producer, { isCommit, newProducerId, nowMs })
       )
     )
-    probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
-    return next
+    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
+    return nextProducer
   }
 
-  /** Null: there is no such id. */
+  /** Resolves with null for an unknown transactional id. */
   describe(transactionalId: string): Promise<Transaction | null> {
-    return this.#disclose(transactionalId, shard => {
-      return { records: [], answer: shard.find(transactionalId) ?? null }
-    })
+    return this.#executeAndAwaitHold(transactionalId, shard => respond(shard.find(transactionalId) ?? null))
   }
 
-  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while a part of them is not known yet. */
+  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly Transaction[]> {
-    const { answers, isLoading } = await this.#runtime.decideAll(shard => {
-      return { records: [], answer: [...shard.transactions()] }
-    })
+    const { responses, isLoading } = await this.#runtime.executeAll(shard => respond([...shard.transactions()]))
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    const all = answers.flat()
-    const commits = all.filter(({ state }) => state === 'PrepareCommit')
+    const transactions = responses.flat()
+    const commits = transactions.filter(({ state }) => state === 'PrepareCommit')
     for (const commit of commits) this.#runtime.shardOf(commit.transactionalId)?.decided(commit)
-    await Promise.all(commits.map(({ transactionalId }) => this.#whileHeld(transactionalId)))
-    return all
+    await Promise.all(commits.map(({ transactionalId }) => this.#awaitCommitHold(transactionalId)))
+    return transactions
   }
 
   /**
-   * For a response that may reveal a commit. A client acts on it, for example by committing an offset, and a backup
-   * that holds the commit would have that offset without the transaction.
+   * Delays a response that may reveal a commit while a backup holds that commit's markers. Otherwise the client could
+   * act on it, for example by committing an offset, and the backup would have that offset without the transaction.
    */
-  async #disclose<T>(
+  async #executeAndAwaitHold<T>(
     transactionalId: string,
-    run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
+    run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
   ): Promise<Exclude<T, 'ending'>> {
-    let seen: Transaction | undefined
+    let transaction: Transaction | undefined
     try {
-      const answer = await this.#decide(transactionalId, (shard, nowMs) => {
-        seen = shard.find(transactionalId)
+      const response = await this.#execute(transactionalId, (shard, nowMs) => {
+        transaction = shard.find(transactionalId)
         return run(shard, nowMs)
       })
-      // If the decision's own request timed out, its markers have not begun, and a hold would not wait for them.
-      if (seen !== undefined) this.#runtime.shardOf(transactionalId)?.decided(seen)
-      return answer
+      // If the original EndTxn timed out, its markers have not started, and a backup would not wait for them.
+      if (transaction !== undefined) this.#runtime.shardOf(transactionalId)?.decided(transaction)
+      return response
     } finally {
-      await this.#whileHeld(transactionalId)
+      await this.#awaitCommitHold(transactionalId)
     }
   }
 
   /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
-  async #whileHeld(transactionalId: string): Promise<void> {
-    const freed = this.#options.hold.whenFreed(transactionalId)
-    if (freed === null) return
+  async #awaitCommitHold(transactionalId: string): Promise<void> {
+    const holdReleased = this.#options.hold.whenReleased(transactionalId)
+    if (holdReleased === null) return
     const shard = this.#runtime.shardOf(transactionalId)
-    // A held commit cannot complete, so only the unloading ends it.
-    const unloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
-    if (shard === null || !(await Promise.race([freed, unloaded])))
+    // A commit with delayed markers cannot complete, so this callback runs only if the shard is unloaded.
+    const shardUnloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
+    if (shard === null || !(await Promise.race([holdReleased, shardUnloaded])))
       throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 
-  /** Takes a producer id only for who needs one. */
+  /** Allocates a producer id only if `run` needs one, and then calls it again. */
   async #withProducerId<T>(run: (newProducerId: number | null) => Promise<T | 'needs-id'>): Promise<T> {
-    const answer = await run(null)
-    if (answer !== 'needs-id') return answer
+    const response = await run(null)
+    if (response !== 'needs-id') return response
     return (await run(await this.#options.producerIds.take())) as T
   }
 
-  #offsetsOf(groupId: string): Partitions {
+  #offsetsPartitionOf(groupId: string): Partitions {
     const index = this.#options.groups.runtime.partitionOf(groupId)
     if (index >= 0) return new Map([[OFFSETS_TOPIC, new Set([index])]])
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
   }
 
-  /** Waits while the transaction before is about to end: that takes less than a client's next attempt. */
-  async #decide<T>(
+  /** Waits for the previous transaction to complete, which is faster than a client retry. */
+  async #execute<T>(
     transactionalId: string,
-    run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
+    run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
   ): Promise<Exclude<T, 'ending'>> {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + ENDING_MS_MAX
+    const untilMs = clock.monotonicMs() + COMPLETION_WAIT_MS_MAX
     for (;;) {
-      const answer: T = await this.#runtime.decide(transactionalId, run)
-      if (answer !== ('ending' satisfies Pause)) return answer as Exclude<T, 'ending'>
-      const leftMs = untilMs - clock.monotonicMs()
-      if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
+      const response: T = await this.#runtime.execute(transactionalId, run)
+      if (response !== ('ending' satisfies RetryReason)) return response as Exclude<T, 'ending'>
+      const remainingMs = untilMs - clock.monotonicMs()
+      if (remainingMs <= 0 || !(await this.#hasEnded(transactionalId, remainingMs))) {
         throw new CoordinatorError(
           'CONCURRENT_TRANSACTIONS',
           `the previous transaction of ${transactionalId} is still completing`
@@ -186,7 +185,7 @@ export class TransactionCoordinator {
     }
   }
 
-  /** False: not in time. */
+  /** Resolves with false on timeout. */
   #hasEnded(transactionalId: string, timeoutMs: number): Promise<boolean> {
     return new Promise(resolve => {
       const timer = this.#options.clock.after(timeoutMs, () => resolve(false))

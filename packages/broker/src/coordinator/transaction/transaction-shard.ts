@@ -1,29 +1,30 @@
 // Manages the transactional ids that are stored in one partition of __transaction_state.
+
 import type { ErrorName } from '@streambus/protocol'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import { type CoordinatorShard, type Decision, nothing, type ShardTimers } from '../runtime/shard.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { type CoordinatorResult, type CoordinatorShard, nothing, respond, type ShardTimers } from '../runtime/shard.ts'
 import {
   hasAll,
-  hasEndedAs,
   isEnding,
+  isEndTxnRetry,
   isExhausted,
   LAST_EPOCH,
   NO_PARTITIONS,
+  nextProducerOf,
   type Partitions,
-  type ProducerName,
-  successorOf,
+  type ProducerIdAndEpoch,
   type Transaction,
   type TransactionChange,
   union
 } from './transaction.ts'
 import type { AbortReason, TransactionProbe } from './transaction-probe.ts'
 
-/** Until it is looked again whether a decision is committed that was not in time. */
+/** The interval at which a timed-out PrepareCommit or PrepareAbort record is checked again. */
 const RETRY_MS = 500
-/** Ids that expire in one decision, and what they may come to: they have to fit in a batch. */
+/** These limits make the tombstones of expired transactional ids fit in one batch. */
 const EXPIRED_MAX = 1_000
 const EXPIRED_CHARACTERS_MAX = 100_000
-const EXPIRY = 'expiry'
+const EXPIRY_TIMER_KEY = 'expiry'
 
 export interface TransactionSettings {
   readonly timeoutMaxMs: number
@@ -35,49 +36,49 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
   readonly probe: TransactionProbe
-  /** The end of a transaction is decided for good: it has to be told to its partitions. */
+  /** Called when PrepareCommit or PrepareAbort is committed, so that the markers can be written. */
   readonly onDecided: (transaction: Transaction) => void
 }
 
 export interface InitRequest {
   readonly timeoutMs: number
-  /** What the producer has now, when it goes on (KIP-360). */
-  readonly current: ProducerName | null
-  /** Used when the id is new or has run out of epochs; null: not fetched yet. */
+  /** The producer's current id and epoch, if it requests an epoch bump (KIP-360). */
+  readonly current: ProducerIdAndEpoch | null
+  /** Used if the transactional id is new or its epoch is exhausted; null if not allocated yet. */
   readonly newProducerId: number | null
 }
 
 export interface AddRequest {
   readonly partitions: Partitions
-  /** See Transaction. */
+  /** The client's transaction protocol version. */
   readonly version: number
   readonly nowMs: number
 }
 
 export interface EndRequest {
   readonly isCommit: boolean
-  /** Used when the present one has run out of epochs; null: not fetched yet. */
+  /** Used if the producer epoch is exhausted; null if not allocated yet. */
   readonly newProducerId: number | null
   readonly nowMs: number
 }
 
 /**
- * `ending`: the previous transaction has to end first, and is about to. `needs-id`: again, please, with a new producer
- * id.
+ * Why an operation must be repeated. `ending`: the previous transaction is still completing. `needs-id`: the caller
+ * must allocate a producer id.
  */
-export type Pause = 'ending' | 'needs-id'
+export type RetryReason = 'ending' | 'needs-id'
 
-type Decided<T> = Decision<TransactionChange, T>
+type ShardResult<T> = CoordinatorResult<TransactionChange, T>
 
-/** The transactional ids of one partition of `__transaction_state`. Verbs throw CoordinatorError. */
+/** Operations throw CoordinatorError. */
 export class TransactionShard implements CoordinatorShard<TransactionChange> {
   readonly #options: TransactionShardOptions
   readonly #transactions = new Map<string, Transaction>()
-  /** Why transactions that are about to end were aborted. */
-  readonly #reasons = new Map<string, AbortReason>()
-  readonly #whenEnded = new Map<string, (() => void)[]>()
+  /** The abort reasons of the transactions in PrepareAbort, by transactional id. */
+  readonly #abortReasons = new Map<string, AbortReason>()
+  readonly #completionCallbacks = new Map<string, (() => void)[]>()
   /** The decisions that `onDecided` was called for. */
-  readonly #reported = new WeakSet<Transaction>()
+  readonly #reportedDecisions = new WeakSet<Transaction>()
   #isLoaded = false
 
   constructor(options: TransactionShardOptions) {
@@ -95,149 +96,161 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   replay({ transactionalId, transaction }: TransactionChange): void {
     if (transaction === null) this.#transactions.delete(transactionalId)
     else this.#transactions.set(transactionalId, transaction)
-    if (this.#isLoaded) this.#follow(transactionalId, transaction)
+    if (this.#isLoaded) this.#onStateChange(transactionalId, transaction)
   }
 
   loaded(): void {
     this.#isLoaded = true
     for (const transaction of this.#transactions.values()) {
-      if (transaction.state === 'Ongoing') this.#follow(transaction.transactionalId, transaction)
+      if (transaction.state === 'Ongoing') this.#onStateChange(transaction.transactionalId, transaction)
       else this.decided(transaction)
     }
-    this.#options.timers.setSweep(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
+    this.#options.timers.setSweep(EXPIRY_TIMER_KEY, this.#options.settings().expiryCheckMs, laterMs =>
+      this.#expire(laterMs)
+    )
   }
 
   unloaded(): void {
-    for (const transactionalId of this.#whenEnded.keys()) this.#ended(transactionalId)
+    for (const transactionalId of this.#completionCallbacks.keys()) this.#notifyCompletion(transactionalId)
     this.#transactions.clear()
   }
 
-  /** `done` is called when the id's transaction is not about to end any more. */
+  /** Calls `done` once the transaction is no longer in PrepareCommit or PrepareAbort. */
   whenEnded(transactionalId: string, done: () => void): void {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return done()
-    this.#whenEnded.set(transactionalId, [...(this.#whenEnded.get(transactionalId) ?? []), done])
+    this.#completionCallbacks.set(transactionalId, [...(this.#completionCallbacks.get(transactionalId) ?? []), done])
   }
 
-  /** A producer begins: whoever had the id before is fenced, and what it has left open is aborted. */
-  init(transactionalId: string, request: InitRequest, nowMs: number): Decided<ProducerName | Pause> {
+  /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
+  init(transactionalId: string, request: InitRequest, nowMs: number): ShardResult<ProducerIdAndEpoch | RetryReason> {
     const { timeoutMs, current, newProducerId } = request
     const timeoutMaxMs = this.#options.settings().timeoutMaxMs
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      throw refused('INVALID_TRANSACTION_TIMEOUT', `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`)
+      const message = `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`
+      throw new CoordinatorError('INVALID_TRANSACTION_TIMEOUT', message)
     }
     const present = this.#transactions.get(transactionalId)
-    const fresh = { ...NOTHING_BEGUN, transactionalId, timeoutMs } as const
+    const emptyTxn = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
     if (present === undefined) {
-      if (newProducerId === null) return said('needs-id')
+      if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
-      return write({ ...fresh, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
+      return write({ ...emptyTxn, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
     }
     const { producerId, producerEpoch, previousProducerId, resumedEpoch } = present
     const isRetry =
       current !== null &&
       current.producerEpoch === resumedEpoch &&
       (current.producerId === producerId || current.producerId === previousProducerId)
-    // First, because the producer may name what it goes on with already.
-    if (isEnding(present)) return said('ending')
+    // This precedes the fencing check, because the producer may already use its next id and epoch.
+    if (isEnding(present)) return respond('ending')
     if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
     if (present.state === 'Ongoing') {
-      const resumed = { resumedEpoch: current?.producerEpoch ?? -1 }
-      return this.#abort({ ...present, ...resumed }, { nowMs, reason: 'fenced', answer: 'ending' })
+      const epochFields = { resumedEpoch: current?.producerEpoch ?? -1 }
+      return this.#abort({ ...present, ...epochFields }, { nowMs, reason: 'fenced', response: 'ending' })
     }
-    if (isRetry) return said({ producerId, producerEpoch })
-    const resumed = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
+    if (isRetry) return respond({ producerId, producerEpoch })
+    const retryFields = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
     if (!isExhausted(producerEpoch)) {
-      const next = { producerId, producerEpoch: producerEpoch + 1 }
-      return write({ ...fresh, ...next, previousProducerId, ...resumed }, next)
+      const bumpedProducer = { producerId, producerEpoch: producerEpoch + 1 }
+      return write({ ...emptyTxn, ...bumpedProducer, previousProducerId, ...retryFields }, bumpedProducer)
     }
-    if (newProducerId === null) return said('needs-id')
-    const next = { producerId: newProducerId, producerEpoch: 0 }
-    return write({ ...fresh, ...next, previousProducerId: producerId, ...resumed }, next)
+    if (newProducerId === null) return respond('needs-id')
+    const newProducer = { producerId: newProducerId, producerEpoch: 0 }
+    return write({ ...emptyTxn, ...newProducer, previousProducerId: producerId, ...retryFields }, newProducer)
   }
 
-  /** The first of them begins the transaction. */
-  add(transactionalId: string, producer: ProducerName, request: AddRequest): Decided<'added' | Pause> {
+  /** Adds partitions to the transaction, and starts it if none is ongoing. */
+  add(transactionalId: string, producer: ProducerIdAndEpoch, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
-    if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
-    const present = this.#existing(transactionalId, producer)
+    if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
+    const present = this.#requireTransaction(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
-    if (isOngoing && hasAll(present.partitions, partitions)) return said('added')
+    if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
     const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
-    const committed = isOngoing ? undefined : (): void => this.#options.probe.started()
-    const all = union(before.partitions, partitions)
-    return {
-      ...write({ ...before, state: 'Ongoing', partitions: all, updatedMs: nowMs, version }, 'added'),
-      ...when(committed)
-    }
+    const allPartitions = union(before.partitions, partitions)
+    const result = write<'added'>(
+      { ...before, state: 'Ongoing', partitions: allPartitions, updatedMs: nowMs, version },
+      'added'
+    )
+    return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
   }
 
-  /** Whether records of this producer may be written to the partitions now: one that nobody ends would hang. */
-  verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Decided<void> {
-    const present = this.#existing(transactionalId, producer)
+  /** Checks that the partitions are in the ongoing transaction. Other writes would create a hanging transaction. */
+  verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): ShardResult<void> {
+    const present = this.#requireTransaction(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
-    throw refused('INVALID_TXN_STATE', `these partitions were not added to the transaction of ${transactionalId}`)
+    const message = `these partitions were not added to the transaction of ${transactionalId}`
+    throw new CoordinatorError('INVALID_TXN_STATE', message)
   }
 
-  /** Once the answer is given, the decision is final. */
-  end(transactionalId: string, producer: ProducerName, isCommit: boolean, nowMs: number): Decided<'ended' | Pause> {
-    const present = this.#existing(transactionalId, producer)
+  /** Handles EndTxn. The outcome is final once the response is sent. */
+  end(
+    transactionalId: string,
+    producer: ProducerIdAndEpoch,
+    isCommit: boolean,
+    nowMs: number
+  ): ShardResult<'ended' | RetryReason> {
+    const present = this.#requireTransaction(transactionalId, producer)
     const { state } = present
     if (state === 'Ongoing') {
-      if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', answer: 'ended' })
-      return this.#decide({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
+      if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', response: 'ended' })
+      return this.#prepare({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
     }
-    // The answer to an earlier request was lost.
-    if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return said('ended')
-    if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return said('ended')
-    throw refused('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
+    // The request is a retry after a lost response.
+    if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return respond('ended')
+    if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return respond('ended')
+    throw new CoordinatorError('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
   }
 
   /**
-   * The same for clients that get a new epoch for each transaction (KIP-890), so that nothing of one can get into the
-   * next. The answer: what the producer goes on with.
+   * Handles EndTxn with an epoch bump (KIP-890), which keeps late writes out of the next transaction. Responds with the
+   * producer's next id and epoch.
    */
-  endWithEpoch(transactionalId: string, producer: ProducerName, request: EndRequest): Decided<ProducerName | Pause> {
+  endWithEpoch(
+    transactionalId: string,
+    producer: ProducerIdAndEpoch,
+    request: EndRequest
+  ): ShardResult<ProducerIdAndEpoch | RetryReason> {
     const { isCommit, newProducerId, nowMs } = request
-    const known = this.#transactions.get(transactionalId)
-    if (known !== undefined && hasEndedAs(known, producer)) {
-      const wasCommit = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
-      if (wasCommit === isCommit) return said(successorOf(known))
-      throw refused(
-        'INVALID_TXN_STATE',
-        `the transaction of ${transactionalId} has already ended with the opposite result`
-      )
+    const storedTxn = this.#transactions.get(transactionalId)
+    if (storedTxn !== undefined && isEndTxnRetry(storedTxn, producer)) {
+      const wasCommit = storedTxn.state === 'PrepareCommit' || storedTxn.state === 'CompleteCommit'
+      if (wasCommit === isCommit) return respond(nextProducerOf(storedTxn))
+      const message = `the transaction of ${transactionalId} has already ended with the opposite result`
+      throw new CoordinatorError('INVALID_TXN_STATE', message)
     }
-    if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
-    const present = this.#existing(transactionalId, producer)
+    if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
+    const present = this.#requireTransaction(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
-    if (!isOngoing && isCommit) throw refused('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
-    const isLast = isExhausted(present.producerEpoch)
-    if (isLast && newProducerId === null) return said('needs-id')
-    if (!isCommit) this.#reasons.set(transactionalId, 'client')
+    if (!isOngoing && isCommit)
+      throw new CoordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
+    const isEpochExhausted = isExhausted(present.producerEpoch)
+    if (isEpochExhausted && newProducerId === null) return respond('needs-id')
+    if (!isCommit) this.#abortReasons.set(transactionalId, 'client')
     const transaction: Transaction = {
       ...present,
       ...(isOngoing ? {} : { partitions: NO_PARTITIONS, startedMs: nowMs }),
       producerEpoch: present.producerEpoch + 1,
-      nextProducerId: isLast ? (newProducerId ?? -1) : -1,
+      nextProducerId: isEpochExhausted ? (newProducerId ?? -1) : -1,
       state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
       updatedMs: nowMs,
       version: 2
     }
-    return this.#decide(transaction, successorOf(transaction))
+    return this.#prepare(transaction, nextProducerOf(transaction))
   }
 
-  /** This state is committed in the log. If it is a decision and still current, its markers begin, once. */
+  /** Called with a committed state. Starts the markers, once, if it is the current PrepareCommit or PrepareAbort. */
   decided(transaction: Transaction): void {
     const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
-    if (!isCurrent || !isEnding(transaction) || this.#reported.has(transaction)) return
-    this.#reported.add(transaction)
+    if (!isCurrent || !isEnding(transaction) || this.#reportedDecisions.has(transaction)) return
+    this.#reportedDecisions.add(transaction)
     this.#options.onDecided(transaction)
   }
 
-  /** All partitions know how the transaction has ended. */
-  complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): Decided<void> {
+  /** Writes CompleteCommit or CompleteAbort after all markers are written. */
+  complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return nothing()
     if (present.producerId !== producerId || present.producerEpoch !== producerEpoch) return nothing()
@@ -246,12 +259,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const durationMs = Math.max(0, nowMs - present.startedMs)
     const committed = (): void => {
       if (isCommit) probe.committed(durationMs)
-      else probe.aborted(durationMs, this.#reasons.get(transactionalId) ?? 'coordinator')
-      this.#reasons.delete(transactionalId)
+      else probe.aborted(durationMs, this.#abortReasons.get(transactionalId) ?? 'coordinator')
+      this.#abortReasons.delete(transactionalId)
     }
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'
     const previousProducerId = present.nextProducerId < 0 ? present.previousProducerId : present.producerId
-    const successor = { ...successorOf(present), previousProducerId, nextProducerId: -1 }
+    const successor = { ...nextProducerOf(present), previousProducerId, nextProducerId: -1 }
     return {
       ...write({ ...present, ...successor, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
       committed
@@ -259,61 +272,61 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Expires the id now, for the testkit's reset. Its transaction must have ended, or it would hang. */
-  delete(transactionalId: string): Decided<void> {
+  delete(transactionalId: string): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
-      throw refused('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
-    return { records: [{ transactionalId, transaction: null }], answer: undefined }
+      throw new CoordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
+    return { records: [{ transactionalId, transaction: null }], response: undefined }
   }
 
-  /** Unless its own producer wants it, the same record shuts out what that one still sends. */
-  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): Decided<T> {
-    const { nowMs: updatedMs, reason, answer } = of
-    this.#reasons.set(present.transactionalId, reason)
-    // With another instance one more than the producer would have got by ending it, so that nobody takes this for that.
-    // After a timeout just that: the producer aborts what is aborted, and goes on.
-    const step = present.version >= 2 && reason === 'fenced' ? 2 : 1
+  /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
+  #abort<T>(present: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
+    const { nowMs: updatedMs, reason, response } = abort
+    this.#abortReasons.set(present.transactionalId, reason)
+    // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
+    // by 1, so that the producer's own abort succeeds as a retry and it can continue.
+    const epochIncrement = present.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
-      reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + step, LAST_EPOCH)
-    return this.#decide({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, answer)
+      reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + epochIncrement, LAST_EPOCH)
+    return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, response)
   }
 
-  #decide<T>(transaction: Transaction, answer: T): Decided<T> {
+  #prepare<T>(transaction: Transaction, response: T): ShardResult<T> {
     const { timers } = this.#options
     const committed = (): void => this.decided(transaction)
-    // Written, perhaps, and not committed in time: then it is final once that is made up for.
+    // The record may be in the log although its commit timed out. The markers must start once it is committed.
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }
-    return { ...write(transaction, answer), committed, failed }
+    return { ...write(transaction, response), committed, failed }
   }
 
-  #follow(transactionalId: string, transaction: Transaction | null): void {
+  #onStateChange(transactionalId: string, transaction: Transaction | null): void {
     const { timers } = this.#options
-    const timer = `timeout ${transactionalId}`
+    const timerKey = `timeout ${transactionalId}`
     if (transaction?.state === 'Ongoing') {
-      if (timers.has(timer)) return
+      if (timers.has(timerKey)) return
       const deadline = { sinceMs: transaction.startedMs, afterMs: transaction.timeoutMs }
-      return timers.setDeadline(timer, deadline, nowMs => this.#timeOut(transactionalId, nowMs))
+      return timers.setDeadline(timerKey, deadline, nowMs => this.#timeOut(transactionalId, nowMs))
     }
-    timers.cancel(timer)
-    if (transaction === null || !isEnding(transaction)) this.#ended(transactionalId)
+    timers.cancel(timerKey)
+    if (transaction === null || !isEnding(transaction)) this.#notifyCompletion(transactionalId)
   }
 
-  #timeOut(transactionalId: string, nowMs: number): Decided<void> {
+  #timeOut(transactionalId: string, nowMs: number): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present?.state !== 'Ongoing') return nothing()
-    return this.#abort(present, { nowMs, reason: 'timeout', answer: undefined })
+    return this.#abort(present, { nowMs, reason: 'timeout', response: undefined })
   }
 
-  #ended(transactionalId: string): void {
-    const waiting = this.#whenEnded.get(transactionalId)
-    if (waiting === undefined) return
-    this.#whenEnded.delete(transactionalId)
-    for (const done of waiting) done()
+  #notifyCompletion(transactionalId: string): void {
+    const callbacks = this.#completionCallbacks.get(transactionalId)
+    if (callbacks === undefined) return
+    this.#completionCallbacks.delete(transactionalId)
+    for (const done of callbacks) done()
   }
 
-  #expire(nowMs: number): Decided<void> {
+  #expire(nowMs: number): ShardResult<void> {
     const { timers, settings } = this.#options
     const { idExpirationMs, expiryCheckMs } = settings()
     const records: TransactionChange[] = []
@@ -326,28 +339,30 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       records.push({ transactionalId: transaction.transactionalId, transaction: null })
       characters += transaction.transactionalId.length
     }
-    timers.setSweep(EXPIRY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
-    return { records, answer: undefined }
+    timers.setSweep(EXPIRY_TIMER_KEY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
+    return { records, response: undefined }
   }
 
-  /** The producer has ended the transaction and begins the next one, but not all partitions know. */
-  #isAwaitedBy({ producerId, producerEpoch }: ProducerName, transactionalId: string): boolean {
+  /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
+  #isPreviousCompleting({ producerId, producerEpoch }: ProducerIdAndEpoch, transactionalId: string): boolean {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return false
-    const successor = successorOf(present)
+    const successor = nextProducerOf(present)
     return successor.producerId === producerId && successor.producerEpoch === producerEpoch
   }
 
-  #existing(transactionalId: string, producer: ProducerName): Transaction {
+  #requireTransaction(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
     const present = this.#transactions.get(transactionalId)
-    if (present === undefined)
-      throw refused('INVALID_PRODUCER_ID_MAPPING', `transactional id ${transactionalId} is unknown to this coordinator`)
+    if (present === undefined) {
+      const message = `transactional id ${transactionalId} is unknown to this coordinator`
+      throw new CoordinatorError('INVALID_PRODUCER_ID_MAPPING', message)
+    }
     checkProducer(present, producer, 'INVALID_PRODUCER_ID_MAPPING')
     return present
   }
 }
 
-const NOTHING_BEGUN = {
+const EMPTY_TRANSACTION = {
   state: 'Empty',
   partitions: NO_PARTITIONS,
   startedMs: -1,
@@ -355,29 +370,22 @@ const NOTHING_BEGUN = {
   nextProducerId: -1
 } as const
 
-/** `error`: for another producer id. */
-function checkProducer(present: Transaction, { producerId, producerEpoch }: ProducerName, error: ErrorName): void {
+/** Throws `error` for a wrong producer id, and PRODUCER_FENCED for a wrong epoch. */
+function checkProducer(
+  present: Transaction,
+  { producerId, producerEpoch }: ProducerIdAndEpoch,
+  error: ErrorName
+): void {
   const { transactionalId } = present
   if (producerId !== present.producerId) {
-    throw refused(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
+    const message = `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`
+    throw new CoordinatorError(error, message)
   }
   if (producerEpoch === present.producerEpoch) return
   const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by a newer instance`
-  throw refused('PRODUCER_FENCED', message)
+  throw new CoordinatorError('PRODUCER_FENCED', message)
 }
 
-function refused(errorName: ErrorName, message: string): CoordinatorError {
-  return new CoordinatorError(errorName, message)
-}
-
-function said<T>(answer: T): Decided<T> {
-  return { records: [], answer }
-}
-
-function write<T>(transaction: Transaction, answer: T): Decided<T> {
-  return { records: [{ transactionalId: transaction.transactionalId, transaction }], answer }
-}
-
-function when(committed: (() => void) | undefined): { readonly committed?: () => void } {
-  return committed === undefined ? {} : { committed }
+function write<T>(transaction: Transaction, response: T): ShardResult<T> {
+  return { records: [{ transactionalId: transaction.transactionalId, transaction }], response }
 }

@@ -1,56 +1,53 @@
 // Creates the transaction coordinator and connects it to its topic, its settings and the partitions.
+
 import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
-import type { ConfigValues } from '../../config/schema.ts'
-import type { Commands } from '../../controller/controller.ts'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../inter-broker/other-brokers.ts'
-import type { RpcName } from '../../inter-broker/table.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
-import type { Leadership } from '../../partition/leadership.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
-import type { Groups } from '../group/groups.ts'
-import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../rpc/other-brokers.ts'
+import type { RpcName } from '../../rpc/table.ts'
+import type { Groups, GroupsOptions } from '../group/groups.ts'
+import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { HostProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
-import { type HangingTransaction, hangingIn } from './hanging.ts'
-import { HangingSearch, type KnownPlaces, placeOf } from './hanging-search.ts'
+import {
+  findHangingTransactions,
+  HangingSearch,
+  type HangingTransaction,
+  type OpenTransactionPartitions,
+  producerPartitionKey
+} from './hanging.ts'
 import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
 import type { TransactionCounts, TransactionProbe, TransactionState } from './transaction-probe.ts'
+import { type TransactionRouter, transactionRouter, transactionServices } from './transaction-router.ts'
 import { TransactionShard } from './transaction-shard.ts'
-import { startServices, startsAnywhere, type TransactionStarts } from './transaction-starts.ts'
 
-export interface TransactionsOptions {
-  readonly controller: Commands
-  readonly partitions: PartitionSet
+export interface TransactionsOptions
+  extends Pick<GroupsOptions, 'controller' | 'clock' | 'settings' | 'hostProbe' | 'pendingLeadership'> {
+  readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
-  readonly clock: Clock
-  /** Settings in force now. */
-  readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
-  readonly hostProbe: HostProbe
-  readonly pendingLeadership?: PendingLeadership
   readonly others?: OtherBrokers
 }
 
-/** The transaction coordinator of this broker over the partitions that it leads. */
 export class Transactions {
   readonly coordinator: TransactionCoordinator
-  /** For partitions that are led here, whoever coordinates the transaction. */
-  readonly starts: TransactionStarts
+  /** Routes the requests of local partition leaders to the transaction's coordinator, on any broker. */
+  readonly starts: TransactionRouter
   readonly producerIds: ProducerIds
   readonly topic: InternalTopic
   readonly runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly markers: MarkerWriter
   readonly hold: CommitHold
   readonly #clock: Clock
-  readonly #partitions: PartitionSet
-  readonly #search: HangingSearch
+  readonly #partitions: ReplicaManager
+  readonly #hangingSearch: HangingSearch
 
   constructor(options: TransactionsOptions) {
     const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
@@ -64,10 +61,8 @@ export class Transactions {
       segmentBytes: settings()['transaction.state.log.segment.bytes']
     }))
     this.markers = new MarkerWriter({
-      clock,
-      partitions,
+      ...options,
       offsets: groups.runtime,
-      probe,
       others,
       isCurrent: (id, epoch) => this.#leadershipOf(id, epoch) !== null,
       isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isStartCommitted === true
@@ -99,112 +94,105 @@ export class Transactions {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
-    this.coordinator = new TransactionCoordinator(this.runtime, {
-      clock,
-      producerIds: this.producerIds,
-      hold: this.hold,
-      probe,
-      groups
-    })
-    this.#search = this.#searchWith(others, hostProbe.bug)
-    this.starts = startsAnywhere(this.coordinator, others, id =>
+    const { producerIds, hold } = this
+    this.coordinator = new TransactionCoordinator(this.runtime, { ...options, producerIds, hold })
+    this.#hangingSearch = this.#createHangingSearch(others, hostProbe.bug)
+    this.starts = transactionRouter(this.coordinator, others, id =>
       others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
     )
   }
 
-  #searchWith(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
+  #createHangingSearch(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
     const shardCount = (): number => this.topic.partitionCount
     return new HangingSearch({
       clock: this.#clock,
-      suspects: () => this.#unknownHere(),
+      suspects: () => this.#unknownToLocalCoordinator(),
       shardCount,
       bug,
-      ask: producerIds => {
+      queryCoordinators: producerIds => {
         const leaders = Array.from({ length: shardCount() }, (_, index) => others.leaderOf(this.topic.name, index))
-        const asked = [...new Set(leaders)].map(async leader =>
+        const requests = [...new Set(leaders)].map(async leader =>
           leader === null
-            ? this.#placesOf(producerIds)
-            : ((await others.ask(leader, 'transactionPlaces', [producerIds])) as KnownPlaces)
+            ? this.#openPartitionsOf(producerIds)
+            : ((await others.call(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
         )
-        return Promise.all(asked)
+        return Promise.all(requests)
       }
     })
   }
 
-  /** Where producers have transactions open according to this broker. */
-  #placesOf(producerIds: readonly number[]): KnownPlaces {
-    const wanted = new Set(producerIds)
+  /** The partitions of these producers' open transactions, according to this coordinator. */
+  #openPartitionsOf(producerIds: readonly number[]): OpenTransactionPartitions {
+    const requestedIds = new Set(producerIds)
     const places: string[] = []
     for (const transaction of this.all()) {
       const { producerId, state, partitions } = transaction
-      if (!wanted.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
+      if (!requestedIds.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
       for (const [topic, indexes] of partitions)
-        for (const index of indexes) places.push(placeOf(topic, index, producerId))
+        for (const index of indexes) places.push(producerPartitionKey(topic, index, producerId))
     }
     return { shards: this.runtime.activePartitions(), places }
   }
 
-  /** For brokers that coordinate transactions whose partitions are led here, or the other way round. */
+  /** The RPC handlers for remote coordinators and partition leaders. */
   services(): Services {
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
-      ...startServices(this.coordinator),
-      ['writeMarker', this.markers.attemptForOther.bind(this.markers)],
-      ['transactionPlaces', async (producerIds: readonly number[]) => this.#placesOf(producerIds)]
+      ...transactionServices(this.coordinator),
+      ['writeMarker', this.markers.attemptForRemoteCoordinator.bind(this.markers)],
+      ['transactionPlaces', async (producerIds: readonly number[]) => this.#openPartitionsOf(producerIds)]
     ])
   }
 
-  /** What there is to see of the transactions that are coordinated here. */
+  /** Summarizes this coordinator's transactions for metrics. */
   counts(): TransactionCounts {
     const byState = new Map<TransactionState, number>()
     let oldestMs = Number.POSITIVE_INFINITY
-    for (const shard of this.runtime.shards()) {
-      for (const { state, startedMs } of shard.transactions()) {
-        byState.set(state, (byState.get(state) ?? 0) + 1)
-        if (state === 'Ongoing') oldestMs = Math.min(oldestMs, startedMs)
-      }
+    for (const { state, startedMs } of this.all()) {
+      byState.set(state, (byState.get(state) ?? 0) + 1)
+      if (state === 'Ongoing') oldestMs = Math.min(oldestMs, startedMs)
     }
     const oldestOpenMs = Math.max(0, this.#clock.wallMs() - oldestMs)
     return { byState, oldestOpenMs, hanging: this.hanging().length, markersPending: this.markers.pendingCount }
   }
 
-  /** Every id that is coordinated here and loaded. */
+  /** The state of every transactional id in the active shards. */
   *all(): IterableIterator<Transaction> {
     for (const shard of this.runtime.shards()) yield* shard.transactions()
   }
 
-  /** In partitions led here. None while some ids are known to nobody: their transactions would look the same. */
+  /** The hanging transactions in local leader partitions. Empty while a shard is unavailable, to avoid false alarms. */
   hanging(): readonly HangingTransaction[] {
     const { shards, loading, failed } = this.runtime.counts()
     if (loading > 0 || failed > 0) return []
-    return shards < this.topic.partitionCount ? this.#search.find() : this.#unknownHere()
+    return shards < this.topic.partitionCount ? this.#hangingSearch.find() : this.#unknownToLocalCoordinator()
   }
 
-  #unknownHere(): readonly HangingTransaction[] {
-    const led = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
-    return [...hangingIn(led, this.all())]
+  #unknownToLocalCoordinator(): readonly HangingTransaction[] {
+    const leaders = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
+    return [...findHangingTransactions(leaders, this.all())]
   }
 
-  /** After a time skip. Also waits for the markers of the transactions that are ending. */
+  /** Expires state after a test has skipped time, and waits for the resulting markers. */
   async catchUp(): Promise<void> {
     await this.runtime.catchUp()
-    const ended = [...this.runtime.shards()].flatMap(shard =>
+    const completions = [...this.runtime.shards()].flatMap(shard =>
       [...shard.transactions()]
         .filter(isEnding)
         .map(({ transactionalId }) => new Promise<void>(resolve => shard.whenEnded(transactionalId, resolve)))
     )
-    await Promise.all(ended)
+    await Promise.all(completions)
   }
 
-  /** Read before a hold begins: a shard that loads later may have a commit with only some of its markers. */
+  /** The active shards. Call before a commit hold: a shard loaded later may have a commit with markers missing. */
   loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
-    this.runtime.adopt()
+    this.runtime.onLeadershipChange()
     return this.runtime.activePartitions().flatMap(partitionIndex => {
       const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, partitionIndex)
       return typeof leader === 'string' ? [] : [{ partitionIndex, leaderEpoch: leader.epoch }]
     })
   }
 
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.hold.close()
     this.markers.close()
@@ -214,24 +202,24 @@ export class Transactions {
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
     await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
-    // A later epoch, also on this broker, completes the transaction after its own markers.
+    // A coordinator with a later epoch, even on this broker, rewrites the markers and completes the transaction.
     const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
-    while (isCurrent() && !(await this.#isComplete(transaction))) await this.markers.pause()
+    while (isCurrent() && !(await this.#tryComplete(transaction))) await this.markers.pause()
   }
 
-  /** Null: this broker is not the id's coordinator in that epoch. */
+  /** The leadership of the id's transaction log partition. Null if this broker is not its leader in that epoch. */
   #leadershipOf(transactionalId: string, coordinatorEpoch: number): Leadership | null {
     const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, this.runtime.partitionOf(transactionalId))
     return typeof leader !== 'string' && leader.epoch === coordinatorEpoch ? leader : null
   }
 
-  async #isComplete(transaction: Transaction): Promise<boolean> {
+  async #tryComplete(transaction: Transaction): Promise<boolean> {
     try {
-      await this.runtime.decide(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
+      await this.runtime.execute(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
       return true
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
-      // Its next coordinator begins with writing the markers again.
+      // The next coordinator writes the markers again when it loads the shard.
       return error.errorName === 'NOT_COORDINATOR'
     }
   }

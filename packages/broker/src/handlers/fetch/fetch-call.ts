@@ -1,36 +1,37 @@
-// Decides when a consumer's Fetch request gets its response, and parks it until then.
-
+// Runs a consumer's Fetch request: finds the replicas to read, and parks the request until it can respond.
 import type { Timer } from '@streambus/base'
-import type { FetchResponse, Input } from '@streambus/protocol'
-import { remoteRange } from '../../partition/across-tiers.ts'
-import type { ParkedFetches } from '../../partition/parked-fetches.ts'
-import { RemoteMiss } from '../../partition/remote-tier.ts'
-import type { Isolation, Replica } from '../../partition/replica.ts'
-import { afterTurn } from '../../scheduling/after-turn.ts'
-import type { WaitResult } from '../handler.ts'
-import { divergence, type FetchPartition, isOutOfRange } from './fetch-partition.ts'
+import { afterTurn } from '@streambus/base/scheduling'
+import type { ErrorName, FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import { remoteRange } from '../../replica/across-tiers.ts'
+import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../../replica/follower-reader.ts'
+import { RemoteMiss } from '../../replica/remote-tier.ts'
+import type { Isolation, Replica } from '../../replica/replica.ts'
+import type { RequestContext, WaitResult } from '../handler.ts'
+import type { Services } from '../services.ts'
+import {
+  divergence,
+  type FetchPartition,
+  type FetchTopic,
+  isOutOfRange,
+  isolationOf,
+  replicaIdOf,
+  usesTopicIds
+} from './fetch-partition.ts'
 import type { ParkedFetch } from './fetch-scope.ts'
-import { type PartitionReadDependencies, readErrorOf } from './partition-reads.ts'
-import { isolationOf, type LookupDependencies, lookUpReaders } from './reader-lookup.ts'
-import { type ConsumerFetch, ResponseBuilder, type ResponseDependencies } from './response-builder.ts'
+import { readErrorOf } from './partition-reads.ts'
+import { type ConsumerFetch, type FetchServices, ResponseBuilder } from './response-builder.ts'
 
 const WAIT_MS_MAX = 300_000
-/** The ready bytes of a partition whose response must not wait. */
-const URGENT = Number.POSITIVE_INFINITY
-
-export interface FetchCallDependencies extends LookupDependencies, PartitionReadDependencies, ResponseDependencies {
-  readonly parked: ParkedFetches
-  /** `remote.fetch.max.wait.ms`. Default: 0. */
-  readonly remoteWaitMs?: () => number
-}
+/** A byte count that satisfies any `minBytes`. A partition reports it to force an immediate response. */
+const RESPOND_NOW_BYTES = Number.POSITIVE_INFINITY
 
 type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
 
 export class FetchCall implements ParkedFetch {
-  readonly #dependencies: FetchCallDependencies
+  readonly #services: FetchServices
   readonly #fetch: ConsumerFetch
   readonly #isolation: Isolation
-  /** The partitions that have records, while these are fewer than `minBytes`. */
+  /** The bytes available in each partition, tracked while their total is below `minBytes`. */
   #readyBytes: Map<FetchPartition, number> | null = null
   #missingBytes: number
   #timer: Timer | null = null
@@ -38,8 +39,8 @@ export class FetchCall implements ParkedFetch {
 
   readonly release = (): void => this.#finish('satisfied')
 
-  constructor(dependencies: FetchCallDependencies, fetch: ConsumerFetch) {
-    this.#dependencies = dependencies
+  constructor(services: FetchServices, fetch: ConsumerFetch) {
+    this.#services = services
     this.#fetch = fetch
     this.#isolation = isolationOf(fetch.request)
     this.#missingBytes = fetch.request.minBytes
@@ -48,46 +49,46 @@ export class FetchCall implements ParkedFetch {
   run(): Response {
     const { request, context, scope } = this.#fetch
     const partitions = scope.partitions()
-    lookUpReaders(partitions, this.#dependencies, request, context)
+    lookUpReaders(partitions, this.#services, request, context)
     let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
     // A client that never waits would otherwise poll in a tight loop during each download.
-    if ((waitMs <= 0 || this.#isDue) && partitions.some(isRemote)) {
-      waitMs = this.#dependencies.remoteWaitMs?.() ?? 0
+    if ((waitMs <= 0 || this.#hasMinBytes) && partitions.some(isRemote)) {
+      waitMs = this.#services.remoteWaitMs?.() ?? 0
       this.#missingBytes = 1
     }
     if (waitMs <= 0 || scope.isEmpty) return this.#respond()
-    for (const partition of partitions) if (!this.#isDue) this.#count(partition)
-    if (this.#isDue) return this.#respond()
-    const { clock, parked } = this.#dependencies
+    for (const partition of partitions) if (!this.#hasMinBytes) this.#countReadyBytes(partition)
+    if (this.#hasMinBytes) return this.#respond()
+    const { clock, parked } = this.#services
     parked.add(this.release)
     scope.park(this)
-    this.#timer = clock.after(waitMs, () => this.#finish(this.#isDue ? 'satisfied' : 'expired'))
+    this.#timer = clock.after(waitMs, () => this.#finish(this.#hasMinBytes ? 'satisfied' : 'expired'))
     return new Promise(resolve => {
       this.#resolve = resolve
     })
   }
 
-  /** One fsync or replica fetch often commits many partitions. The response waits for the rest of the turn. */
+  /** Defers the response to the end of the event loop turn: one fsync or replica fetch may commit many partitions. */
   changed(partition: FetchPartition): void {
-    if (this.#isDue) return
-    this.#count(partition)
-    if (this.#isDue) afterTurn(this.#dependencies.clock, this.release)
+    if (this.#hasMinBytes) return
+    this.#countReadyBytes(partition)
+    if (this.#hasMinBytes) afterTurn(this.#services.clock, this.release)
   }
 
-  get #isDue(): boolean {
+  get #hasMinBytes(): boolean {
     return this.#missingBytes <= 0
   }
 
-  #count(partition: FetchPartition): void {
+  #countReadyBytes(partition: FetchPartition): void {
     const bytes = this.#bytesLoadedIn(partition)
     if (bytes === 0) return
     this.#missingBytes -= bytes - (this.#readyBytes?.get(partition) ?? 0)
-    if (this.#isDue) return
+    if (this.#hasMinBytes) return
     this.#readyBytes ??= new Map()
     this.#readyBytes.set(partition, bytes)
   }
 
-  /** A failing store is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  /** A remote store failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
   #bytesLoadedIn(partition: FetchPartition): number {
     try {
       return this.#bytesReadyIn(partition)
@@ -99,26 +100,26 @@ export class FetchCall implements ParkedFetch {
   }
 
   #bytesReadyIn({ reader, request, preferredReadReplica }: FetchPartition): number {
-    if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return URGENT
+    if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return RESPOND_NOW_BYTES
     const { replica } = reader
-    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return URGENT
+    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return RESPOND_NOW_BYTES
     const { fetchOffset } = request
-    if (fetchOffset >= replica.endFor(this.#isolation)) return 0
+    if (fetchOffset >= replica.readableEndOffset(this.#isolation)) return 0
     const range = remoteRange(replica, fetchOffset)
     if (range !== null) replica.tier.prepare(range)
     // A read covers one segment, and an older segment does not grow.
     if (this.#fetch.request.minBytes <= 1 || range !== null || fetchOffset < replica.log.activeSegment.baseOffset)
-      return URGENT
+      return RESPOND_NOW_BYTES
     return Math.min(this.#bytesFrom(replica, fetchOffset), Math.max(request.partitionMaxBytes, 0))
   }
 
-  /** An unreadable log counts as full, so that the read reports the error. */
+  /** The readable bytes from `offset` on. An unreadable log ends the wait, so that the read reports the error. */
   #bytesFrom(replica: Replica, offset: number): number {
     try {
-      return replica.log.bytesBetween(offset, replica.endFor(this.#isolation))
+      return replica.log.bytesBetween(offset, replica.readableEndOffset(this.#isolation))
     } catch (error) {
-      readErrorOf(error, replica, this.#dependencies)
-      return URGENT
+      readErrorOf(error, replica, this.#services)
+      return RESPOND_NOW_BYTES
     }
   }
 
@@ -128,7 +129,7 @@ export class FetchCall implements ParkedFetch {
     const { context, scope } = this.#fetch
     this.#resolve = null
     this.#timer?.cancel()
-    this.#dependencies.parked.delete(this.release)
+    this.#services.parked.delete(this.release)
     scope.unpark()
     context.waitResult = result
     context.unpark()
@@ -136,10 +137,46 @@ export class FetchCall implements ParkedFetch {
   }
 
   #respond(): Response {
-    return new ResponseBuilder(this.#dependencies, this.#fetch).build()
+    return new ResponseBuilder(this.#services, this.#fetch).build()
   }
 }
 
 function isRemote({ reader, request }: FetchPartition): boolean {
   return typeof reader !== 'string' && remoteRange(reader.replica, request.fetchOffset) !== null
+}
+
+/** Sets the reader and the preferred read replica of each partition. Adjacent partitions share a topic's ACL check. */
+function lookUpReaders(
+  fetchPartitions: readonly FetchPartition[],
+  { partitions, nearest }: Services<'partitions' | 'nearest'>,
+  request: FetchRequest,
+  context: RequestContext
+): void {
+  const { rackId } = request
+  const isById = usesTopicIds(context)
+  const isDebugging = replicaIdOf(request) === DEBUGGING_REPLICA_ID
+  let topic: FetchTopic | null = null
+  let name = ''
+  let topicError: ErrorName | null = null
+  for (const partition of fetchPartitions) {
+    if (partition.topic !== topic) {
+      topic = partition.topic
+      const resolvedName = isById ? partitions.nameOf(topic.topicId) : topic.topic
+      name = resolvedName ?? ''
+      if (resolvedName === undefined) topicError = 'UNKNOWN_TOPIC_ID'
+      else topicError = context.access.isAllowed('READ', 'TOPIC', name) ? null : 'TOPIC_AUTHORIZATION_FAILED'
+    }
+    const { partition: index, currentLeaderEpoch, fetchOffset } = partition.request
+    const leader = topicError ?? partitions.leader(name, index, currentLeaderEpoch)
+    let reader: ReplicaReader | ErrorName = leader
+    partition.preferredReadReplica = -1
+    if (typeof leader !== 'string') {
+      // Only the leader always knows that an offset was deleted.
+      if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
+        partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
+    } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {
+      reader = partitions.followerReader(name, index, currentLeaderEpoch)
+    }
+    partition.readFrom(reader)
+  }
 }

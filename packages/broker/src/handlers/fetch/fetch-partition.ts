@@ -1,11 +1,11 @@
-// One partition that a consumer fetches: its position, and the replica that serves it.
-
+// One partition that a consumer fetches: its position, its replica, and the request fields that apply to it.
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
-import { remoteEpochEnd } from '../../partition/across-tiers.ts'
-import type { FetchWatcher } from '../../partition/fetch-watchers.ts'
-import type { ReplicaReader } from '../../partition/follower-reader.ts'
-import type { Replica } from '../../partition/replica.ts'
+import { remoteEpochEnd } from '../../replica/across-tiers.ts'
+import type { FetchWatcher } from '../../replica/fetch-watchers.ts'
+import type { ReplicaReader } from '../../replica/follower-reader.ts'
+import type { Isolation, Replica } from '../../replica/replica.ts'
+import type { RequestContext } from '../handler.ts'
 
 /** A request has the name up to v12, and the id from v13. */
 export interface FetchTopic {
@@ -19,19 +19,19 @@ export type PartitionRequest = Pick<
 >
 
 export interface PartitionListener {
-  /** An offset of the partition has moved, or its reader has ended. */
+  /** Called when an offset of the partition has changed, or its reader has been closed. */
   changed(partition: FetchPartition): void
 }
 
-/** The reader before the lookup. */
-const UNRESOLVED = 'NOT_LEADER_OR_FOLLOWER'
+/** The placeholder for `reader` until the partition has been looked up. */
+const UNRESOLVED_READER = 'NOT_LEADER_OR_FOLLOWER'
 
 export class FetchPartition implements FetchWatcher {
   readonly topic: FetchTopic
   request: PartitionRequest
-  /** Or the error that says why this broker has none. Replace it with `readFrom`. */
-  reader: ReplicaReader | ErrorName = UNRESOLVED
-  /** −1: none. */
+  /** The replica to read from, or the error if this broker has none. Replace it with `readFrom`. */
+  reader: ReplicaReader | ErrorName = UNRESOLVED_READER
+  /** The broker that the consumer should fetch from instead, or −1 (KIP-392). */
   preferredReadReplica = -1
   #listener: PartitionListener | null = null
 
@@ -48,10 +48,10 @@ export class FetchPartition implements FetchWatcher {
 
   /** Releases the reader, so that a cached partition does not keep a closed log in memory. */
   detach(): void {
-    this.readFrom(UNRESOLVED)
+    this.readFrom(UNRESOLVED_READER)
   }
 
-  /** Lasts until `unwatch`, or until the reader is replaced. */
+  /** Notifies `listener` of changes until `unwatch` is called or the reader is replaced. */
   watch(listener: PartitionListener): void {
     if (this.#listener === null && typeof this.reader !== 'string') this.reader.watch(this)
     this.#listener = listener
@@ -83,7 +83,23 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
   return isInGap ? null : { epoch, endOffset }
 }
 
-/** A lost first segment is in range while another replica may have it: a consumer that resets would skip records. */
+/** Offsets in a lost first segment stay in range while another replica may have them: a reset would skip records. */
 export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
   return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset
+}
+
+const TOPIC_ID_SINCE = 13
+const READ_COMMITTED = 1
+
+/** Fetch v15 moved the replica id into `replicaState`. */
+export function replicaIdOf({ replicaState, replicaId }: FetchRequest): number {
+  return replicaState.replicaId === -1 ? replicaId : replicaState.replicaId
+}
+
+export function usesTopicIds({ apiVersion }: RequestContext): boolean {
+  return apiVersion >= TOPIC_ID_SINCE
+}
+
+export function isolationOf({ isolationLevel }: FetchRequest): Isolation {
+  return isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
 }

@@ -1,45 +1,39 @@
 // Reads the partitions of one Fetch response, within the byte limit that they share.
-
-import type { ByteSource, Clock } from '@streambus/base'
+import type { ByteSource } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
+import { countRecords, RecordCounter, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadResult } from '@streambus/storage-log'
-import { isLoading, localOffset, readRemote } from '../../partition/across-tiers.ts'
-import type { ReplicaReader } from '../../partition/follower-reader.ts'
-import type { RemoteBatches } from '../../partition/remote-tier.ts'
-import type { Isolation, Replica } from '../../partition/replica.ts'
-import type { StorageErrorListener } from '../storage-error.ts'
+import { isLoading, localOffset, readRemote } from '../../replica/across-tiers.ts'
+import type { ReplicaReader } from '../../replica/follower-reader.ts'
+import type { RemoteBatches } from '../../replica/remote-tier.ts'
+import type { Isolation, Replica } from '../../replica/replica.ts'
+import type { Services } from '../services.ts'
 import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
 import type { PartitionResponse } from './fetch-scope.ts'
-import { LateRecords } from './late-records.ts'
 
 /** Clients expect records of length 0, never null. */
 const NO_RECORDS = Buffer.alloc(0)
-const NONE_ABORTED: readonly never[] = []
+const NO_ABORTED_TRANSACTIONS: readonly never[] = []
 
-export interface PartitionReadDependencies {
-  readonly clock: Clock
-  /** A log could not be read. Only its partition gets KAFKA_STORAGE_ERROR. */
-  readonly onStorageError: StorageErrorListener
-}
+type PartitionReadServices = Services<'clock' | 'onStorageError'>
 
 export interface ReadLimits {
   readonly isolation: Isolation
   readonly bytesMax: number
-  /** See RequestContext. */
+  /** The bytes that may be read into memory now. The rest is streamed from disk. */
   readonly bytesAtOnce: number
 }
 
-type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export class PartitionReads {
-  readonly #dependencies: PartitionReadDependencies
+  readonly #services: PartitionReadServices
   readonly #limits: ReadLimits
   readonly #results: ReadResult[] = []
   #bytes = 0
 
-  constructor(dependencies: PartitionReadDependencies, limits: ReadLimits) {
-    this.#dependencies = dependencies
+  constructor(services: PartitionReadServices, limits: ReadLimits) {
+    this.#services = services
     this.#limits = limits
   }
 
@@ -59,16 +53,16 @@ export class PartitionReads {
     try {
       return this.#respond(reader, request, preferredReadReplica)
     } catch (error) {
-      // At the log end, an empty response would confirm the epoch that could not be checked.
+      // At the log end, return an error: an empty response would imply that the client's epoch was validated.
       if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
-      return emptyResponse(request, Errors[readErrorOf(error, replica, this.#dependencies)].code, replica)
+      return emptyResponse(request, Errors[readErrorOf(error, replica, this.#services)].code, replica)
     }
   }
 
-  #withoutRecords(request: PartitionRequest, replica: Replica): Draft {
+  #withoutRecords(request: PartitionRequest, replica: Replica): MutablePartitionResponse {
     const response = emptyResponse(request, Errors.NONE.code, replica)
-    // read_uncommitted gets null.
-    if (this.#limits.isolation === 'committed') response.abortedTransactions = NONE_ABORTED
+    // With read_uncommitted, `abortedTransactions` stays null.
+    if (this.#limits.isolation === 'committed') response.abortedTransactions = NO_ABORTED_TRANSACTIONS
     return response
   }
 
@@ -80,11 +74,12 @@ export class PartitionReads {
     if (divergingEpoch !== null) return { ...response, divergingEpoch }
     if (preferredReadReplica >= 0) return { ...response, preferredReadReplica }
     if (isOutOfRange(replica, request)) return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
-    if (request.fetchOffset < replica.endFor(this.#limits.isolation)) this.#addRecords(response, reader, request)
+    if (request.fetchOffset < replica.readableEndOffset(this.#limits.isolation))
+      this.#addRecords(response, reader, request)
     return response
   }
 
-  #addRecords(response: Draft, reader: ReplicaReader, request: PartitionRequest): void {
+  #addRecords(response: MutablePartitionResponse, reader: ReplicaReader, request: PartitionRequest): void {
     const { isolation } = this.#limits
     const { replica } = reader
     const { fetchOffset, partitionMaxBytes } = request
@@ -92,19 +87,19 @@ export class PartitionReads {
     // The first batch of a response may exceed every limit (KIP-74).
     const minOneBatch = !this.hasRecords
     if (bytesMax === 0 && !minOneBatch) return
-    const remote = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
-    if (remote !== null) return this.#addRemote(response, remote, replica)
+    const remoteBatches = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
+    if (remoteBatches !== null) return this.#addRemote(response, remoteBatches, replica)
     const fromOffset = localOffset(replica, fetchOffset)
     const bytesAtOnce = Math.max(0, this.#limits.bytesAtOnce - this.#bytes)
     const result = reader.read({ fromOffset, bytesMax, minOneBatch, bytesAtOnce }, isolation)
     if (result.buffer === null) return
-    if (isolation === 'committed') response.abortedTransactions = abortedIn(result, fromOffset, replica)
+    if (isolation === 'committed') response.abortedTransactions = abortedTransactionsIn(result, fromOffset, replica)
     response.records = this.#recordsOf(result.late, result.buffer, replica)
     this.#results.push(result)
     this.#bytes += result.bytes
   }
 
-  #addRemote(response: Draft, { batches, aborted }: RemoteBatches, replica: Replica): void {
+  #addRemote(response: MutablePartitionResponse, { batches, aborted }: RemoteBatches, replica: Replica): void {
     if (batches.length === 0) return
     if (this.#limits.isolation === 'committed') response.abortedTransactions = aborted
     response.records = this.#recordsOf(null, batches, replica)
@@ -112,29 +107,29 @@ export class PartitionReads {
   }
 
   /** Counts the records as consumed. */
-  #recordsOf(late: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
+  #recordsOf(stream: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
-    let ageMs = timestampMs < 0 ? -1 : this.#dependencies.clock.wallMs() - timestampMs
-    if (late === null) {
+    let ageMs = timestampMs < 0 ? -1 : this.#services.clock.wallMs() - timestampMs
+    if (stream === null) {
       probe.consumed(countRecords(buffer), buffer.length, ageMs)
       return buffer
     }
-    return new LateRecords(late, (records, bytes) => {
+    return new MeteredRecords(stream, (records, bytes) => {
       probe.consumed(records, bytes, ageMs)
       ageMs = -1
     })
   }
 }
 
-/** Reports a storage error, and rethrows what is not a read error. */
-export function readErrorOf(error: unknown, replica: Replica, dependencies: PartitionReadDependencies): ErrorName {
+/** Maps a read error to its error name, and reports storage errors. Rethrows any other error. */
+export function readErrorOf(error: unknown, replica: Replica, services: PartitionReadServices): ErrorName {
   if (error instanceof OffsetOutOfRange) return 'OFFSET_OUT_OF_RANGE'
   if (!isUnreadable(error)) throw error
-  dependencies.onStorageError(replica, error)
+  services.onStorageError(replica, error)
   return 'KAFKA_STORAGE_ERROR'
 }
 
-function abortedIn(
+function abortedTransactionsIn(
   result: ReadResult,
   fromOffset: number,
   { log }: Replica
@@ -147,7 +142,11 @@ function abortedIn(
   }
 }
 
-function emptyResponse({ partition }: PartitionRequest, errorCode: number, replica: Replica | null): Draft {
+function emptyResponse(
+  { partition }: PartitionRequest,
+  errorCode: number,
+  replica: Replica | null
+): MutablePartitionResponse {
   return {
     partitionIndex: partition,
     errorCode,
@@ -156,5 +155,33 @@ function emptyResponse({ partition }: PartitionRequest, errorCode: number, repli
     logStartOffset: replica?.clientLogStart ?? -1,
     abortedTransactions: null,
     records: NO_RECORDS
+  }
+}
+
+/** Wraps records that are read from disk while the response is sent, and reports each chunk to the metrics. */
+class MeteredRecords implements ByteSource {
+  readonly length: number
+  readonly #source: ByteSource
+  readonly #onChunk: (records: number, bytes: number) => void
+  readonly #counter = new RecordCounter()
+
+  constructor(source: ByteSource, onChunk: (records: number, bytes: number) => void) {
+    this.length = source.length
+    this.#source = source
+    this.#onChunk = onChunk
+  }
+
+  get isLastUser(): boolean {
+    return this.#source.isLastUser
+  }
+
+  next(): Buffer {
+    const chunk = this.#source.next()
+    this.#onChunk(this.#counter.add(chunk), chunk.length)
+    return chunk
+  }
+
+  release(): void {
+    this.#source.release()
   }
 }

@@ -1,32 +1,28 @@
 // Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
-
+import { slicedResultOrSync } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
-import { Leadership } from '../../partition/leadership.ts'
-import type { PartitionProbe } from '../../partition/partition-probe.ts'
-import type { Replica } from '../../partition/replica.ts'
-import { resultSoon } from '../../scheduling/time-slices.ts'
-import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
-import { isMoved, type LeaderName, type TellLeaders, whenHeard } from '../current-leaders.ts'
+import { Leadership } from '../../replica/leadership.ts'
+import type { Replica } from '../../replica/replica.ts'
+import { confirmLeaders, delayLeaderHint, isNotLeaderError, type UnconfirmedResponse } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
-import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
+import type { Services } from '../services.ts'
+import { TURN_MS } from '../time-slicing.ts'
+import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-partition.ts'
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
-import { type PartitionReadDependencies, PartitionReads } from './partition-reads.ts'
-import { isolationOf } from './reader-lookup.ts'
+import { PartitionReads } from './partition-reads.ts'
 
-/** The time budget per event loop turn. */
-const TURN_MS = 5
-/** The work between two clock readings, in idle partitions. One with records or an error costs more. */
+/** The work budget between two clock readings. An idle partition costs 1, and any other costs BUSY_COST. */
 const STEP_COST = 512
 const BUSY_COST = 16
-const LEADERS_SINCE = 16
+const LEADER_HINT_SINCE = 16
 const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
 
-export interface ResponseDependencies extends PartitionReadDependencies {
-  readonly probe: PartitionProbe
+export interface FetchServices
+  extends Services<'clock' | 'partitions' | 'probe' | 'onStorageError' | 'parked' | 'nearest' | 'addCurrentLeaders'> {
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
-  /** Default: no other broker is a leader. */
-  readonly tellLeaders?: TellLeaders
+  /** The broker's `remote.fetch.max.wait.ms`. Default: 0. */
+  readonly remoteWaitMs?: () => number
 }
 
 export interface ConsumerFetch {
@@ -40,37 +36,39 @@ interface TopicResponse extends FetchTopic {
 }
 
 export class ResponseBuilder {
-  readonly #dependencies: ResponseDependencies
+  readonly #services: FetchServices
   readonly #fetch: ConsumerFetch
   readonly #reads: PartitionReads
   readonly #topics = new Map<FetchTopic, TopicResponse>()
   /** Responses that report missing records: a newer leader may have them. */
-  readonly #unconfirmed: Unconfirmed[] = []
+  readonly #unconfirmedResponses: UnconfirmedResponse[] = []
   #hasMovedLeaders = false
 
-  constructor(dependencies: ResponseDependencies, fetch: ConsumerFetch) {
+  constructor(services: FetchServices, fetch: ConsumerFetch) {
     const { request, context } = fetch
-    this.#dependencies = dependencies
+    this.#services = services
     this.#fetch = fetch
-    this.#reads = new PartitionReads(dependencies, {
+    this.#reads = new PartitionReads(services, {
       isolation: isolationOf(request),
-      bytesMax: Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax),
+      bytesMax: Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax),
       bytesAtOnce: context.bytesAtOnce
     })
   }
 
   build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
-    const { clock } = this.#dependencies
-    const response = resultSoon(clock, this.#steps(), TURN_MS)
+    const { clock } = this.#services
+    const response = slicedResultOrSync(clock, this.#steps(), TURN_MS)
     // A time-sliced read may find missing records in a later slice.
-    if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmed(response)
-    return whenHeard(response, clock)
+    if (response instanceof Promise || this.#unconfirmedResponses.length > 0) return this.#confirmLeadership(response)
+    return delayLeaderHint(response, clock)
   }
 
-  /** After OFFSET_OUT_OF_RANGE or a diverging epoch a consumer resets its position, and skips or repeats records. */
-  async #confirmed(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
-    const response = await built
-    await confirmLeaders(this.#unconfirmed, NO_DIVERGENCE)
+  /** A stale leader's OFFSET_OUT_OF_RANGE or diverging epoch would make the consumer skip or repeat records. */
+  async #confirmLeadership(
+    pendingResponse: Input<FetchResponse> | Promise<Input<FetchResponse>>
+  ): Promise<Input<FetchResponse>> {
+    const response = await pendingResponse
+    await confirmLeaders(this.#unconfirmedResponses, NO_DIVERGENCE)
     return response
   }
 
@@ -84,7 +82,7 @@ export class ResponseBuilder {
       scope.responded()
     }
     if (reads.hasRecords) context.afterWrite(() => reads.release())
-    this.#dependencies.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
+    this.#services.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
     const responses = [...this.#topics.values()]
     const response = { errorCode: Errors.NONE.code, sessionId: scope.sessionId, responses }
     return this.#hasMovedLeaders ? { ...response, ...this.#currentLeaders(responses) } : response
@@ -92,57 +90,48 @@ export class ResponseBuilder {
 
   /** Returns the index at which the next step starts. */
   #step(partitions: readonly FetchPartition[], start: number): number {
-    let at = start
-    for (let cost = 0; cost < STEP_COST && at < partitions.length; at++) {
-      const partition = partitions[at] as FetchPartition
+    let index = start
+    for (let cost = 0; cost < STEP_COST && index < partitions.length; index++) {
+      const partition = partitions[index] as FetchPartition
       const response = this.#reads.read(partition)
       if (this.#fetch.scope.report(partition, response)) this.#add(partition, response)
       cost += response.errorCode === Errors.NONE.code && response.records?.length === 0 ? 1 : BUSY_COST
     }
-    return at
+    return index
   }
 
   #add(partition: FetchPartition, response: PartitionResponse): void {
     const { topic, reader } = partition
-    if (reportsMissing(response)) this.#doubt(partition, response)
-    this.#hasMovedLeaders ||= isMoved(response)
+    if (reportsMissingRecords(response)) this.#verifyMissingRecords(partition, response)
+    this.#hasMovedLeaders ||= isNotLeaderError(response)
     if (typeof reader !== 'string') reader.replica.probe.fetchResponded(response.errorCode)
-    const present = this.#topics.get(topic)
-    if (present !== undefined) present.partitions.push(response)
+    const topicResponse = this.#topics.get(topic)
+    if (topicResponse !== undefined) topicResponse.partitions.push(response)
     else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })
   }
 
   /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
-  #doubt({ reader, request }: FetchPartition, response: PartitionResponse): void {
+  #verifyMissingRecords({ reader, request }: FetchPartition, response: PartitionResponse): void {
     if (reader instanceof Leadership) {
-      if (reader.inSync !== null) this.#unconfirmed.push({ leader: reader, response })
+      if (reader.inSync !== null) this.#unconfirmedResponses.push({ leader: reader, response })
     } else if (typeof reader !== 'string' && request.fetchOffset >= deletedBelow(reader.replica)) {
       Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
     }
   }
 
   #currentLeaders(responses: readonly TopicResponse[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
-    const { tellLeaders } = this.#dependencies
+    const { addCurrentLeaders } = this.#services
     const { apiVersion, session } = this.#fetch.context
-    if (tellLeaders === undefined || apiVersion < LEADERS_SINCE) return {}
-    const topics = responses.map(({ topic: name, topicId, partitions }) => ({
-      name,
-      topicId,
-      answers: partitions.map(response => ({
-        index: response.partitionIndex,
-        errorCode: response.errorCode,
-        tell: (leader: LeaderName) => void Object.assign(response, { currentLeader: leader })
-      }))
-    }))
-    return { nodeEndpoints: tellLeaders(topics, session) }
+    if (addCurrentLeaders === undefined || apiVersion < LEADER_HINT_SINCE) return {}
+    return { nodeEndpoints: addCurrentLeaders(responses, session) }
   }
 }
 
-/** A follower's metadata can lag behind its log, and then lacks the remote segments below its local start. */
+/** The offset below which records are known to be deleted. A follower's list of remote segments may be stale. */
 function deletedBelow({ remote, settings, log }: Replica): number {
   return remote?.startOffset ?? (settings.tiering === null ? log.logStartOffset : 0)
 }
 
-function reportsMissing({ errorCode, divergingEpoch }: PartitionResponse): boolean {
+function reportsMissingRecords({ errorCode, divergingEpoch }: PartitionResponse): boolean {
   return errorCode === Errors.OFFSET_OUT_OF_RANGE.code || divergingEpoch !== undefined
 }

@@ -1,52 +1,45 @@
 // Acquires the records of one ShareFetch request, and parks it until there are some.
 import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { ParkedFetches } from '../../partition/parked-fetches.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { ShareError } from '../../share/acknowledge.ts'
-import type { Grant } from '../../share/dispatcher.ts'
-import type { JobWaiter, SharePartition } from '../../share/share-partition.ts'
+import type { Acquisition } from '../../share/dispatcher.ts'
+import type { ShareFetchWaiter, SharePartition } from '../../share/share-partition.ts'
 import type { WaitResult } from '../handler.ts'
-import { type ShareDependencies, type ShareRequest, topicError } from './share-request.ts'
+import { type ShareRequest, type ShareServices, topicError } from './share-request.ts'
 import type { SessionPartition } from './share-session.ts'
 
 const WAIT_MS_MAX = 300_000
 
-export interface ShareFetchDependencies extends ShareDependencies {
-  readonly parked: ParkedFetches
-  /** `fetch.max.bytes`. */
-  readonly bytesMax: () => number
-}
-
 export interface Fetched {
   readonly id: SharePartitionId
-  /** A grant is committed. */
-  readonly result: Grant | ShareError
+  /** The acquired records, whose locks are committed, or an error. */
+  readonly result: Acquisition | ShareError
 }
 
-export class ShareFetchCall implements JobWaiter {
-  readonly #dependencies: ShareFetchDependencies
+export class ShareFetchCall implements ShareFetchWaiter {
+  readonly #services: ShareServices
   readonly #call: ShareRequest<ShareFetchRequest>
   /** The partitions that may still contribute records. */
-  readonly #open = new Map<SharePartition, SessionPartition>()
-  readonly #reloaded = new Set<SessionPartition>()
-  readonly #fetched: Promise<Fetched>[] = []
+  readonly #openPartitions = new Map<SharePartition, SessionPartition>()
+  readonly #reloadedPartitions = new Set<SessionPartition>()
+  readonly #results: Promise<Fetched>[] = []
   #recordsLeft: number
   #bytesLeft: number
   #hasRecords = false
-  /** The client must learn of an error at once. */
-  #isUrgent = false
+  /** True after an error that the client must receive immediately. */
+  #mustRespondNow = false
   #timer: Timer | null = null
-  #resolve: ((fetched: Promise<Fetched[]>) => void) | null = null
+  #resolve: ((results: Promise<Fetched[]>) => void) | null = null
 
   readonly #interrupt = (): void => this.#finish('satisfied')
 
-  constructor(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>) {
+  constructor(services: ShareServices, call: ShareRequest<ShareFetchRequest>) {
     const { request, context } = call
-    this.#dependencies = dependencies
+    this.#services = services
     this.#call = call
     this.#recordsLeft = request.maxRecords
-    this.#bytesLeft = Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax)
+    this.#bytesLeft = Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax)
   }
 
   run(): Promise<Fetched[]> {
@@ -54,12 +47,12 @@ export class ShareFetchCall implements JobWaiter {
     if (session.isClosed || request.maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
     for (const partition of session.partitions()) this.#add(partition)
     const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
-    if (waitMs <= 0 || this.#isUrgent || this.#hasMinBytes()) this.#acquireAll()
-    if (waitMs <= 0 || this.#isUrgent || this.#hasRecords) return Promise.all(this.#fetched)
-    const { clock, parked } = this.#dependencies
+    if (waitMs <= 0 || this.#mustRespondNow || this.#hasMinBytes()) this.#acquireAll()
+    if (waitMs <= 0 || this.#mustRespondNow || this.#hasRecords) return Promise.all(this.#results)
+    const { clock, parked } = this.#services
     parked.add(this.#interrupt)
     session.interrupt = this.#interrupt
-    for (const queue of this.#open.keys()) queue.wait(this)
+    for (const queue of this.#openPartitions.keys()) queue.wait(this)
     this.#timer = clock.after(waitMs, () => {
       this.#acquireAll()
       this.#finish(this.#hasRecords ? 'satisfied' : 'expired')
@@ -70,24 +63,24 @@ export class ShareFetchCall implements JobWaiter {
   }
 
   wake(queue: SharePartition): void {
-    const partition = this.#open.get(queue)
+    const partition = this.#openPartitions.get(queue)
     if (partition === undefined) return
     if (queue.closedBy !== null) this.#reload(queue, partition, queue.closedBy)
     else if (this.#hasMinBytes()) this.#acquire(queue, partition)
-    if (!this.#isUrgent && !this.#hasRecords) return
+    if (!this.#mustRespondNow && !this.#hasRecords) return
     this.#acquireAll()
     this.#finish('satisfied')
   }
 
   #add(partition: SessionPartition): SharePartition | null {
     const { context, session } = this.#call
-    const denied = topicError(this.#dependencies, partition.id.topicId, context)
-    const queue = denied === null ? session.open(partition) : denied.errorName
+    const denial = topicError(this.#services, partition.id.topicId, context)
+    const queue = denial === null ? session.open(partition) : denial.errorName
     if (typeof queue !== 'string') {
-      this.#open.set(queue, partition)
+      this.#openPartitions.set(queue, partition)
       return queue
     }
-    this.#isUrgent = true
+    this.#mustRespondNow = true
     this.#fail(partition, { errorName: queue, message: null })
     return null
   }
@@ -95,20 +88,21 @@ export class ShareFetchCall implements JobWaiter {
   /** A second failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
   #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
     this.#drop(queue)
-    if (this.#reloaded.has(partition) && queue.leadership.endedBy === null) return this.#fail(partition, error)
-    this.#reloaded.add(partition)
+    if (this.#reloadedPartitions.has(partition) && queue.leadership.endedBy === null)
+      return this.#fail(partition, error)
+    this.#reloadedPartitions.add(partition)
     this.#add(partition)?.wait(this)
   }
 
   #hasMinBytes(): boolean {
-    let missing = this.#call.request.minBytes
-    if (missing <= 1) return true
-    for (const queue of this.#open.keys()) if (missing > 0) missing -= queue.bytesAvailable()
-    return missing <= 0
+    let missingBytes = this.#call.request.minBytes
+    if (missingBytes <= 1) return true
+    for (const queue of this.#openPartitions.keys()) if (missingBytes > 0) missingBytes -= queue.bytesAvailable()
+    return missingBytes <= 0
   }
 
   #acquireAll(): void {
-    for (const [queue, partition] of this.#open) this.#acquire(queue, partition)
+    for (const [queue, partition] of this.#openPartitions) this.#acquire(queue, partition)
   }
 
   #acquire(queue: SharePartition, partition: SessionPartition): void {
@@ -116,24 +110,24 @@ export class ShareFetchCall implements JobWaiter {
     const { id } = partition
     if (this.#recordsLeft <= 0 || (this.#hasRecords && this.#bytesLeft <= 0)) return
     const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
-    const result = queue.acquire({ holder: session.holder, ...limits })
+    const result = queue.acquire({ memberHash: session.holder, ...limits })
     if (result === null) return
     this.#drop(queue)
     if ('errorName' in result) return this.#fail(partition, result)
     this.#hasRecords = true
-    this.#recordsLeft = result.isAlone ? 0 : this.#recordsLeft - result.count
+    this.#recordsLeft = result.isLastAttempt ? 0 : this.#recordsLeft - result.count
     this.#bytesLeft -= result.records.length
     session.moveToEnd(partition)
-    this.#fetched.push(queue.commit().then(error => ({ id, result: error ?? result })))
+    this.#results.push(queue.commit().then(error => ({ id, result: error ?? result })))
   }
 
   #fail({ id }: SessionPartition, error: ShareError): void {
-    this.#fetched.push(Promise.resolve({ id, result: error }))
+    this.#results.push(Promise.resolve({ id, result: error }))
   }
 
   #drop(queue: SharePartition): void {
     queue.stopWaiting(this)
-    this.#open.delete(queue)
+    this.#openPartitions.delete(queue)
   }
 
   #finish(result: WaitResult): void {
@@ -142,11 +136,11 @@ export class ShareFetchCall implements JobWaiter {
     const { context, session } = this.#call
     this.#resolve = null
     this.#timer?.cancel()
-    this.#dependencies.parked.delete(this.#interrupt)
+    this.#services.parked.delete(this.#interrupt)
     session.interrupt = null
-    for (const queue of this.#open.keys()) this.#drop(queue)
+    for (const queue of this.#openPartitions.keys()) this.#drop(queue)
     context.waitResult = result
     context.unpark()
-    resolve(Promise.all(this.#fetched))
+    resolve(Promise.all(this.#results))
   }
 }

@@ -1,22 +1,21 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
-import type { Clock } from '@streambus/base'
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
-import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
+import { type AcknowledgementBatch, type ShareError, validateAcknowledgements } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders, whenHeard } from '../current-leaders.ts'
+import { delayLeaderHint, type LeaderIdAndEpoch, type NodeEndpoint } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
+import type { Services } from '../services.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
 
-export interface ShareDependencies {
+export interface ShareServices extends Services<'clock' | 'parked' | 'addCurrentLeaders'> {
   readonly shares: SharePartitions
   readonly shareSessions: ShareSessions
-  readonly partitions: Pick<PartitionSet, 'nameOf'>
-  readonly clock: Clock
-  /** Default: there is no other broker. */
-  readonly tellLeaders?: TellLeaders
+  readonly partitions: Pick<ReplicaManager, 'nameOf'>
+  /** The broker's `fetch.max.bytes`. */
+  readonly bytesMax: () => number
 }
 
 export interface ShareRequest<Request> {
@@ -25,19 +24,15 @@ export interface ShareRequest<Request> {
   readonly session: ShareSession
 }
 
-export interface Acknowledged {
+export interface PartitionAckResult {
   readonly id: SharePartitionId
-  /** Null: the acknowledgements are committed. */
+  /** Null if the acknowledgements were committed. */
   readonly error: ShareError | null
 }
 
-export const NO_LEADER: LeaderName = { leaderId: -1, leaderEpoch: -1 }
+export const NO_LEADER: LeaderIdAndEpoch = { leaderId: -1, leaderEpoch: -1 }
 
-export function topicError(
-  { partitions }: ShareDependencies,
-  topicId: string,
-  context: RequestContext
-): ShareError | null {
+export function topicError({ partitions }: ShareServices, topicId: string, context: RequestContext): ShareError | null {
   const name = partitions.nameOf(topicId)
   if (name === undefined) return { errorName: 'UNKNOWN_TOPIC_ID', message: null }
   return context.access.isAllowed('READ', 'TOPIC', name)
@@ -50,16 +45,16 @@ export function topicError(
  * the freed locks and shares the commit. A request that closes its session then releases the remaining locks.
  */
 export async function acknowledgeAll(
-  dependencies: ShareDependencies,
+  services: ShareServices,
   call: ShareRequest<ShareAcknowledgeRequest>
-): Promise<Acknowledged[]> {
+): Promise<PartitionAckResult[]> {
   const { request, session } = call
   const results = request.topics.flatMap(({ topicId, partitions }) =>
     partitions
       .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
       .map(async ({ partitionIndex: partition, acknowledgementBatches }) => {
         const id = { groupId: session.groupId, topicId, partition }
-        return { id, error: await acknowledgePartition(dependencies, call, id, acknowledgementBatches) }
+        return { id, error: await acknowledgePartition(services, call, id, acknowledgementBatches) }
       })
   )
   if (request.shareSessionEpoch === CLOSE_EPOCH) session.releaseLocks(false)
@@ -67,29 +62,29 @@ export async function acknowledgeAll(
 }
 
 async function acknowledgePartition(
-  dependencies: ShareDependencies,
+  services: ShareServices,
   { request, context, session }: ShareRequest<ShareAcknowledgeRequest>,
   id: SharePartitionId,
   batches: readonly AcknowledgementBatch[]
 ): Promise<ShareError | null> {
-  const error = topicError(dependencies, id.topicId, context) ?? malformed(batches, request.isRenewAck)
+  const error = topicError(services, id.topicId, context) ?? validateAcknowledgements(batches, request.isRenewAck)
   if (error !== null) return error
-  const queue = dependencies.shares.open(id)
+  const queue = services.shares.open(id)
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
   const rejection = queue.acknowledge(session.holder, batches)
-  // A rejection also waits for the commit, because a replaced leader knows nothing of its successor's locks.
+  // A rejection also waits for the commit, because a stale leader does not know the new leader's locks.
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 
-export function codeOf(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
+export function shareErrorFields(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
   return { errorCode: Errors[error?.errorName ?? 'NONE'].code, errorMessage: error?.message ?? null }
 }
 
 interface PartitionResponse {
   readonly partitionIndex: number
   readonly errorCode: number
-  currentLeader: LeaderName
+  currentLeader: LeaderIdAndEpoch
 }
 
 interface ShareResponse<Partition> {
@@ -101,12 +96,12 @@ interface ShareResponse<Partition> {
 }
 
 export function errorResponse(error: ShareError): ShareResponse<never> {
-  return { ...codeOf(error), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+  return { ...shareErrorFields(error), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
 }
 
 /** Groups the partitions' responses by topic, and names the new leaders of those that have moved. */
 export function shareResponse<Partition extends PartitionResponse>(
-  { tellLeaders, shares, clock }: ShareDependencies,
+  { addCurrentLeaders, shares, clock }: ShareServices,
   { context, session }: ShareRequest<unknown>,
   partitions: Iterable<readonly [topicId: string, Partition]>
 ): ShareResponse<Partition> | Promise<ShareResponse<Partition>> {
@@ -114,18 +109,7 @@ export function shareResponse<Partition extends PartitionResponse>(
     Map.groupBy(partitions, ([topicId]) => topicId),
     ([topicId, entries]) => ({ topicId, partitions: entries.map(([, response]) => response) })
   )
-  const moved = responses.map(({ topicId, partitions: all }) => ({
-    name: '',
-    topicId,
-    answers: all.filter(isMoved).map(response => ({
-      index: response.partitionIndex,
-      errorCode: response.errorCode,
-      tell: (leader: LeaderName) => {
-        response.currentLeader = leader
-      }
-    }))
-  }))
-  const nodeEndpoints = tellLeaders?.(moved, context.session) ?? []
+  const nodeEndpoints = addCurrentLeaders?.(responses, context.session) ?? []
   const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
-  return whenHeard({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
+  return delayLeaderHint({ ...shareErrorFields(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

@@ -1,23 +1,23 @@
 // The partitions that one member of a share group fetches from this broker (KIP-932).
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { NotLed } from '../../partition/commit-queue.ts'
+import type { NotLeaderError } from '../../replica/commit-queue.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { Session } from '../../security/session.ts'
-import { fingerprint } from '../../share/job.ts'
+import { fingerprint } from '../../share/in-flight-record.ts'
 import type { SharePartition } from '../../share/share-partition.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 
 export interface SessionPartition {
   readonly id: SharePartitionId
-  /** Null until it is opened. */
+  /** The share partition, or null until it is opened. */
   queue: SharePartition | null
 }
 
 export class ShareSession {
   readonly groupId: string
-  /** Identifies the member's locks, also in its later sessions. */
+  /** A hash of the member id. It identifies the member's acquisition locks across sessions. */
   readonly holder: number
-  /** The session ends with the connection of its latest request. */
+  /** The connection of the latest request. The session closes with this connection. */
   connection: Session
   /** The epoch that the next request must have. */
   epoch = 1
@@ -54,17 +54,17 @@ export class ShareSession {
     for (const { topicId, partitions } of forgottenTopicsData) {
       for (const partition of partitions) {
         const key = partitionKey({ topicId, partition })
-        this.#partitions.get(key)?.queue?.workers.delete(this)
+        this.#partitions.get(key)?.queue?.sessions.delete(this)
         this.#partitions.delete(key)
       }
     }
   }
 
-  open(partition: SessionPartition): SharePartition | NotLed {
+  open(partition: SessionPartition): SharePartition | NotLeaderError {
     if (partition.queue?.closedBy === null) return partition.queue
     const queue = this.#shares.open(partition.id)
     partition.queue = typeof queue === 'string' ? null : queue
-    partition.queue?.addWorker(this)
+    partition.queue?.addSession(this)
     return queue
   }
 
@@ -73,11 +73,11 @@ export class ShareSession {
     if (this.#partitions.delete(key)) this.#partitions.set(key, partition)
   }
 
-  /** Nothing is acquired in this session any more. */
+  /** Stops the session from acquiring records. */
   close(): void {
     this.isClosed = true
     this.interrupt?.()
-    for (const { queue } of this.#partitions.values()) queue?.workers.delete(this)
+    for (const { queue } of this.#partitions.values()) queue?.sessions.delete(this)
   }
 
   releaseLocks(isDisconnect: boolean): void {

@@ -1,14 +1,13 @@
 // Caches the authorization decisions of one connection until an ACL changes.
+import type { Authorizer, Decision, Operation, ResourceType } from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
-import type { Authorizer, Decision } from './authorizer.ts'
-import type { Operation, ResourceType } from './terms.ts'
 
-/** What is remembered of a connection. Its client chooses the names, so there has to be an end. */
+/** Bounds the cached decisions per connection, because the client chooses the resource names. */
 const DECISIONS_MAX = 10_000
 
-/** One question of a request about what it wants to do, and its answer. */
-export interface Judgement {
+/** One authorization check and its decision. */
+export interface AuthorizationResult {
   readonly session: Session
   readonly operation: Operation
   readonly type: ResourceType
@@ -17,16 +16,16 @@ export interface Judgement {
 }
 
 export interface AccessProbe {
-  decided(judgement: Judgement): void
+  decided(result: AuthorizationResult): void
 }
 
-/** Asks the authorizer, and the authorizer only once. */
+/** Calls the authorizer once per operation and resource, and caches the decision. */
 export class SessionAccess implements Access {
   readonly #authorizer: Authorizer
   readonly #session: Session
   readonly #probe: AccessProbe
-  readonly #known = new Map<ResourceType, Map<Operation, Map<string, Judgement>>>()
-  #count = 0
+  readonly #decisionCache = new Map<ResourceType, Map<Operation, Map<string, AuthorizationResult>>>()
+  #decisionCount = 0
   #version: number
   #principal: string
 
@@ -43,53 +42,53 @@ export class SessionAccess implements Access {
   }
 
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
-    const judgement = this.#judge(operation, type, name)
-    this.#probe.decided(judgement)
-    return judgement.decision.isAllowed
+    const result = this.#authorize(operation, type, name)
+    this.#probe.decided(result)
+    return result.decision.isAllowed
   }
 
   wouldAllow(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#judge(operation, type, name).decision.isAllowed
+    return this.#authorize(operation, type, name).decision.isAllowed
   }
 
   allowsSomewhere(operation: Operation, type: ResourceType): boolean {
     return this.#authorizer.allowsSomewhere(this.#session, operation, type)
   }
 
-  #judge(operation: Operation, type: ResourceType, name: string): Judgement {
-    if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#forget()
-    const names = this.#namesOf(operation, type)
-    const known = names.get(name)
-    if (known !== undefined) return known
-    if (this.#count >= DECISIONS_MAX) {
-      this.#forget()
-      return this.#judge(operation, type, name)
+  #authorize(operation: Operation, type: ResourceType, name: string): AuthorizationResult {
+    if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#clearCache()
+    const resultsByName = this.#resultsFor(operation, type)
+    const cachedResult = resultsByName.get(name)
+    if (cachedResult !== undefined) return cachedResult
+    if (this.#decisionCount >= DECISIONS_MAX) {
+      this.#clearCache()
+      return this.#authorize(operation, type, name)
     }
     const decision = this.#authorizer.decide(this.#session, operation, { type, name })
-    const judgement = { session: this.#session, operation, type, name, decision }
-    names.set(name, judgement)
-    this.#count++
-    return judgement
+    const result = { session: this.#session, operation, type, name, decision }
+    resultsByName.set(name, result)
+    this.#decisionCount++
+    return result
   }
 
-  #namesOf(operation: Operation, type: ResourceType): Map<string, Judgement> {
-    let operations = this.#known.get(type)
-    if (operations === undefined) this.#known.set(type, (operations = new Map()))
-    let names = operations.get(operation)
-    if (names === undefined) operations.set(operation, (names = new Map()))
-    return names
+  #resultsFor(operation: Operation, type: ResourceType): Map<string, AuthorizationResult> {
+    let operations = this.#decisionCache.get(type)
+    if (operations === undefined) this.#decisionCache.set(type, (operations = new Map()))
+    let resultsByName = operations.get(operation)
+    if (resultsByName === undefined) operations.set(operation, (resultsByName = new Map()))
+    return resultsByName
   }
 
-  #forget(): void {
-    this.#known.clear()
-    this.#count = 0
+  #clearCache(): void {
+    this.#decisionCache.clear()
+    this.#decisionCount = 0
     this.#version = this.#authorizer.version
     this.#principal = this.#session.principal
   }
 }
 
-/** The rights of each connection, made at its first request. */
-export function accessBy(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
+/** Returns a function that creates each session's decision cache at its first request. */
+export function sessionAccessFactory(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
   const sessions = new WeakMap<Session, SessionAccess>()
   return session => {
     let access = sessions.get(session)

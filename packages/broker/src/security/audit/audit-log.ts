@@ -2,8 +2,8 @@
 import { type Clock, type Disk, DiskError, type DiskFile, parentOf, type Timer } from '@streambus/base'
 import { type AuditFields, claimedHash, NO_HASH, seal } from './chain.ts'
 
-/** What was written is on disk after so long: each event by itself would make a refused client expensive. */
-const SYNC_MS = 1_000
+/** The delay before an fsync. One fsync per event would make denied requests expensive for the broker. */
+const FSYNC_DELAY_MS = 1_000
 /** After a failure the file is tried again at most this often. */
 const RETRY_MS = 1_000
 /** Bytes read from the end of a file to find its last line; more are read if they contain none. */
@@ -17,14 +17,14 @@ export interface AuditLogOptions {
   readonly clock: Clock
   /** Maximum size of one file. */
   readonly bytesMax: number
-  /** Beside the current one; the oldest goes first. */
+  /** The number of rotated files to keep. The oldest is deleted first. */
   readonly filesMax: number
   readonly probe: AuditProbe
 }
 
 export interface AuditProbe {
   logged(): void
-  /** All that was logged is on disk. */
+  /** All logged events have been fsynced. */
   synced(): void
   /** An event was lost. */
   dropped(): void
@@ -35,28 +35,28 @@ export class AuditLog {
   readonly #options: AuditLogOptions
   #file: DiskFile | null = null
   #sizeBytes = 0
-  #hash = NO_HASH
+  #lastHash = NO_HASH
   #sequence = 0
   #lostCount = 0
-  #retryMs = Number.NEGATIVE_INFINITY
-  #sync: Timer | null = null
+  #retryAtMs = Number.NEGATIVE_INFINITY
+  #fsyncTimer: Timer | null = null
 
   /** Throws DiskError when the file cannot be written: a broker that should keep an audit log must not start then. */
   constructor(options: AuditLogOptions) {
     this.#options = options
-    this.#begin()
+    this.#open()
   }
 
   /**
-   * What cannot be written is lost, counted, and said in the next line that can: the broker goes on serving, because a
-   * full disk must not stop it.
+   * Drops an event that cannot be written, because a full disk must not stop the broker. The next successful write
+   * records how many were dropped.
    */
   write(event: string, fields: AuditFields): void {
     const { clock, probe } = this.#options
     try {
       if (this.#file === null) {
-        if (clock.monotonicMs() < this.#retryMs) return this.#lose()
-        this.#begin()
+        if (clock.monotonicMs() < this.#retryAtMs) return this.#dropEvent()
+        this.#open()
       }
       if (this.#lostCount > 0) this.#append('events_lost', { count: this.#lostCount })
       this.#lostCount = 0
@@ -66,8 +66,8 @@ export class AuditLog {
       if (!(error instanceof DiskError)) throw error
       probe.failed(error)
       this.#close()
-      this.#retryMs = clock.monotonicMs() + RETRY_MS
-      this.#lose()
+      this.#retryAtMs = clock.monotonicMs() + RETRY_MS
+      this.#dropEvent()
     }
   }
 
@@ -81,98 +81,98 @@ export class AuditLog {
     this.#close()
   }
 
-  #lose(): void {
+  #dropEvent(): void {
     this.#lostCount++
     this.#options.probe.dropped()
   }
 
   #close(): void {
-    this.#sync?.cancel()
-    this.#sync = null
+    this.#fsyncTimer?.cancel()
+    this.#fsyncTimer = null
     this.#file?.close()
     this.#file = null
   }
 
-  /** Goes on behind what is there. A line that a crash has cut short was no event yet. */
-  #begin(): void {
+  /** Opens the file and continues its hash chain. Truncates a last line that a crash left incomplete. */
+  #open(): void {
     const { disk, path } = this.#options
-    const next = `${path}${NEXT_SUFFIX}`
-    const isThere = disk.exists(path)
-    // A crash has come between the two names of a rotation.
-    if (!isThere && disk.exists(next)) disk.rename(next, path)
+    const nextPath = `${path}${NEXT_SUFFIX}`
+    const fileExists = disk.exists(path)
+    // The broker crashed between the two renames of a rotation.
+    if (!fileExists && disk.exists(nextPath)) disk.rename(nextPath, path)
     const file = disk.open(path, { create: true })
     this.#file = file
-    if (!isThere) disk.syncDirectory(parentOf(path))
-    const { wholeBytes, lastLine } = endOf(file)
-    const tornBytes = file.sizeBytes() - wholeBytes
-    if (tornBytes > 0) file.truncate(wholeBytes)
-    this.#sizeBytes = wholeBytes
+    if (!fileExists) disk.syncDirectory(parentOf(path))
+    const { validBytes, lastLine } = readTail(file)
+    const tornBytes = file.sizeBytes() - validBytes
+    if (tornBytes > 0) file.truncate(validBytes)
+    this.#sizeBytes = validBytes
     if (lastLine !== null) {
-      this.#hash = claimedHash(lastLine) ?? NO_HASH
+      this.#lastHash = claimedHash(lastLine) ?? NO_HASH
       this.#sequence = sequenceOf(lastLine)
     }
-    this.#append('log_opened', { previous_hash: this.#hash, torn_bytes: tornBytes })
+    this.#append('log_opened', { previous_hash: this.#lastHash, torn_bytes: tornBytes })
   }
 
   #append(event: string, fields: AuditFields): void {
     const { clock, bytesMax } = this.#options
     if (this.#sizeBytes >= bytesMax) this.#rotate()
     const time = new Date(clock.wallMs()).toISOString()
-    const { line, hash } = seal({ seq: this.#sequence + 1, time, event, ...fields }, this.#hash)
+    const { line, hash } = seal({ seq: this.#sequence + 1, time, event, ...fields }, this.#lastHash)
     const bytes = Buffer.from(`${line}\n`)
     this.#file?.write([bytes], this.#sizeBytes)
     this.#sizeBytes += bytes.length
     this.#sequence++
-    this.#hash = hash
-    this.#sync ??= clock.after(SYNC_MS, () => {
-      this.#sync = null
+    this.#lastHash = hash
+    this.#fsyncTimer ??= clock.after(FSYNC_DELAY_MS, () => {
+      this.#fsyncTimer = null
       const { probe } = this.#options
       this.#file?.sync(error => (error === null ? probe.synced() : probe.failed(error)))
     })
   }
 
   /**
-   * `audit.log` becomes `audit.log.1`, that `audit.log.2`, and so on. The next file has its first line before that, or
-   * a crash in between would leave a chain that seems to have been cut.
+   * Renames `audit.log` to `audit.log.1`, that to `audit.log.2`, and so on. The new file gets its first line before the
+   * renames, or a crash could leave a chain that looks truncated.
    */
   #rotate(): void {
     const { disk, path, filesMax } = this.#options
-    const next = `${path}${NEXT_SUFFIX}`
+    const nextPath = `${path}${NEXT_SUFFIX}`
     this.#file?.syncNow()
     this.#close()
-    const file = disk.open(next, { create: true })
+    const file = disk.open(nextPath, { create: true })
     this.#file = file
     file.truncate(0)
     this.#sizeBytes = 0
-    this.#append('log_continued', { previous_hash: this.#hash })
+    this.#append('log_continued', { previous_hash: this.#lastHash })
     file.syncNow()
     disk.syncDirectory(parentOf(path))
-    const names = Array.from({ length: filesMax }, (_, i) => `${path}.${i + 1}`)
-    const oldest = names.at(-1)
-    if (oldest !== undefined && disk.exists(oldest)) disk.unlink(oldest)
-    for (let i = names.length - 1; i > 0; i--) {
-      const [from = '', to = ''] = [names[i - 1], names[i]]
+    const rotatedPaths = Array.from({ length: filesMax }, (_, i) => `${path}.${i + 1}`)
+    const oldestPath = rotatedPaths.at(-1)
+    if (oldestPath !== undefined && disk.exists(oldestPath)) disk.unlink(oldestPath)
+    for (let i = rotatedPaths.length - 1; i > 0; i--) {
+      const [from = '', to = ''] = [rotatedPaths[i - 1], rotatedPaths[i]]
       if (disk.exists(from)) disk.rename(from, to)
     }
-    if (names[0] !== undefined) disk.rename(path, names[0])
-    disk.rename(next, path)
+    if (rotatedPaths[0] !== undefined) disk.rename(path, rotatedPaths[0])
+    disk.rename(nextPath, path)
     disk.syncDirectory(parentOf(path))
   }
 }
 
-function endOf(
+function readTail(
   file: DiskFile,
   tailBytes = TAIL_BYTES
-): { readonly wholeBytes: number; readonly lastLine: string | null } {
+): { readonly validBytes: number; readonly lastLine: string | null } {
   const sizeBytes = file.sizeBytes()
-  const from = Math.max(0, sizeBytes - tailBytes)
-  const tail = Buffer.alloc(sizeBytes - from)
-  const text = tail.subarray(0, file.read(tail, from))
-  const end = text.lastIndexOf(0x0a)
-  const begin = text.subarray(0, Math.max(0, end)).lastIndexOf(0x0a) + 1
-  if (begin === 0 && from > 0) return endOf(file, 2 * tailBytes)
-  if (end < 0) return { wholeBytes: 0, lastLine: null }
-  return { wholeBytes: from + end + 1, lastLine: text.toString('utf8', begin, end) }
+  const tailStart = Math.max(0, sizeBytes - tailBytes)
+  const tail = Buffer.alloc(sizeBytes - tailStart)
+  const text = tail.subarray(0, file.read(tail, tailStart))
+  const lineEnd = text.lastIndexOf(0x0a)
+  const lineStart = text.subarray(0, Math.max(0, lineEnd)).lastIndexOf(0x0a) + 1
+  if (lineStart === 0 && tailStart > 0) return readTail(file, 2 * tailBytes)
+  if (lineEnd < 0) return { validBytes: 0, lastLine: null }
+  return { validBytes: tailStart + lineEnd + 1, lastLine: text.toString('utf8', lineStart, lineEnd) }
 }
 
 function sequenceOf(line: string): number {

@@ -1,40 +1,38 @@
 // Records each client's usage, and computes its throttle time when it exceeds its quota.
 import type { Session } from '../session.ts'
 import type { QuotaKey, QuotaLimit, QuotaTable } from './quota-table.ts'
-import { TokenBucket } from './token-bucket.ts'
 
-/** What a quota allows in so many seconds may be used at once: Kafka's numbers. */
+/** A client may use this many seconds of its quota in one burst. The values are Kafka's. */
 const BURST_SECONDS = 10
-const CHANGES_BURST_SECONDS = 11
+const MUTATION_BURST_SECONDS = 11
 /** Maximum number of quota buckets. Clients choose their ids freely, so the number must be bounded. */
 const BUCKETS_MAX = 10_000
-/** A quota that was set too low by mistake must not stop a client until it is restarted. */
+/** Caps the throttle time, so that a quota set too low by mistake does not block a client until it restarts. */
 const THROTTLE_MS_MAX = 300_000
 const REQUEST_THROTTLE_MS_MAX = 1_000
 
-/** Who uses something. */
-export interface Consumer {
+/** The client that a quota is charged to. */
+export interface QuotaClient {
   readonly session: Pick<Session, 'principal'>
   readonly clientId: string
 }
 
-export type Meter = 'produce' | 'fetch' | 'request'
+export type QuotaType = 'produce' | 'fetch' | 'request'
 
-const KEYS: Readonly<Record<Meter, QuotaKey>> = {
+const QUOTA_KEY_BY_TYPE: Readonly<Record<QuotaType, QuotaKey>> = {
   produce: 'producer_byte_rate',
   fetch: 'consumer_byte_rate',
   request: 'request_percentage'
 }
 
 export interface QuotaProbe {
-  /** A client has to wait. */
-  throttled(quota: Meter | 'controller', durationMs: number): void
+  throttled(quota: QuotaType | 'controller', durationMs: number): void
 }
 
 export class Quotas {
   readonly #table: QuotaTable
   readonly #probe: QuotaProbe
-  /** In order of use. */
+  /** The token buckets, least recently used first. */
   readonly #buckets = new Map<string, TokenBucket>()
 
   constructor(table: QuotaTable, probe: QuotaProbe) {
@@ -42,64 +40,95 @@ export class Quotas {
     this.#probe = probe
   }
 
-  /** Without quotas nothing is measured. */
+  /** Whether any quota is configured. If not, usage is not measured. */
   get isActive(): boolean {
     return this.#table.size > 0
   }
 
-  /** Bytes for 'produce' and 'fetch', percent of a second for 'request'. Returns how long the client has to wait. */
-  charge(meter: Meter, consumer: Consumer, amount: number, nowMs: number): number {
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, KEYS[meter])
+  /** Returns the throttle time. `amount` is bytes for 'produce' and 'fetch', and percent of a second for 'request'. */
+  charge(quotaType: QuotaType, client: QuotaClient, amount: number, nowMs: number): number {
+    const quota = this.#table.limitOf(userOf(client), client.clientId, QUOTA_KEY_BY_TYPE[quotaType])
     if (quota === null) return 0
-    const bucket = this.#bucketOf(meter, quota, nowMs)
+    const bucket = this.#bucketOf(quotaType, quota, nowMs)
     bucket.take(amount, quota.limit, nowMs)
-    const longestMs = meter === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
-    const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), longestMs)
-    if (durationMs > 0) this.#probe.throttled(meter, durationMs)
+    const throttleMsMax = quotaType === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
+    const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), throttleMsMax)
+    if (durationMs > 0) this.#probe.throttled(quotaType, durationMs)
     return durationMs
   }
 
-  /** The most that one answer may bring. */
-  fetchBytesMax(consumer: Consumer): number {
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, KEYS.fetch)
+  /** The maximum bytes of records in one fetch response. */
+  fetchBytesMax(client: QuotaClient): number {
+    const quota = this.#table.limitOf(userOf(client), client.clientId, QUOTA_KEY_BY_TYPE.fetch)
     return quota === null ? Number.POSITIVE_INFINITY : quota.limit * BURST_SECONDS
   }
 
   /**
-   * Asked before partitions are created or deleted. 0: go on, `count` of them are paid for. Else how long the client
-   * has to wait; nothing is paid for then, unless the change is carried out all the same.
+   * Charges `count` created or deleted partitions to the controller mutation quota, and returns the throttle time. With
+   * `isStrict`, a throttled change is rejected, and so is not charged.
    */
-  chargeChange(
-    consumer: Consumer,
+  chargeMutation(
+    client: QuotaClient,
     count: number,
-    options: { readonly isRefusable: boolean; readonly nowMs: number }
+    options: { readonly isStrict: boolean; readonly nowMs: number }
   ): number {
-    const { isRefusable, nowMs } = options
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, 'controller_mutation_rate')
+    const { isStrict, nowMs } = options
+    const quota = this.#table.limitOf(userOf(client), client.clientId, 'controller_mutation_rate')
     if (quota === null) return 0
     const bucket = this.#bucketOf('controller', quota, nowMs)
     const debtMs = bucket.debtMs(quota.limit, nowMs)
     if (debtMs > 0) this.#probe.throttled('controller', debtMs)
-    if (debtMs === 0 || !isRefusable) bucket.take(count, quota.limit, nowMs)
+    if (debtMs === 0 || !isStrict) bucket.take(count, quota.limit, nowMs)
     return Math.min(debtMs, THROTTLE_MS_MAX)
   }
 
-  #bucketOf(meter: Meter | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
-    const key = `${meter} ${sharedBy}`
-    const known = this.#buckets.get(key)
-    const burstSeconds = meter === 'controller' ? CHANGES_BURST_SECONDS : BURST_SECONDS
-    const bucket = known ?? new TokenBucket(limit, burstSeconds, nowMs)
-    if (known !== undefined) this.#buckets.delete(key)
+  #bucketOf(quotaType: QuotaType | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
+    const key = `${quotaType} ${sharedBy}`
+    const existingBucket = this.#buckets.get(key)
+    const burstSeconds = quotaType === 'controller' ? MUTATION_BURST_SECONDS : BURST_SECONDS
+    const bucket = existingBucket ?? new TokenBucket(limit, burstSeconds, nowMs)
+    if (existingBucket !== undefined) this.#buckets.delete(key)
     else if (this.#buckets.size >= BUCKETS_MAX) {
-      const [oldest] = this.#buckets.keys()
-      this.#buckets.delete(oldest as string)
+      const [oldestKey] = this.#buckets.keys()
+      this.#buckets.delete(oldestKey as string)
     }
     this.#buckets.set(key, bucket)
     return bucket
   }
 }
 
-/** Quotas are for names, whatever type of principal has them. */
-function nameOf({ session: { principal } }: Consumer): string {
+/** Quotas apply to a principal's name, without its type. */
+function userOf({ session: { principal } }: QuotaClient): string {
   return principal.slice(principal.indexOf(':') + 1)
+}
+
+/** A token bucket whose balance may go negative: the request succeeds, and the client then waits for the refill. */
+export class TokenBucket {
+  readonly #burstSeconds: number
+  #tokens: number
+  #lastRefillMs: number
+
+  /** The bucket starts full, and holds the tokens of `burstSeconds`. */
+  constructor(perSecond: number, burstSeconds: number, nowMs: number) {
+    this.#burstSeconds = burstSeconds
+    this.#tokens = perSecond * burstSeconds
+    this.#lastRefillMs = nowMs
+  }
+
+  take(count: number, perSecond: number, nowMs: number): void {
+    this.#refill(perSecond, nowMs)
+    this.#tokens -= count
+  }
+
+  /** The time until the balance is no longer negative. */
+  debtMs(perSecond: number, nowMs: number): number {
+    this.#refill(perSecond, nowMs)
+    return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens / perSecond) * 1_000)
+  }
+
+  #refill(perSecond: number, nowMs: number): void {
+    const newTokens = ((nowMs - this.#lastRefillMs) / 1_000) * perSecond
+    this.#tokens = Math.min(this.#tokens + newTokens, perSecond * this.#burstSeconds)
+    this.#lastRefillMs = nowMs
+  }
 }

@@ -1,8 +1,12 @@
 // The SCRAM credentials of all users.
-import type { ScramUsers } from './credentials.ts'
 import type { ScramCredential, ScramMechanism } from './scram-credential.ts'
 
-/** Names come from clients. */
+/** The SCRAM credentials of all users, as the metadata has them now. */
+export interface ScramUsers {
+  find(user: string, mechanism: ScramMechanism): ScramCredential | undefined
+}
+
+/** Stores credentials in Maps rather than plain objects, because clients choose the usernames. */
 export class ScramTable implements ScramUsers {
   readonly #users = new Map<string, Map<ScramMechanism, ScramCredential>>()
 
@@ -32,7 +36,7 @@ export class ScramTable implements ScramUsers {
     return this.#users.get(user)?.get(mechanism)
   }
 
-  /** Null: none any more. */
+  /** Stores the user's credential for a mechanism, or deletes it if `credential` is null. */
   set(user: string, mechanism: ScramMechanism, credential: ScramCredential | null): void {
     const credentials = this.#users.get(user) ?? new Map<ScramMechanism, ScramCredential>()
     if (credential === null) credentials.delete(mechanism)

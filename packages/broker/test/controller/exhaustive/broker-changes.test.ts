@@ -1,8 +1,12 @@
 import { describe } from 'vitest'
-import { changeBroker, type ElectionRules, registerBroker } from '../../../src/controller/broker-changes.ts'
-import { LOG_COMPARISON_VERSION } from '../../../src/inter-broker/table.ts'
+import {
+  applyBrokerRegistrationChange,
+  type ElectionRules,
+  registerBroker
+} from '../../../src/controller/broker-changes.ts'
 import { MetadataState, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { LOG_COMPARISON_VERSION } from '../../../src/rpc/table.ts'
 import {
   type Cluster,
   complete,
@@ -37,7 +41,7 @@ type Event = keyof typeof STATES | keyof typeof REGISTRATIONS
 
 interface Setup extends Cluster {
   readonly event: Event
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
 }
 
 interface Case extends Transition, Setup {
@@ -77,16 +81,16 @@ function* cases(): Generator<Case> {
     available: subsets(REPLICAS),
     minInSync: MIN_ISRS,
     comparesLogs: BOOLEANS,
-    mayForget: BOOLEANS
+    mayLoseUnflushed: BOOLEANS
   })) {
     const image = imageOf(setup)
     const partitions = (): readonly PartitionImage[] => image.topicById('t')?.partitions ?? []
-    const rules: ElectionRules = () => ({ minInSync: setup.minInSync, mayForget: setup.mayForget })
+    const rules: ElectionRules = () => ({ minInSync: setup.minInSync, mayLoseUnflushed: setup.mayLoseUnflushed })
     const earlier = partitions()
     image.applyAll(
       isRegistration(setup.event)
         ? registerBroker(image, { nodeId: NODE, ...ADDRESS, ...REGISTRATIONS[setup.event] }, rules)
-        : changeBroker(image, { nodeId: NODE, ...STATES[setup.event] }, rules)
+        : applyBrokerRegistrationChange(image, { nodeId: NODE, ...STATES[setup.event] }, rules)
     )
     const live = [...image.brokers.values()].filter(each => !each.isFenced && !each.isStopping).map(each => each.nodeId)
     for (const before of earlier) yield { ...setup, live, before, after: partitions()[before.index] as PartitionImage }
@@ -96,7 +100,7 @@ function* cases(): Generator<Case> {
 const hasCrashed = ({ event }: Case): boolean => event === 'crashed' || event === 'disk replaced'
 const othersComplete = ({ before }: Case): readonly number[] => except(complete(before), [NODE])
 
-describe('changeBroker and registerBroker', () => {
+describe('applyBrokerRegistrationChange and registerBroker', () => {
   testAll<Case>(cases, {
     ...EVERY_TRANSITION,
     ...NO_NEW_COMPLETE_REPLICA,
@@ -143,7 +147,7 @@ describe('changeBroker and registerBroker', () => {
       }
     },
     'without log comparison, a replica that crashed with flush.policy=os stays complete only as the last one': {
-      when: each => hasCrashed(each) && each.mayForget && !each.comparesLogs,
+      when: each => hasCrashed(each) && each.mayLoseUnflushed && !each.comparesLogs,
       holds: each => complete(each.after).includes(NODE) === (othersComplete(each).length === 0)
     },
     'a replica whose disk was replaced stays complete only as the last one, and then keeps its directory id': {

@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { type CoordinatorShard, nothing } from '../../../src/coordinator/runtime/shard.ts'
 import { ShardHost } from '../../../src/coordinator/runtime/shard-host.ts'
-import { CoordinatorError } from '../../../src/inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 import { openDataPlane } from '../../data-plane.ts'
 
 class Shard implements CoordinatorShard<string> {
@@ -20,13 +20,13 @@ class Shard implements CoordinatorShard<string> {
     this.said.push('unloaded')
   }
 
-  tell(what: string) {
+  schedule(what: string) {
     this.said.push(what)
     return nothing()
   }
 }
 
-/** Over a partition that is empty. */
+/** Opens a host on an empty partition. */
 async function openHost() {
   const plane = await openDataPlane()
   await plane.createTopic('internal')
@@ -48,33 +48,33 @@ async function openHost() {
   return { shard, host, bugs, load }
 }
 
-test('what a shard is told while its log is read it hears once it has all of it, in order', async () => {
+test('operations scheduled during loading run in order after it', async () => {
   const { shard, host, load } = await openHost()
-  host.tell(each => each.tell('first'))
-  host.tell(each => each.tell('second'))
+  host.schedule(each => each.schedule('first'))
+  host.schedule(each => each.schedule('second'))
   expect(shard.said).toEqual([])
   load()
-  host.tell(each => each.tell('third'))
+  host.schedule(each => each.schedule('third'))
   expect(shard.said).toEqual(['loaded', 'first', 'second', 'third'])
 })
 
-test('what a shard is told that goes away is never heard', async () => {
+test('scheduled operations are dropped when the shard is unloaded', async () => {
   const { shard, host, load } = await openHost()
-  host.tell(each => each.tell('first'))
+  host.schedule(each => each.schedule('first'))
   host.close('NOT_COORDINATOR')
   load()
-  host.tell(each => each.tell('second'))
+  host.schedule(each => each.schedule('second'))
   expect(shard.said).toEqual(['unloaded'])
 })
 
-test('a telling that is refused is no bug, any other error is', async () => {
+test('a scheduled operation reports any error but CoordinatorError as a bug', async () => {
   const { host, bugs, load } = await openHost()
   load()
-  host.tell(() => {
+  host.schedule(() => {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'full')
   })
   const error = new Error('a mistake')
-  host.tell(() => {
+  host.schedule(() => {
     throw error
   })
   await new Promise(setImmediate)

@@ -1,8 +1,6 @@
+import { type AclRule, Authorizer, RuleSet } from '@streambus/admin/acl'
 import { expect, test } from 'vitest'
-import { Authorizer } from '../../../src/security/acl/authorizer.ts'
-import type { AclRule } from '../../../src/security/acl/rule.ts'
-import { RuleSet } from '../../../src/security/acl/rule-set.ts'
-import { accessBy } from '../../../src/security/acl/session-access.ts'
+import { sessionAccessFactory } from '../../../src/security/acl/session-access.ts'
 import type { Session } from '../../../src/security/session.ts'
 
 const READ_T: AclRule = {
@@ -18,7 +16,7 @@ const READ_T: AclRule = {
 function open() {
   const rules = new RuleSet()
   const asked: string[] = []
-  const accessOf = accessBy(new Authorizer({ rules, superUsers: new Set(), allowsUnruled: false }), {
+  const accessOf = sessionAccessFactory(new Authorizer({ rules, superUsers: new Set(), allowsUnruled: false }), {
     decided: ({ session, operation, name, decision }) =>
       void asked.push(`${session.principal} ${operation} ${name} ${decision.isAllowed}`)
   })
@@ -34,7 +32,7 @@ function open() {
   return { rules, asked, accessOf, session }
 }
 
-test('what was decided holds until a rule changes, or the client is somebody else', () => {
+test('a decision is cached until an ACL or the principal changes', () => {
   const { rules, accessOf, session } = open()
   const mayRead = (): boolean => accessOf(session).isAllowed('READ', 'TOPIC', 't')
   expect(mayRead()).toBe(false)
@@ -48,7 +46,7 @@ test('what was decided holds until a rule changes, or the client is somebody els
   expect(mayRead()).toBe(false)
 })
 
-test('reports what a client wants to do, each time, and not what it is shown', () => {
+test('reports every isAllowed check, and no wouldAllow check', () => {
   const { asked, accessOf, session } = open()
   const access = accessOf(session)
   access.wouldAllow('DESCRIBE', 'TOPIC', 'x')
@@ -57,7 +55,7 @@ test('reports what a client wants to do, each time, and not what it is shown', (
   expect(asked).toEqual(['User:ann READ t false', 'User:ann READ t false'])
 })
 
-test('forgets decisions before a client can fill the memory with names', () => {
+test('bounds the cache when a client sends many resource names', () => {
   const { rules, accessOf, session } = open()
   rules.add(READ_T)
   const access = accessOf(session)

@@ -1,5 +1,6 @@
 // An Avro schema as a graph: names are resolved, so that a recursive record contains itself.
-import type { Json } from '../json-text.ts'
+import { type Json, numberOf } from '../json-text.ts'
+import type { TimeKind, TimeUnit } from '../time-text.ts'
 
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 export type PrimitiveName = (typeof PRIMITIVES)[number]
@@ -29,12 +30,12 @@ export interface AvroUnion {
   readonly branches: readonly AvroType[]
 }
 
-interface Named {
+interface NamedTypeFields {
   readonly name: string
-  /** Empty when there is none. */
+  /** Empty if the type has no namespace. */
   readonly namespace: string
   readonly doc: string | null
-  /** Full names. */
+  /** Each alias is a full name, with its namespace. */
   readonly aliases: readonly string[]
   readonly properties: Properties
 }
@@ -43,26 +44,26 @@ export interface AvroField {
   readonly name: string
   readonly type: AvroType
   readonly doc: string | null
-  /** Undefined when there is none; null is a default, too. */
-  readonly fallback: Json | undefined
+  /** Undefined if the field has no default; null is a valid default. */
+  readonly defaultValue: Json | undefined
   readonly order: string
   readonly aliases: readonly string[]
   readonly properties: Properties
 }
 
-export interface AvroRecord extends Named {
+export interface AvroRecord extends NamedTypeFields {
   readonly kind: 'record'
   readonly isError: boolean
   readonly fields: readonly AvroField[]
 }
 
-export interface AvroEnum extends Named {
+export interface AvroEnum extends NamedTypeFields {
   readonly kind: 'enum'
   readonly symbols: readonly string[]
-  readonly fallback: string | null
+  readonly defaultValue: string | null
 }
 
-export interface AvroFixed extends Named {
+export interface AvroFixed extends NamedTypeFields {
   readonly kind: 'fixed'
   readonly size: number
 }
@@ -81,4 +82,42 @@ export function isNamed(type: AvroType): type is AvroNamed {
 /** The name that is unique among the branches of a union. */
 export function branchName(type: AvroType): string {
   return isNamed(type) ? fullName(type) : type.kind
+}
+
+export interface DecimalType {
+  readonly kind: 'decimal'
+  readonly precision: number
+  readonly scale: number
+}
+
+export type LogicalType = TimeUnit | DecimalType | { readonly kind: 'uuid' | 'other' }
+
+const FRACTION_DIGITS: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 }
+const PRECISION_MAX = 1_000
+
+/** A logical type that does not match its underlying type is ignored, as the specification requires. */
+export function logicalTypeOf(type: AvroType): LogicalType | null {
+  const properties = new Map(type.kind === 'union' ? [] : type.properties)
+  const name = properties.get('logicalType')
+  if (typeof name !== 'string') return null
+  if (type.kind === 'int' || type.kind === 'long') {
+    const [, kind, unit = ''] = /^(time|timestamp|local-timestamp)-(millis|micros|nanos)$/.exec(name) ?? []
+    if (kind !== undefined) return { kind: kind as TimeKind, places: FRACTION_DIGITS[unit] ?? 0 }
+    return name === 'date' ? { kind: 'date', places: 0 } : null
+  }
+  if (type.kind !== 'bytes' && type.kind !== 'fixed') return null
+  if (name === 'uuid' && type.kind === 'fixed' && type.size === 16) return { kind: 'uuid' }
+  const [precision, scale] = [numberOf(properties.get('precision')) ?? 0, numberOf(properties.get('scale')) ?? 0]
+  const isValid =
+    [precision, scale].every(Number.isInteger) &&
+    precision > 0 &&
+    precision <= PRECISION_MAX &&
+    scale >= 0 &&
+    scale <= precision
+  return name === 'decimal' && isValid ? { kind: 'decimal', precision, scale } : { kind: 'other' }
+}
+
+/** Avro's JSON writes the bytes of a decimal as a string. A string that passes this test is parsed as a number. */
+export function looksLikeNumber(text: string): boolean {
+  return /\d/.test(text) && /^[\d ,.'_+\-eE$£€%]*$/.test(text)
 }

@@ -1,42 +1,41 @@
 // The JSON Schema keywords that apply subschemas to a value or to its parts.
 import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
-import { requires } from './assertions.ts'
-import { branchesOf } from './branches.ts'
+import { keyOf, requiredPropertiesCheck } from './assertions.ts'
 import {
-  below,
   type Check,
-  type Covered,
+  type EvaluatedKeys,
   type Evaluation,
   type Failure,
   fail,
   firstFailure,
   type Keyword,
-  type Site
+  type KeywordContext,
+  withPathKey
 } from './evaluation.ts'
 import { fragmentOf } from './references.ts'
 
 export const APPLICATORS: Readonly<Record<string, Keyword>> = {
-  $ref: (uri, { references, place, at }) => (typeof uri === 'string' ? at(references.find(uri, place)) : null),
-  $recursiveRef: (uri, site) => (site.place.draft === 2019 ? dynamicReference(uri, site) : null),
-  $dynamicRef: (uri, site) => (site.place.draft >= 2020 ? dynamicReference(uri, site) : null),
-  allOf(argument, site) {
-    const parts = checksOf(argument, site)
-    return (value, run, covered) => firstFailure(parts, part => part(value, run, covered))
+  $ref: (uri, { references, scoped, at }) => (typeof uri === 'string' ? at(references.find(uri, scoped)) : null),
+  $recursiveRef: (uri, context) => (context.scoped.draft === 2019 ? dynamicReference(uri, context) : null),
+  $dynamicRef: (uri, context) => (context.scoped.draft >= 2020 ? dynamicReference(uri, context) : null),
+  allOf(argument, context) {
+    const parts = checksOf(argument, context)
+    return (value, run, evaluatedKeys) => firstFailure(parts, part => part(value, run, evaluatedKeys))
   },
-  anyOf(argument, site) {
-    const branches = branchesOf(argument, site)
-    return (value, run, covered) => {
+  anyOf(argument, context) {
+    const branches = branchesOf(argument, context)
+    return (value, run, evaluatedKeys) => {
       const parts = branches(value, run)
-      const passes = (part: Check): boolean => attempt(part, value, run, covered) !== 'invalid'
-      // Every passing branch covers properties, so none may be skipped when those are collected.
-      const isValid = covered === null ? parts.some(passes) : parts.filter(passes).length > 0
+      const passes = (part: Check): boolean => evaluateBranch(part, value, run, evaluatedKeys) !== 'invalid'
+      // Every passing branch marks properties as evaluated, so none may be skipped when those are collected.
+      const isValid = evaluatedKeys === null ? parts.some(passes) : parts.filter(passes).length > 0
       return isValid ? null : fail('must match a schema in anyOf')
     }
   },
-  oneOf(argument, site) {
-    const branches = branchesOf(argument, site)
-    return (value, run, covered) => {
-      const verdicts = branches(value, run).map(part => attempt(part, value, run, covered))
+  oneOf(argument, context) {
+    const branches = branchesOf(argument, context)
+    return (value, run, evaluatedKeys) => {
+      const verdicts = branches(value, run).map(part => evaluateBranch(part, value, run, evaluatedKeys))
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length === 1 || (length === 0 && verdicts.includes('uncertain'))
         ? null
@@ -44,80 +43,87 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   not(argument, { sub }) {
-    const excluded = sub(argument)
-    return (value, run) => (attempt(excluded, value, run, null) === 'valid' ? fail('must NOT be valid') : null)
+    const negatedCheck = sub(argument)
+    return (value, run) =>
+      evaluateBranch(negatedCheck, value, run, null) === 'valid' ? fail('must NOT be valid') : null
   },
-  if(argument, { schema, place, sub }) {
-    if (place.draft < 7) return null
+  if(argument, { schema, scoped, sub }) {
+    if (scoped.draft < 7) return null
     const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
-    return (value, run, covered) => {
-      const verdict = attempt(condition, value, run, covered)
-      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, covered)
-      const passing = [whenTrue, whenFalse].filter(branch => attempt(branch, value, run, covered) !== 'invalid')
-      return passing.length > 0 ? null : fail('must match the schema in then or in else')
+    return (value, run, evaluatedKeys) => {
+      const verdict = evaluateBranch(condition, value, run, evaluatedKeys)
+      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluatedKeys)
+      const passingBranches = [whenTrue, whenFalse].filter(
+        branch => evaluateBranch(branch, value, run, evaluatedKeys) !== 'invalid'
+      )
+      return passingBranches.length > 0 ? null : fail('must match the schema in then or in else')
     }
   },
   properties(argument, { sub }) {
-    const declared = objectOf(argument)
-    return eachProperty(name => (Object.hasOwn(declared, name) ? sub(declared[name] as Json) : null))
+    const declaredProperties = objectOf(argument)
+    return eachProperty(name =>
+      Object.hasOwn(declaredProperties, name) ? sub(declaredProperties[name] as Json) : null
+    )
   },
   patternProperties(argument, { patterns, sub }) {
     const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
-      const pattern = patterns.of(source)
-      // A pattern that cannot be run may cover any property, but must reject none.
+      const pattern = patterns.get(source)
+      // A pattern that RE2 does not support marks every property as evaluated, and rejects none.
       return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
     })
-    return (value, run, covered) => firstFailure(checks, check => check(value, run, covered))
+    return (value, run, evaluatedKeys) => firstFailure(checks, check => check(value, run, evaluatedKeys))
   },
-  additionalProperties(argument, site) {
-    const { schema, sub } = site
-    const declared = objectOf(schema['properties'])
-    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => site.patterns.of(source))
+  additionalProperties(argument, context) {
+    const { schema, sub } = context
+    const declaredProperties = objectOf(schema['properties'])
+    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.get(source))
     const check = argument === false ? 'additional' : sub(argument)
     return eachProperty((name, run) =>
-      Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
+      Object.hasOwn(declaredProperties, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
     )
   },
-  propertyNames(argument, { place, sub }) {
+  propertyNames(argument, { scoped, sub }) {
     const check = sub(argument)
     return (value, run) => {
-      if (place.draft < 6 || !isObject(value)) return null
-      const invalid = Object.keys(value).find(name => check(name, run, null) !== null)
-      return invalid === undefined ? null : fail(`has a property name that propertyNames rejects (${invalid})`)
+      if (scoped.draft < 6 || !isObject(value)) return null
+      const invalidName = Object.keys(value).find(name => check(name, run, null) !== null)
+      return invalidName === undefined ? null : fail(`has a property name that propertyNames rejects (${invalidName})`)
     }
   },
   dependencies,
-  dependentRequired: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
-  dependentSchemas: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
-  prefixItems: (argument, site) => (site.place.draft >= 2020 ? tuple(argument, site) : null),
-  items(argument, site) {
-    if (isArray(argument)) return tuple(argument, site)
-    return itemsAfter(site.place.draft >= 2020 ? site.schema['prefixItems'] : undefined, site.sub(argument))
+  dependentRequired: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
+  dependentSchemas: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
+  prefixItems: (argument, context) => (context.scoped.draft >= 2020 ? tuple(argument, context) : null),
+  items(argument, context) {
+    if (isArray(argument)) return tuple(argument, context)
+    return itemsAfter(context.scoped.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
   },
   additionalItems: (argument, { schema, sub }) =>
     isArray(schema['items']) ? itemsAfter(schema['items'], sub(argument)) : null,
-  contains(argument, { schema, place: { draft }, sub }) {
+  contains(argument, { schema, scoped: { draft }, sub }) {
     const check = sub(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
-    return (value, run, covered) => {
+    return (value, run, evaluatedKeys) => {
       if (draft < 6 || !isArray(value)) return null
-      const verdicts = value.map(item => attempt(check, item, run, null))
-      const found = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
-      if (draft >= 2020) for (const index of found) covered?.add(index)
-      if (found.length < min) return fail(`has fewer than ${min} items that match contains`)
+      const verdicts = value.map(item => evaluateBranch(check, item, run, null))
+      const matchingIndexes = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
+      if (draft >= 2020) for (const index of matchingIndexes) evaluatedKeys?.add(index)
+      if (matchingIndexes.length < min) return fail(`has fewer than ${min} items that match contains`)
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length > max ? fail(`has more than ${max} items that match contains`) : null
     }
   },
-  // These two come last: they apply to what all other keywords have left.
-  unevaluatedProperties(argument, { place, sub }) {
+  // The `unevaluated*` keywords come last: they apply to the members that no other keyword has evaluated.
+  unevaluatedProperties(argument, { scoped, sub }) {
     const check = argument === false ? 'unevaluated' : sub(argument)
-    return place.draft < 2019 ? null : eachProperty((name, _run, covered) => (covered?.has(name) ? null : check))
+    return scoped.draft < 2019
+      ? null
+      : eachProperty((name, _run, evaluatedKeys) => (evaluatedKeys?.has(name) ? null : check))
   },
-  unevaluatedItems(argument, { place, sub }) {
+  unevaluatedItems(argument, { scoped, sub }) {
     const check = sub(argument)
-    return place.draft < 2019 ? null : eachItem((index, covered) => (covered?.has(index) ? null : check))
+    return scoped.draft < 2019 ? null : eachItem((index, evaluatedKeys) => (evaluatedKeys?.has(index) ? null : check))
   }
 }
 
@@ -125,53 +131,55 @@ function objectOf(json: Json | undefined): JsonObject {
   return isObject(json) ? json : {}
 }
 
-function checksOf(schemas: Json, { sub }: Site): Check[] {
+function checksOf(schemas: Json, { sub }: KeywordContext): Check[] {
   return isArray(schemas) ? schemas.map(sub) : []
 }
 
-/** `uncertain`: valid if the patterns that cannot be run have the assumed result. */
+/** A branch's result. `uncertain` means valid only on the assumption that patterns unsupported by RE2 match. */
 type Verdict = 'valid' | 'invalid' | 'uncertain'
 
-/** A branch that fails covers nothing. */
-function attempt(check: Check, value: Json, run: Evaluation, covered: Covered): Verdict {
-  const { guesses } = run
-  const own: Covered = covered === null ? null : new Set()
-  if (check(value, run, own) !== null) return 'invalid'
-  for (const key of own ?? []) covered?.add(key)
-  return run.guesses === guesses ? 'valid' : 'uncertain'
+/** Evaluates a branch. Only a passing branch marks properties and items as evaluated. */
+function evaluateBranch(check: Check, value: Json, run: Evaluation, evaluatedKeys: EvaluatedKeys): Verdict {
+  const { assumedMatches } = run
+  const branchKeys: EvaluatedKeys = evaluatedKeys === null ? null : new Set()
+  if (check(value, run, branchKeys) !== null) return 'invalid'
+  for (const key of branchKeys ?? []) evaluatedKeys?.add(key)
+  return run.assumedMatches === assumedMatches ? 'valid' : 'uncertain'
 }
 
-/** `select` gives the check of a property, null for none, or the adjective of a forbidden one. */
-function eachProperty(select: (name: string, run: Evaluation, covered: Covered) => Check | string | null): Check {
-  return (value, run, covered) => {
+/** `select` returns a property's check, null to skip it, or 'additional' or 'unevaluated' to reject it. */
+function eachProperty(
+  select: (name: string, run: Evaluation, evaluatedKeys: EvaluatedKeys) => Check | string | null
+): Check {
+  return (value, run, evaluatedKeys) => {
     if (!isObject(value)) return null
     const names = Object.keys(value)
     run.spend(names.length / 8)
     return firstFailure(names, (name): Failure | null => {
-      const check = select(name, run, covered)
+      const check = select(name, run, evaluatedKeys)
       if (check === null) return null
       if (typeof check === 'string') return fail(`has the ${check} property '${name}', which is not allowed`)
-      covered?.add(name)
-      return below(name, check(value[name] as Json, run, null))
+      evaluatedKeys?.add(name)
+      return withPathKey(name, check(value[name] as Json, run, null))
     })
   }
 }
 
-function eachItem(select: (index: number, covered: Covered) => Check | null): Check {
-  return (value, run, covered) => {
+function eachItem(select: (index: number, evaluatedKeys: EvaluatedKeys) => Check | null): Check {
+  return (value, run, evaluatedKeys) => {
     if (!isArray(value)) return null
     run.spend(value.length / 8)
     return firstFailure(value.keys(), index => {
-      const check = select(index, covered)
+      const check = select(index, evaluatedKeys)
       if (check === null) return null
-      covered?.add(index)
-      return below(index, check(value[index] as Json, run, null))
+      evaluatedKeys?.add(index)
+      return withPathKey(index, check(value[index] as Json, run, null))
     })
   }
 }
 
-function tuple(schemas: Json, site: Site): Check {
-  const checks = checksOf(schemas, site)
+function tuple(schemas: Json, context: KeywordContext): Check {
+  const checks = checksOf(schemas, context)
   return eachItem(index => checks[index] ?? null)
 }
 
@@ -180,26 +188,66 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
   return eachItem(index => (index >= first ? check : null))
 }
 
-function dependencies(argument: Json, { sub }: Site): Check {
+function dependencies(argument: Json, { sub }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
-  const checks = new Map(entries.map(([name, json]) => [name, isArray(json) ? requires(json) : sub(json)]))
-  return (value, run, covered) => {
+  const checks = new Map(
+    entries.map(([name, json]) => [name, isArray(json) ? requiredPropertiesCheck(json) : sub(json)])
+  )
+  return (value, run, evaluatedKeys) => {
     const names = Object.keys(objectOf(value))
     run.spend(names.length / 8)
-    return firstFailure(names, name => checks.get(name)?.(value, run, covered) ?? null)
+    return firstFailure(names, name => checks.get(name)?.(value, run, evaluatedKeys) ?? null)
   }
 }
 
-/** If the static target declares the anchor as dynamic, the outermost resource in scope that does so replaces it. */
-function dynamicReference(uri: Json, { references, place, at }: Site): Check | null {
+/** Resolves a dynamic reference: if its target has a dynamic anchor, the outermost such anchor in scope applies. */
+function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext): Check | null {
   if (typeof uri !== 'string') return null
-  const target = references.find(uri, place)
+  const target = references.find(uri, scoped)
   const name = fragmentOf(uri)
-  const [keyword, anchor] = place.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
+  const [keyword, anchor] = scoped.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
   const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
   if (!isDynamic(target.schema)) return at(target)
-  return (value, run, covered) => {
-    const base = run.scope.find(each => isDynamic(references.anchor(each, name)?.schema))
-    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, covered)
+  return (value, run, evaluatedKeys) => {
+    const base = run.scope.find(baseUri => isDynamic(references.anchor(baseUri, name)?.schema))
+    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluatedKeys)
   }
+}
+
+/**
+ * Selects the branches of an `anyOf` or `oneOf` that a value can match, so that a union of constants costs one lookup.
+ * The other branches would fail, and a failed branch has no effect on the verdict.
+ */
+function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: Evaluation) => readonly Check[] {
+  const byConstant = new Map<string, Check[]>()
+  const otherChecks: Check[] = []
+  for (const schema of isArray(schemas) ? schemas : []) {
+    const check = context.sub(schema)
+    const constants = constantsOf(schema, context)
+    if (constants === null) otherChecks.push(check)
+    for (const key of new Set(constants?.map(constant => keyOf(constant, null)))) {
+      const checks = byConstant.get(key) ?? []
+      checks.push(check)
+      byConstant.set(key, checks)
+    }
+  }
+  return (value, run) => {
+    const constantChecks = byConstant.size > 0 && isScalar(value) ? byConstant.get(keyOf(value, run)) : undefined
+    if (constantChecks === undefined) return otherChecks
+    run.spend((constantChecks.length + otherChecks.length) / 8)
+    return [...constantChecks, ...otherChecks]
+  }
+}
+
+/** Null unless the schema admits only a list of scalars. */
+function constantsOf(schema: Json, { references, scoped }: KeywordContext): readonly Json[] | null {
+  // Up to draft 7, `$ref` hides its siblings.
+  if (!isObject(schema) || Object.hasOwn(schema, '$ref')) return null
+  const constant = references.scopedSchemaOf(schema, scoped).draft > 4 ? member(schema, 'const') : undefined
+  const constants = constant === undefined ? member(schema, 'enum') : [constant]
+  return isArray(constants) && constants.every(isScalar) ? constants : null
+}
+
+function isScalar(value: Json): boolean {
+  return !isArray(value) && !isObject(value)
 }

@@ -1,9 +1,8 @@
 // Converts a JSON Schema of any draft to the nodes that are compared.
-import { comparable, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
+import { canonicalJson, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
-import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
-import { compilePattern } from './pattern.ts'
-import { type Place, type References, referenceOf } from './references.ts'
+import type { ContentModel, JsonArrayNode, JsonNode, JsonObjectNode, LazyNode } from './node.ts'
+import { type References, referenceOf, type ScopedSchema } from './references.ts'
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format']
 const NUMBER_KEYWORDS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf']
@@ -33,74 +32,80 @@ const ARRAY_KEYWORDS = [
   'maxContains'
 ]
 /** The keywords of each type. A schema that uses one of them constrains that type even without `type`. */
-const ABOUT = { array: ARRAY_KEYWORDS, object: OBJECT_KEYWORDS, number: NUMBER_KEYWORDS, string: STRING_KEYWORDS }
-const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const
+const KEYWORDS_BY_TYPE = {
+  array: ARRAY_KEYWORDS,
+  object: OBJECT_KEYWORDS,
+  number: NUMBER_KEYWORDS,
+  string: STRING_KEYWORDS
+}
+const COMBINATORS = ['allOf', 'anyOf', 'oneOf'] as const
 const REFERENCE_STEPS_MAX = 100
 
 export class Loader {
   readonly #references: References
-  /** One node for one schema, so that a pair of them is compared once. */
+  /** Caches the node of each subschema, because the comparison recognizes repeated pairs by identity. */
   readonly #nodes = new Map<JsonObject, JsonNode>()
 
   constructor(references: References) {
     this.#references = references
   }
 
-  load(place: Place, steps = 0): JsonNode {
-    const { schema } = place
+  load(scopedSchema: ScopedSchema, steps = 0): JsonNode {
+    const { schema } = scopedSchema
     if (schema === true) return { kind: 'anything' }
     if (schema === false) return { kind: 'nothing' }
     if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema must be an object, true or false')
-    const known = this.#nodes.get(schema)
-    if (known !== undefined) return known
-    const node = this.#build(schema, place, steps)
+    const cachedNode = this.#nodes.get(schema)
+    if (cachedNode !== undefined) return cachedNode
+    const node = this.#build(schema, scopedSchema, steps)
     this.#nodes.set(schema, node)
     return node
   }
 
-  #build(schema: JsonObject, place: Place, steps: number): JsonNode {
+  #build(schema: JsonObject, scopedSchema: ScopedSchema, steps: number): JsonNode {
     const reference = referenceOf(schema)
     if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" is circular`)
     // The siblings of `$ref` apply only since draft 2019-09.
-    const parts = reference !== null && place.draft <= 7 ? [] : this.#parts(schema, place)
-    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, place), steps + 1))
-    const [only] = parts
-    if (only === undefined) return { kind: 'anything' }
-    return parts.length === 1 ? only() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
+    const parts = reference !== null && scopedSchema.draft <= 7 ? [] : this.#parts(schema, scopedSchema)
+    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, scopedSchema), steps + 1))
+    const [firstPart] = parts
+    if (firstPart === undefined) return { kind: 'anything' }
+    return parts.length === 1 ? firstPart() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
   }
 
-  #parts(schema: JsonObject, place: Place): Lazy[] {
-    const parts: Lazy[] = []
+  #parts(schema: JsonObject, scopedSchema: ScopedSchema): LazyNode[] {
+    const parts: LazyNode[] = []
     const add = (node: JsonNode): void => void parts.push(() => node)
-    const child = (json: Json): Lazy => this.#child(json, place)
-    const listed = member(schema, 'enum')
-    if (isArray(listed)) add({ kind: 'values', isConst: false, values: listed })
-    for (const how of COMBINED) {
-      const among = member(schema, how)
-      if (isArray(among))
-        add({ kind: 'combined', how, parts: distinct(among).map(child), isSingle: among.length === 1 })
+    const child = (json: Json): LazyNode => this.#child(json, scopedSchema)
+    const enumValues = member(schema, 'enum')
+    if (isArray(enumValues)) add({ kind: 'values', isConst: false, values: enumValues })
+    for (const how of COMBINATORS) {
+      const subschemas = member(schema, how)
+      if (isArray(subschemas))
+        add({ kind: 'combined', how, parts: deduplicate(subschemas).map(child), isSingle: subschemas.length === 1 })
     }
     const not = member(schema, 'not')
     if (not !== undefined) add({ kind: 'not', inner: child(not) })
     const constant = member(schema, 'const')
-    if (constant !== undefined && place.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
+    if (constant !== undefined && scopedSchema.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
     const types = member(schema, 'type')
-    const named = types === undefined ? [] : (isArray(types) ? types : [types]).map(wordOf)
+    const typeNames = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
-      const each = named.map(type => once(() => this.#ofType(type, schema, place)))
-      add({ kind: 'combined', how: 'anyOf', parts: each, isSingle: each.length === 1 })
-    } else if (named[0] !== undefined) add(this.#ofType(named[0], schema, place))
-    for (const [type, keywords] of Object.entries(ABOUT)) {
-      const isNamed = named.includes(type) || (type === 'number' && named.includes('integer'))
-      if (!isNamed && keywords.some(keyword => speaks(schema, keyword, place))) add(this.#ofType(type, schema, place))
+      const typeNodes = typeNames.map(type => once(() => this.#nodeForType(type, schema, scopedSchema)))
+      add({ kind: 'combined', how: 'anyOf', parts: typeNodes, isSingle: typeNodes.length === 1 })
+    } else if (typeNames[0] !== undefined) add(this.#nodeForType(typeNames[0], schema, scopedSchema))
+    for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
+      const isNamed = typeNames.includes(type) || (type === 'number' && typeNames.includes('integer'))
+      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, scopedSchema)))
+        add(this.#nodeForType(type, schema, scopedSchema))
     }
-    if (place.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
+    if (scopedSchema.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
       add({ kind: 'conditional' })
     }
     return parts
   }
 
-  #ofType(type: string, schema: JsonObject, place: Place): JsonNode {
+  #nodeForType(type: string, schema: JsonObject, scopedSchema: ScopedSchema): JsonNode {
     switch (type) {
       case 'string':
         return { kind: 'string', keywords: schema }
@@ -111,79 +116,77 @@ export class Loader {
       case 'null':
         return { kind: type }
       case 'object':
-        return this.#object(schema, place)
+        return this.#object(schema, scopedSchema)
       case 'array':
-        return this.#array(schema, place)
+        return this.#array(schema, scopedSchema)
       default:
         throw new SchemaInvalid(`unknown type: [${type}]`)
     }
   }
 
-  #object(schema: JsonObject, place: Place): JsonObjectNode {
+  #object(schema: JsonObject, scopedSchema: ScopedSchema): JsonObjectNode {
     const properties = entriesOf(schema, 'properties')
     const dependencies = entriesOf(schema, 'dependencies')
     const names = [...dependencies.filter(([, value]) => isArray(value)), ...entriesOf(schema, 'dependentRequired')]
     const schemas = [...dependencies.filter(([, value]) => !isArray(value)), ...entriesOf(schema, 'dependentSchemas')]
-    const required = member(schema, 'required')
+    const requiredNames = member(schema, 'required')
     return {
       kind: 'object',
       keywords: schema,
-      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, place)])),
+      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, scopedSchema)])),
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
-      required: new Set(isArray(required) ? required.map(wordOf) : []),
-      patterns: entriesOf(schema, 'patternProperties').map(([pattern, json]) => ({
-        matches: matcherOf(pattern),
-        schema: this.#child(json, place)
+      required: new Set(isArray(requiredNames) ? requiredNames.map(asString) : []),
+      patterns: entriesOf(schema, 'patternProperties').map(([source, json]) => ({
+        source,
+        schema: this.#child(json, scopedSchema)
       })),
-      additional: this.#rest(member(schema, 'additionalProperties'), place) ?? 'open',
-      unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedProperties'), place),
-      dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(wordOf) : [])])),
-      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, place)]))
+      additional: this.#contentModel(member(schema, 'additionalProperties'), scopedSchema) ?? 'open',
+      unevaluated:
+        scopedSchema.draft < 2019 ? null : this.#contentModel(member(schema, 'unevaluatedProperties'), scopedSchema),
+      dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(asString) : [])])),
+      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, scopedSchema)]))
     }
   }
 
-  #array(schema: JsonObject, place: Place): JsonArrayNode {
+  #array(schema: JsonObject, scopedSchema: ScopedSchema): JsonArrayNode {
     const items = member(schema, 'items')
-    const prefix = place.draft >= 2020 ? member(schema, 'prefixItems') : items
-    const first = isArray(prefix) ? prefix.map(item => this.#child(item, place)) : []
-    const additional = member(schema, place.draft >= 2020 ? 'items' : 'additionalItems')
+    const prefix = scopedSchema.draft >= 2020 ? member(schema, 'prefixItems') : items
+    const first = isArray(prefix) ? prefix.map(item => this.#child(item, scopedSchema)) : []
+    const additionalSchema = member(schema, scopedSchema.draft >= 2020 ? 'items' : 'additionalItems')
     // `items: false` forbids all items, and `items: true` constrains nothing.
-    const isSaying = items !== undefined && items !== true && !(place.draft >= 2020 && items === false)
-    const isAboutAll = isSaying && !isArray(items) && first.length === 0
+    const constrainsItems = items !== undefined && items !== true && !(scopedSchema.draft >= 2020 && items === false)
+    const appliesToAllItems = constrainsItems && !isArray(items) && first.length === 0
     return {
       kind: 'array',
       keywords: schema,
-      all: isAboutAll ? this.#child(items, place) : null,
+      all: appliesToAllItems ? this.#child(items, scopedSchema) : null,
       first,
-      additional: (place.draft >= 2020 && isAboutAll ? null : this.#rest(additional, place)) ?? 'open',
-      unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), place)
+      additional:
+        (scopedSchema.draft >= 2020 && appliesToAllItems ? null : this.#contentModel(additionalSchema, scopedSchema)) ??
+        'open',
+      unevaluated:
+        scopedSchema.draft < 2019 ? null : this.#contentModel(member(schema, 'unevaluatedItems'), scopedSchema)
     }
   }
 
-  #rest(json: Json | undefined, place: Place): Rest | null {
+  #contentModel(json: Json | undefined, scopedSchema: ScopedSchema): ContentModel | null {
     if (json === undefined) return null
     if (json === true) return 'open'
-    return json === false ? 'closed' : this.#child(json, place)
+    return json === false ? 'closed' : this.#child(json, scopedSchema)
   }
 
-  #child(schema: Json, parent: Place): Lazy {
-    return once(() => this.load(this.#references.placeOf(schema, parent)))
+  #child(schema: Json, parent: ScopedSchema): LazyNode {
+    return once(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
   }
 }
 
-/** A pattern that RE2 cannot run matches nothing. */
-function matcherOf(source: string): (name: string) => boolean {
-  const pattern = compilePattern(source)
-  return name => pattern?.matcher(name).find() === true
-}
-
-function speaks(schema: JsonObject, keyword: string, { draft }: Place): boolean {
+function impliesType(schema: JsonObject, keyword: string, { draft }: ScopedSchema): boolean {
   // In newer drafts `format` is an annotation and does not imply a type.
   return member(schema, keyword) !== undefined && !(keyword === 'format' && draft >= 2019)
 }
 
-function distinct(schemas: readonly Json[]): Json[] {
-  return [...new Map(schemas.map(schema => [comparable(schema), schema])).values()]
+function deduplicate(schemas: readonly Json[]): Json[] {
+  return [...new Map(schemas.map(schema => [canonicalJson(schema), schema])).values()]
 }
 
 function entriesOf(schema: JsonObject, keyword: string): [string, Json][] {
@@ -191,7 +194,7 @@ function entriesOf(schema: JsonObject, keyword: string): [string, Json][] {
   return isObject(value) ? Object.entries(value) : []
 }
 
-function wordOf(json: Json): string {
+function asString(json: Json): string {
   return typeof json === 'string' ? json : writeJson(json)
 }
 
@@ -199,7 +202,7 @@ function hasDefault(json: Json): boolean {
   return isObject(json) && member(json, 'default') !== undefined
 }
 
-function once(build: () => JsonNode): Lazy {
+function once(build: () => JsonNode): LazyNode {
   let node: JsonNode | null = null
   return () => (node ??= build())
 }

@@ -1,12 +1,13 @@
-// FileDescriptorProto, as protoc makes it and Python's serializer sends it → .proto file.
+// Converts a FileDescriptorProto, which protoc generates and Python's serializer sends, to a .proto file.
 import { fromBinary, isFieldSet } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
-import { foldEntries, linkEntries } from './map-entries.ts'
 import {
   ENUM_NUMBER_MAX,
   FIELD_NUMBER_MAX,
+  foldEntries,
   jsonNameOf,
   type Label,
+  linkEntries,
   type NumberRange,
   type ProtoEnum,
   type ProtoExtend,
@@ -17,7 +18,7 @@ import {
   type ProtoReserved,
   SCALARS
 } from './model.ts'
-import { unescaped } from './tokens.ts'
+import { unescapeString } from './tokens.ts'
 
 /** The `options` of any part of a descriptor. */
 export type OptionsMessage = { readonly $typeName: string }
@@ -35,14 +36,14 @@ export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null
 
 export function fromDescriptor(file: wkt.FileDescriptorProto, options: ReadOptions): ProtoFile {
   const reader = new Reader(options, file.syntax === '' || file.syntax === 'proto2')
-  const [exported, weak] = [new Set(file.publicDependency), new Set(file.weakDependency)]
+  const [publicImports, weakImports] = [new Set(file.publicDependency), new Set(file.weakDependency)]
   return {
     syntax:
       file.syntax === 'editions' ? (wkt.Edition[file.edition] ?? '').replace('EDITION_', '') : file.syntax || null,
     package: file.package,
     imports: file.dependency.map((path, index) => ({
       path,
-      kind: exported.has(index) ? 'public' : weak.has(index) ? 'weak' : ''
+      kind: publicImports.has(index) ? 'public' : weakImports.has(index) ? 'weak' : ''
     })),
     options: options(file.options),
     messages: file.messageType.map(message => foldEntries(reader.message(message), 'trailing')),
@@ -71,15 +72,15 @@ class Reader {
   }
 
   message(message: wkt.DescriptorProto): ProtoMessage {
-    const nested = new Map(message.nestedType.map(inner => [inner.name, this.message(inner)]))
+    const nestedMessages = new Map(message.nestedType.map(child => [child.name, this.message(child)]))
     const fields = message.field.map(field => {
-      const read = this.#field(field)
+      const protoField = this.#field(field)
       const name = field.typeName.slice(field.typeName.lastIndexOf('.') + 1)
-      const group = field.type === wkt.FieldDescriptorProto_Type.GROUP ? nested.get(name) : undefined
-      if (group !== undefined) nested.delete(name)
+      const group = field.type === wkt.FieldDescriptorProto_Type.GROUP ? nestedMessages.get(name) : undefined
+      if (group !== undefined) nestedMessages.delete(name)
       return {
         oneOf: oneOfIndex(field),
-        field: group === undefined ? read : { ...read, type: name, group: foldEntries(group, 'all') }
+        field: group === undefined ? protoField : { ...protoField, type: name, group: foldEntries(group, 'all') }
       }
     })
     const byOneOf = Map.groupBy(fields, ({ oneOf }) => oneOf)
@@ -88,11 +89,11 @@ class Reader {
       start,
       Math.min(end - 1, FIELD_NUMBER_MAX)
     ]
-    const entryMark: ProtoOption[] = [{ name: 'map_entry', value: { kind: 'word', word: 'true' } }]
+    const mapEntryOptions: ProtoOption[] = [{ name: 'map_entry', value: { kind: 'word', word: 'true' } }]
     return linkEntries({
       name: message.name,
       reserved: reservedOf(message.reservedRange.map(rangeOf), message.reservedName),
-      options: message.options?.mapEntry === true ? entryMark : this.#options(message.options),
+      options: message.options?.mapEntry === true ? mapEntryOptions : this.#options(message.options),
       fields: fieldsOf(-1),
       oneOfs: message.oneofDecl
         .map(({ name, options }, index) => ({ name, options: this.#options(options), fields: fieldsOf(index) }))
@@ -102,7 +103,7 @@ class Reader {
         options: this.#options(range.options)
       })),
       extends: this.extends(message.extension),
-      messages: [...nested.values()],
+      messages: [...nestedMessages.values()],
       enums: message.enumType.map(item => this.enum(item))
     })
   }
@@ -121,7 +122,10 @@ class Reader {
 
   extends(fields: readonly wkt.FieldDescriptorProto[]): ProtoExtend[] {
     const byExtendee = Map.groupBy(fields, ({ extendee }) => extendee)
-    return [...byExtendee].map(([extendee, own]) => ({ extendee, fields: own.map(field => this.#field(field)) }))
+    return [...byExtendee].map(([extendee, extensions]) => ({
+      extendee,
+      fields: extensions.map(field => this.#field(field))
+    }))
   }
 
   #field(field: wkt.FieldDescriptorProto): ProtoField {
@@ -131,11 +135,11 @@ class Reader {
     const isLabelled = label !== 'optional' || field.proto3Optional || (this.#isProto2 && oneOfIndex(field) < 0)
     const options = this.#options(field.options)
     if (isFieldSet(field, wkt.FieldDescriptorProtoSchema.field.defaultValue)) {
-      const text = kind === 'bytes' ? unescaped(defaultValue) : defaultValue
+      const text = kind === 'bytes' ? unescapeString(defaultValue) : defaultValue
       const isText = kind === 'string' || kind === 'bytes'
       options.push({ name: 'default', value: isText ? { kind: 'text', text } : { kind: 'word', word: text } })
     }
-    // protoc writes it for every field.
+    // protoc sets `json_name` on every field, so only a non-default value is kept.
     if (jsonName !== '' && jsonName !== jsonNameOf(name))
       options.push({ name: 'json_name', value: { kind: 'text', text: jsonName } })
     const type = typeName === '' && SCALARS.includes(kind) ? kind : typeName
@@ -143,7 +147,7 @@ class Reader {
   }
 }
 
-/** −1 outside a oneof, and in the synthetic one of a proto3 `optional`. */
+/** Returns −1 for a field outside a oneof, or in the synthetic oneof of a proto3 `optional`. */
 function oneOfIndex(field: wkt.FieldDescriptorProto): number {
   return isFieldSet(field, wkt.FieldDescriptorProtoSchema.field.oneofIndex) && !field.proto3Optional
     ? field.oneofIndex

@@ -8,7 +8,7 @@ export type OptionValue =
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
 
 export interface ProtoOption {
-  /** As written: `java_package`, `(confluent.field_meta).doc`. */
+  /** The name as written: `java_package`, `(confluent.field_meta).doc`. */
   readonly name: string
   readonly value: OptionValue
 }
@@ -19,7 +19,7 @@ export interface ProtoField {
   readonly name: string
   readonly number: number
   readonly label: Label
-  /** As written; `map<string, int64>` for a map. */
+  /** The type as written; `map<string, int64>` for a map. */
   readonly type: string
   readonly map: { readonly key: string; readonly value: string } | null
   /** The entry message of a map, as written, if the file declares it. */
@@ -35,7 +35,7 @@ export interface ProtoOneOf {
   readonly options: readonly ProtoOption[]
 }
 
-/** Inclusive at both ends. */
+/** An inclusive range of field or enum numbers. */
 export type NumberRange = readonly [first: number, last: number]
 
 export interface ProtoReserved {
@@ -96,7 +96,7 @@ export interface ProtoImport {
 export interface ProtoFile {
   /** `proto2`, `proto3` or an edition such as `2023`; null if the file declares none, which means proto2. */
   readonly syntax: string | null
-  /** Empty when there is none. */
+  /** Empty if the file declares no package. */
   readonly package: string
   readonly imports: readonly ProtoImport[]
   readonly options: readonly ProtoOption[]
@@ -155,4 +155,46 @@ export function allFields(message: ProtoMessage): { readonly field: ProtoField; 
 export function innerMessages(message: ProtoMessage): ProtoMessage[] {
   const groups = allFields(message).flatMap(({ field }) => (field.group === null ? [] : [field.group]))
   return [...message.messages, ...groups]
+}
+
+/**
+ * In a descriptor, a map is a repeated field of a nested entry message. Serializers count that message in the index
+ * that they write before a record, so its position must be preserved wherever another nested message follows it.
+ */
+export function isMapEntry({ options }: ProtoMessage): boolean {
+  return options.some(({ name, value }) => name === 'map_entry' && value.kind === 'word' && value.word === 'true')
+}
+
+/** Marks the fields that use one of the message's own entry messages as maps. */
+export function linkEntries(message: ProtoMessage): ProtoMessage {
+  const entries = new Map(message.messages.filter(isMapEntry).map(entry => [entry.name, entry.fields]))
+  if (entries.size === 0) return message
+  const linkField = (field: ProtoField): ProtoField => {
+    const [name = '', owner = message.name] = field.type.split('.').reverse()
+    const [key, value] = [1, 2].map(
+      fieldNumber => entries.get(name)?.find(({ number }) => number === fieldNumber)?.type
+    )
+    if (key === undefined || value === undefined || field.label !== 'repeated' || owner !== message.name) return field
+    return { ...field, label: '', type: `map<${key}, ${value}>`, map: { key, value }, entry: field.type }
+  }
+  return { ...message, fields: message.fields.map(linkField) }
+}
+
+/** Writes maps as `map<…>`, at every depth. `trailing` keeps the entries that shift the index of another message. */
+export function foldEntries(message: ProtoMessage, mode: 'all' | 'trailing'): ProtoMessage {
+  const last = mode === 'all' ? -1 : message.messages.findLastIndex(child => !isMapEntry(child))
+  const usedEntryNames = new Set(message.fields.map(entryName))
+  const retainedMessages = message.messages.filter(
+    (child, index) => index < last || !(isMapEntry(child) && usedEntryNames.has(child.name))
+  )
+  const names = new Set(retainedMessages.map(({ name }) => name))
+  return {
+    ...message,
+    fields: message.fields.map(field => (names.has(entryName(field)) ? field : { ...field, entry: undefined })),
+    messages: retainedMessages.map(child => foldEntries(child, mode))
+  }
+}
+
+function entryName({ entry = '' }: ProtoField): string {
+  return entry.slice(entry.lastIndexOf('.') + 1)
 }

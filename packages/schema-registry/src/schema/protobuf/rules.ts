@@ -14,8 +14,8 @@ export interface Rule<Subject> {
 export interface UnpairedField {
   readonly side: keyof Pair<unknown>
   readonly field: Field
-  /** The field is in a oneof of which the reader still has the name or a member. */
-  readonly isOneOfKept: boolean
+  /** Whether the reader still has this field's oneof, matched by name or by any member field. */
+  readonly isOneOfRetained: boolean
 }
 
 export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
@@ -31,7 +31,7 @@ export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
   },
   {
     rule: 'ONEOF_FIELD_REMOVED',
-    isBroken: ({ side, isOneOfKept }) => side === 'writer' && isOneOfKept,
+    isBroken: ({ side, isOneOfRetained }) => side === 'writer' && isOneOfRetained,
     text: (r, w) =>
       `is a oneof member that only the ${w} schema declares, so the ${r} schema reads the oneof as not set`
   }
@@ -69,7 +69,7 @@ const ENCODINGS: ReadonlyMap<string, string> = new Map(
   }).flatMap(([encoding, types]) => types.map(type => [type, encoding] as const))
 )
 
-/** For two values with the same field number. At most one row applies. */
+/** The rules for two values with the same field number. At most one row applies. */
 export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
   {
     rule: 'FIELD_SCALAR_KIND_CHANGED',
@@ -116,7 +116,7 @@ function areBoth(shape: ReturnType<typeof shapeOf>, { reader, writer }: Pair<Val
   return shapeOf(reader) === shape && shapeOf(writer) === shape
 }
 
-/** The package is not compared. A type without a definition has only its spelling. */
+/** Compares type names without their package. Unresolved types are compared as written. */
 function haveSameName({ reader, writer }: Pair<Value>): boolean {
   if (reader.definition === undefined || writer.definition === undefined) return reader.type === writer.type
   return localName(reader.definition) === localName(writer.definition)

@@ -1,7 +1,6 @@
 // A Protobuf file or message as the compatibility rules see it: fields by number, with their types resolved.
-import { isMapEntry } from './map-entries.ts'
-import { allFields, innerMessages, type Label, type ProtoMessage } from './model.ts'
-import { joined, type ProtoType, type ProtoTypes } from './types.ts'
+import { allFields, innerMessages, isMapEntry, type Label, type ProtoMessage } from './model.ts'
+import { type ProtoType, type ProtoTypes, qualifiedName } from './types.ts'
 
 export interface Field {
   readonly name: string
@@ -33,13 +32,13 @@ export class Scope {
 
   constructor(
     types: ProtoTypes,
-    place: Pick<Scope, 'package' | 'fullName' | 'message'>,
+    location: Pick<Scope, 'package' | 'fullName' | 'message'>,
     scopes = new Map<ProtoMessage, Scope>()
   ) {
     this.#types = types
-    this.package = place.package
-    this.fullName = place.fullName
-    this.message = place.message
+    this.package = location.package
+    this.fullName = location.fullName
+    this.message = location.message
     this.#scopes = scopes
   }
 
@@ -72,14 +71,14 @@ export class Scope {
     return (this.message === null ? this.#types.file.messages : innerMessages(this.message)).map(message => ({
       name: message.name,
       isMapEntry: isMapEntry(message),
-      scope: this.of({ package: this.package, fullName: joined(this.fullName, message.name), message })
+      scope: this.forMessage({ package: this.package, fullName: qualifiedName(this.fullName, message.name), message })
     }))
   }
 
   /** The scope of another message of the same schema or its imports. */
-  of(place: Pick<Scope, 'package' | 'fullName'> & { readonly message: ProtoMessage }): Scope {
-    const scope = this.#scopes.get(place.message) ?? new Scope(this.#types, place, this.#scopes)
-    this.#scopes.set(place.message, scope)
+  forMessage(location: Pick<Scope, 'package' | 'fullName'> & { readonly message: ProtoMessage }): Scope {
+    const scope = this.#scopes.get(location.message) ?? new Scope(this.#types, location, this.#scopes)
+    this.#scopes.set(location.message, scope)
     return scope
   }
 

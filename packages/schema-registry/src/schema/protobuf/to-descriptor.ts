@@ -1,12 +1,12 @@
-// .proto file → FileDescriptorProto, with full type names, and with reserved numbers and extensions in order.
+// Converts a .proto file to a FileDescriptorProto, with full type names and sorted reserved numbers and extensions.
 import { create, type DescMessage, fromBinary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
-import { isMapEntry } from './map-entries.ts'
 import {
   allFields,
   ENUM_NUMBER_MAX,
   FIELD_NUMBER_MAX,
   innerMessages,
+  isMapEntry,
   jsonNameOf,
   type NumberRange,
   type ProtoEnum,
@@ -19,14 +19,14 @@ import {
   SCALARS
 } from './model.ts'
 import { floatOf, integerOf, type OptionCodec, wordOf } from './options.ts'
-import { joined, type ProtoTypes } from './types.ts'
+import { type ProtoTypes, qualifiedName } from './types.ts'
 
 type Field = Exclude<MessageInitShape<typeof wkt.FieldDescriptorProtoSchema>, wkt.FieldDescriptorProto>
 type Message = MessageInitShape<typeof wkt.DescriptorProtoSchema>
 
 const { FieldDescriptorProto_Type: Type, FieldDescriptorProto_Label: Label } = wkt
 
-/** `file` is that of `types`, or one that it imports. */
+/** `file` is `types.file` or one of its imports. */
 export function toDescriptor(file: ProtoFile, types: ProtoTypes, options: OptionCodec): wkt.FileDescriptorProto {
   return new Writer(file, types, options).file()
 }
@@ -45,9 +45,9 @@ class Writer {
   file(): wkt.FileDescriptorProto {
     const { syntax, imports, package: scope, ...file } = this.#file
     const edition = wkt.Edition[`EDITION_${syntax}` as keyof typeof wkt.Edition] as wkt.Edition | undefined
-    const importsOf = (wanted: string): number[] =>
-      imports.flatMap(({ kind }, index) => (kind === wanted ? [index] : []))
-    const parameter = (text: string): string => this.#fullName(text.replace(/^stream /, ''), scope)
+    const importsOf = (importKind: string): number[] =>
+      imports.flatMap(({ kind }, index) => (kind === importKind ? [index] : []))
+    const parameter = (text: string): string => this.#types.qualify(text.replace(/^stream /, ''), scope)
     return create(wkt.FileDescriptorProtoSchema, {
       name: 'default',
       ...(scope !== '' && { package: scope }),
@@ -60,14 +60,14 @@ class Writer {
       extension: this.#extensions(file.extends, scope),
       service: file.services.map(({ name, methods, options }) => ({
         name,
-        ...this.#options(wkt.ServiceOptionsSchema, options, joined(scope, name)),
+        ...this.#options(wkt.ServiceOptionsSchema, options, qualifiedName(scope, name)),
         method: methods.map(method => ({
           name: method.name,
           inputType: parameter(method.input),
           outputType: parameter(method.output),
           ...(method.input.startsWith('stream ') && { clientStreaming: true }),
           ...(method.output.startsWith('stream ') && { serverStreaming: true }),
-          ...this.#options(wkt.MethodOptionsSchema, method.options, joined(scope, `${name}.${method.name}`))
+          ...this.#options(wkt.MethodOptionsSchema, method.options, qualifiedName(scope, `${name}.${method.name}`))
         }))
       })),
       ...this.#options(wkt.FileOptionsSchema, file.options, scope)
@@ -75,20 +75,20 @@ class Writer {
   }
 
   #message(message: ProtoMessage, scope: string): Message {
-    const name = joined(scope, message.name)
+    const name = qualifiedName(scope, message.name)
     const oneofDecl = message.oneOfs.map(oneOf => ({
       name: oneOf.name,
       ...this.#options(wkt.OneofOptionsSchema, oneOf.options, name)
     }))
     const indexes = new Map(message.oneOfs.map((oneOf, index) => [oneOf.name, index]))
     const entries: Message[] = []
-    const field = allFields(message).map(({ field: own, oneOf }): Field => {
-      const written = this.#field(own, name)
-      if (own.map !== null && own.entry === undefined) entries.push(this.#entry(own, own.map, name))
-      if (oneOf !== null) return { ...written, oneofIndex: indexes.get(oneOf) ?? 0 }
-      if (own.label !== 'optional' || this.#file.syntax !== 'proto3' || isMapEntry(message)) return written
-      // An optional field of proto3 is a oneof of its own.
-      return { ...written, proto3Optional: true, oneofIndex: oneofDecl.push({ name: `_${own.name}` }) - 1 }
+    const field = allFields(message).map(({ field: source, oneOf }): Field => {
+      const descriptor = this.#field(source, name)
+      if (source.map !== null && source.entry === undefined) entries.push(this.#entry(source, source.map, name))
+      if (oneOf !== null) return { ...descriptor, oneofIndex: indexes.get(oneOf) ?? 0 }
+      if (source.label !== 'optional' || this.#file.syntax !== 'proto3' || isMapEntry(message)) return descriptor
+      // A descriptor represents a proto3 `optional` field as a synthetic oneof.
+      return { ...descriptor, proto3Optional: true, oneofIndex: oneofDecl.push({ name: `_${source.name}` }) - 1 }
     })
     const { ranges, names } = sortedReserved(message.reserved)
     const groups = message.extends.flatMap(({ fields }) => fields.flatMap(({ group }) => group ?? []))
@@ -96,13 +96,13 @@ class Writer {
       name: message.name,
       field,
       oneofDecl,
-      nestedType: [...[...innerMessages(message), ...groups].map(inner => this.#message(inner, name)), ...entries],
+      nestedType: [...[...innerMessages(message), ...groups].map(child => this.#message(child, name)), ...entries],
       enumType: message.enums.map(item => this.#enum(item, name)),
       extension: this.#extensions(message.extends, name),
       reservedName: names,
       reservedRange: ranges.map(([start, last]) => ({ start, end: last + 1 })),
-      extensionRange: message.extensions.flatMap(({ ranges: own, options }) =>
-        own.map(([start, last]) => ({
+      extensionRange: message.extensions.flatMap(({ ranges: source, options }) =>
+        source.map(([start, last]) => ({
           start,
           end: last + 1,
           ...this.#options(wkt.ExtensionRangeOptionsSchema, options, name)
@@ -124,41 +124,45 @@ class Writer {
 
   #field(field: ProtoField, scope: string): Field {
     const { name, number, label, type, map, group, options } = field
-    const [fallback, jsonName] = ['default', 'json_name'].map(key => options.find(option => option.name === key)?.value)
-    const others = options.filter(option => option.name !== 'default' && option.name !== 'json_name')
-    const common: Field = {
+    const [defaultOption, jsonName] = ['default', 'json_name'].map(
+      key => options.find(option => option.name === key)?.value
+    )
+    const otherOptions = options.filter(option => option.name !== 'default' && option.name !== 'json_name')
+    const baseField: Field = {
       name,
       number,
       label:
         map !== null || label === 'repeated' ? Label.REPEATED : label === 'required' ? Label.REQUIRED : Label.OPTIONAL,
-      ...(fallback !== undefined && { defaultValue: defaultText(type, wordOf(fallback)) }),
+      ...(defaultOption !== undefined && { defaultValue: defaultText(type, wordOf(defaultOption)) }),
       ...(jsonName !== undefined && { jsonName: wordOf(jsonName) }),
-      ...this.#options(wkt.FieldOptionsSchema, others, joined(scope, name))
+      ...this.#options(wkt.FieldOptionsSchema, otherOptions, qualifiedName(scope, name))
     }
-    if (SCALARS.includes(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] }
+    if (SCALARS.includes(type)) return { ...baseField, type: Type[type.toUpperCase() as keyof typeof Type] }
     if (map !== null) {
       const typeName =
-        field.entry === undefined ? `.${joined(scope, entryNameOf(field))}` : this.#fullName(field.entry, scope)
-      return { ...common, type: Type.MESSAGE, typeName }
+        field.entry === undefined
+          ? `.${qualifiedName(scope, entryNameOf(field))}`
+          : this.#types.qualify(field.entry, scope)
+      return { ...baseField, type: Type.MESSAGE, typeName }
     }
     const isEnum = this.#types.find(type, scope)?.kind === 'enum'
     return {
-      ...common,
+      ...baseField,
       type: group !== null ? Type.GROUP : isEnum ? Type.ENUM : Type.MESSAGE,
-      typeName: this.#fullName(type, scope)
+      typeName: this.#types.qualify(type, scope)
     }
   }
 
   #extensions(blocks: readonly ProtoExtend[], scope: string): Field[] {
-    const all = blocks.flatMap(({ extendee, fields }) =>
+    const extensions = blocks.flatMap(({ extendee, fields }) =>
       fields.map(field => ({
         ...this.#field(field, scope),
         ...(field.label === 'optional' && this.#file.syntax === 'proto3' && { proto3Optional: true }),
-        extendee: this.#fullName(extendee, scope),
+        extendee: this.#types.qualify(extendee, scope),
         number: field.number
       }))
     )
-    return all.sort((left, right) => left.number - right.number)
+    return extensions.sort((left, right) => left.number - right.number)
   }
 
   #enum(
@@ -171,11 +175,11 @@ class Writer {
       value: values.map(item => ({
         name: item.name,
         number: item.number,
-        ...this.#options(wkt.EnumValueOptionsSchema, item.options, joined(scope, item.name))
+        ...this.#options(wkt.EnumValueOptionsSchema, item.options, qualifiedName(scope, item.name))
       })),
       reservedName: names,
       reservedRange: ranges.map(([start, end]) => ({ start, end: end === FIELD_NUMBER_MAX ? ENUM_NUMBER_MAX : end })),
-      ...this.#options(wkt.EnumOptionsSchema, options, joined(scope, name))
+      ...this.#options(wkt.EnumOptionsSchema, options, qualifiedName(scope, name))
     }
   }
 
@@ -186,11 +190,6 @@ class Writer {
   ): { options?: MessageShape<Schema> } {
     const bytes = options.length === 0 ? null : this.#codec.encode(schema.typeName, options, scope)
     return bytes === null || bytes.length === 0 ? {} : { options: fromBinary(schema, bytes) }
-  }
-
-  #fullName(type: string, scope: string): string {
-    const found = this.#types.find(type, scope)
-    return found === undefined ? type : `.${found.fullName}`
   }
 }
 
@@ -206,11 +205,11 @@ function sortedReserved(reserved: readonly ProtoReserved[]): { ranges: NumberRan
   }
 }
 
-/** Numbers in decimal, and bytes with C escapes, as descriptor.proto asks. */
-function defaultText(type: string, written: string): string {
+/** Formats a default value as descriptor.proto requires: numbers in decimal, and bytes with C escapes. */
+function defaultText(type: string, literal: string): string {
   if (type === 'bytes')
-    return written.replace(/[^ -~]|["'\\]/g, char => `\\${(char.charCodeAt(0) & 0xff).toString(8).padStart(3, '0')}`)
+    return literal.replace(/[^ -~]|["'\\]/g, char => `\\${(char.charCodeAt(0) & 0xff).toString(8).padStart(3, '0')}`)
   if (type === 'float' || type === 'double')
-    return Number.isFinite(floatOf(written)) ? String(floatOf(written)) : written
-  return /(32|64)$/.test(type) ? String(integerOf(written) ?? written) : written
+    return Number.isFinite(floatOf(literal)) ? String(floatOf(literal)) : literal
+  return /(32|64)$/.test(type) ? String(integerOf(literal) ?? literal) : literal
 }

@@ -1,5 +1,6 @@
 // Name resolution for the messages and enums that a schema can use.
-import { type ProtoReferences, SchemaFiles } from './files.ts'
+
+import { SchemaInvalid } from '../parsed-schema.ts'
 import {
   innerMessages,
   type ProtoEnum,
@@ -9,17 +10,18 @@ import {
   type ProtoMessage,
   SCALARS
 } from './model.ts'
+import { isOpaqueFile, wellKnownFile } from './well-known.ts'
 
 export type ProtoType = {
   readonly fullName: string
   readonly package: string
-  /** Empty for the schema's own; the text of the file that defines it otherwise. */
+  /** Identifies the imported file that defines the type; empty if the schema itself defines it. */
   readonly origin: string
 } & ({ readonly kind: 'message'; readonly message: ProtoMessage } | { readonly kind: 'enum'; readonly enum: ProtoEnum })
 
 export interface ProtoExtension {
   readonly field: ProtoField
-  /** The package or message that declares it. */
+  /** The package or message that declares the extension. */
   readonly scope: string
 }
 
@@ -28,12 +30,12 @@ export class ProtoTypes {
   readonly files: SchemaFiles
   readonly #types = new Map<string, ProtoType>()
   readonly #extensions: (ProtoExtension & { readonly extendee: string })[] = []
-  #byExtendee: ReadonlyMap<string | undefined, readonly ProtoExtension[]> | null = null
+  #extensionsByExtendee: ReadonlyMap<string | undefined, readonly ProtoExtension[]> | null = null
 
   constructor(file: ProtoFile, references: ProtoReferences) {
     this.file = file
     this.files = new SchemaFiles(file, references)
-    for (const { file: imported, text } of this.files.imported.values()) this.#addFile(imported, text)
+    for (const { file: importedFile, text } of this.files.imported.values()) this.#addFile(importedFile, text)
     this.#addFile(file, '')
   }
 
@@ -41,22 +43,31 @@ export class ProtoTypes {
   find(name: string, scope: string): ProtoType | undefined {
     if (SCALARS.includes(name)) return undefined
     if (name.startsWith('.')) return this.#types.get(name.slice(1))
-    const outer = scope === '' ? [] : scope.split('.')
-    for (; outer.length > 0; outer.pop()) {
-      const found = this.#types.get(`${outer.join('.')}.${name}`)
-      if (found !== undefined) return found
+    const scopeParts = scope === '' ? [] : scope.split('.')
+    for (; scopeParts.length > 0; scopeParts.pop()) {
+      const type = this.#types.get(`${scopeParts.join('.')}.${name}`)
+      if (type !== undefined) return type
     }
     return this.#types.get(name)
+  }
+
+  /** The full name with a leading dot. Scalars and unknown names are returned unchanged. */
+  qualify(name: string, scope: string): string {
+    const type = this.find(name, scope)
+    return type === undefined ? name : `.${type.fullName}`
   }
 
   get(fullName: string): ProtoType | undefined {
     return this.#types.get(fullName)
   }
 
-  /** From the file and its imports. */
+  /** The extensions of a message that the file and its imports declare. */
   extensionsOf(fullName: string): readonly ProtoExtension[] {
-    this.#byExtendee ??= Map.groupBy(this.#extensions, ({ extendee, scope }) => this.find(extendee, scope)?.fullName)
-    return this.#byExtendee.get(fullName) ?? []
+    this.#extensionsByExtendee ??= Map.groupBy(
+      this.#extensions,
+      ({ extendee, scope }) => this.find(extendee, scope)?.fullName
+    )
+    return this.#extensionsByExtendee.get(fullName) ?? []
   }
 
   #addExtends(blocks: readonly ProtoExtend[], scope: string): void {
@@ -65,20 +76,20 @@ export class ProtoTypes {
   }
 
   #addFile(file: ProtoFile, origin: string): void {
-    const own = { package: file.package, origin }
+    const fileInfo = { package: file.package, origin }
     this.#addExtends(file.extends, file.package)
-    for (const message of file.messages) this.#addMessage(message, file.package, own)
+    for (const message of file.messages) this.#addMessage(message, file.package, fileInfo)
     for (const item of file.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(file.package, item.name) })
+      this.#add({ ...fileInfo, kind: 'enum', enum: item, fullName: qualifiedName(file.package, item.name) })
   }
 
-  #addMessage(message: ProtoMessage, scope: string, own: Pick<ProtoType, 'package' | 'origin'>): void {
-    const fullName = joined(scope, message.name)
-    this.#add({ ...own, kind: 'message', message, fullName })
+  #addMessage(message: ProtoMessage, scope: string, fileInfo: Pick<ProtoType, 'package' | 'origin'>): void {
+    const fullName = qualifiedName(scope, message.name)
+    this.#add({ ...fileInfo, kind: 'message', message, fullName })
     this.#addExtends(message.extends, fullName)
-    for (const inner of innerMessages(message)) this.#addMessage(inner, fullName, own)
+    for (const nestedMessage of innerMessages(message)) this.#addMessage(nestedMessage, fullName, fileInfo)
     for (const item of message.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(fullName, item.name) })
+      this.#add({ ...fileInfo, kind: 'enum', enum: item, fullName: qualifiedName(fullName, item.name) })
   }
 
   #add(type: ProtoType): void {
@@ -86,6 +97,43 @@ export class ProtoTypes {
   }
 }
 
-export function joined(scope: string, name: string): string {
+export function qualifiedName(scope: string, name: string): string {
   return scope === '' ? name : `${scope}.${name}`
+}
+
+export interface ProtoReference {
+  readonly file: ProtoFile
+  /** Identifies the file: its registered text, or the path of a built-in file. */
+  readonly text: string
+}
+
+/** The referenced files, by import path. */
+export type ProtoReferences = ReadonlyMap<string, ProtoReference>
+
+/** The files that a schema imports, directly or indirectly. */
+class SchemaFiles {
+  readonly imported = new Map<string, ProtoReference>()
+  /** Imports whose definitions are not available. */
+  readonly opaque = new Set<string>()
+
+  constructor(file: ProtoFile, references: ProtoReferences) {
+    this.#addImports(file, references)
+  }
+
+  #addImports({ imports }: ProtoFile, references: ProtoReferences): void {
+    for (const { path, kind } of imports) {
+      if (this.imported.has(path) || this.opaque.has(path)) continue
+      const reference = references.get(path) ?? wellKnownReference(path)
+      if (reference !== undefined) {
+        this.imported.set(path, reference)
+        this.#addImports(reference.file, references)
+      } else if (isOpaqueFile(path) || kind === 'weak') this.opaque.add(path)
+      else throw new SchemaInvalid(`import "${path}": register that file and list it in "references"`)
+    }
+  }
+}
+
+function wellKnownReference(path: string): ProtoReference | undefined {
+  const file = wellKnownFile(path)
+  return file === undefined ? undefined : { file, text: path }
 }

@@ -72,7 +72,7 @@ test.each<[object | string, string, string]>([
   expect(problemOf(schema, invalid)).not.toBeNull()
 })
 
-test('a schema that no value could get through is rejected when it is registered', () => {
+test('a schema whose validation could never finish is rejected when it is registered', () => {
   expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('is circular')
 })
 
@@ -84,8 +84,8 @@ test('patterns that would take long to compile are rejected, and are not compile
   expect(compilePattern('[a-z]{1000}'.repeat(21))).toBeNull()
   const patterns = new Patterns()
   // RE2 rejects these at once; they count all the same.
-  for (let n = 0; n < 11; n++) patterns.of(`(?=${n})a{19000}`)
-  expect(patterns.of('a')).toBeNull()
+  for (let n = 0; n < 11; n++) patterns.get(`(?=${n})a{19000}`)
+  expect(patterns.get('a')).toBeNull()
 })
 
 test('a wide schema validates, and exponential work ends at the limit', () => {

@@ -10,7 +10,7 @@ export interface CoordinatorKey {
   readonly key: string
 }
 
-/** By this broker's metadata. */
+/** The cluster's voters and brokers, according to this broker's metadata. */
 export interface BrokerState {
   readonly nodeId: number
   readonly voters: readonly number[]
@@ -21,7 +21,7 @@ export interface BrokerState {
   }[]
 }
 
-/** By this broker's metadata. */
+/** A partition's leader and replicas, according to this broker's metadata. */
 export interface PartitionState {
   readonly leader: number
   readonly partitionEpoch: number
@@ -29,37 +29,16 @@ export interface PartitionState {
   readonly isr: readonly number[]
   readonly isReassigning: boolean
   /** This broker serves the partition as its leader. */
-  readonly isLedHere: boolean
+  readonly isLocalLeader: boolean
 }
 
-export interface ClusterFaultCommands extends CoordinatorCommands {
-  brokerState(): Promise<BrokerState>
-  partitionState(topic: string, partition: number): Promise<PartitionState | null>
-  /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
-  electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string>
-}
+type RebalanceStart = 'no-members' | 'share' | 'classic' | { readonly epoch: number }
 
-interface CoordinatorCommands {
-  /** Creates the internal topic if necessary; null if that fails. */
-  coordinatorPartition(key: CoordinatorKey): Promise<{ readonly topic: string; readonly partition: number } | null>
-  /** This broker is the coordinator, and has loaded its state. */
-  isCoordinator(key: CoordinatorKey): Promise<boolean>
-  /**
-   * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
-   * `finishRebalance` must follow with the returned epoch.
-   */
-  startRebalance(groupId: string): Promise<'no-members' | 'share' | 'classic' | { readonly epoch: number }>
-  /** Lets the coordinator compute new targets once all members were told to revoke, or if `isForced`. */
-  finishRebalance(groupId: string, epoch: number, isForced: boolean): Promise<boolean>
-  /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
-  fence(transactionalId: string): Promise<boolean>
-}
-
-export function clusterFaultCommands(context: AgentContext): ClusterFaultCommands {
+export function clusterFaultCommands(context: AgentContext) {
   const { nodeId, parts, admin } = context
   return {
     ...coordinatorCommands(context),
-    async brokerState() {
+    async brokerState(): Promise<BrokerState> {
       const { controller, quorum } = parts()
       const brokers = Array.from(controller.image.brokers.values(), broker => ({
         nodeId: broker.nodeId,
@@ -68,19 +47,21 @@ export function clusterFaultCommands(context: AgentContext): ClusterFaultCommand
       }))
       return { nodeId, voters: quorum.status.voters.map(voter => voter.nodeId), brokers }
     },
-    async partitionState(topic, partition) {
+    async partitionState(topic: string, partition: number): Promise<PartitionState | null> {
       const { controller, partitions } = parts()
-      const found = controller.image.topicByName(topic)?.partitions[partition]
-      if (found === undefined) return null
-      const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = found
-      const isLedHere = typeof partitions.leader(topic, partition) !== 'string'
-      return { leader, partitionEpoch, replicas, isr, isReassigning: adding.length + removing.length > 0, isLedHere }
+      const partitionMetadata = controller.image.topicByName(topic)?.partitions[partition]
+      if (partitionMetadata === undefined) return null
+      const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = partitionMetadata
+      const isLocalLeader = typeof partitions.leader(topic, partition) !== 'string'
+      const isReassigning = adding.length + removing.length > 0
+      return { leader, partitionEpoch, replicas, isr, isReassigning, isLocalLeader }
     },
-    async electFirst(topic, partition, replicas) {
+    /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
+    async electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string> {
       const { send } = admin()
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }]
-      const reordered = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
-      const problem = reordered.errorCode || reordered.responses[0]?.partitions[0]?.errorCode
+      const reassignment = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
+      const problem = reassignment.errorCode || reassignment.responses[0]?.partitions[0]?.errorCode
       if (problem) return `the reassignment failed with ${errorByCode(problem).name}`
       const topicPartitions = [{ topic, partitions: [partition] }]
       const request = { electionType: PREFERRED_ELECTION, topicPartitions, timeoutMs: TIMEOUT_MS }
@@ -91,50 +72,55 @@ export function clusterFaultCommands(context: AgentContext): ClusterFaultCommand
   }
 }
 
-function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
+function coordinatorCommands({ parts }: AgentContext) {
   return {
-    async coordinatorPartition({ type, key }) {
+    /** Finds the key's internal topic partition. Creates the topic if needed, and returns null if that fails. */
+    async coordinatorPartition({ type, key }: CoordinatorKey) {
       const { topic, runtime } = parts().coordinators[type]
       await topic.ensure()
       const partition = runtime.partitionOf(key)
       return partition < 0 ? null : { topic: topic.name, partition }
     },
-    isCoordinator: async ({ type, key }) => parts().coordinators[type].runtime.shardOf(key) !== null,
-    startRebalance: groupId =>
-      parts().coordinators.groups.runtime.decide<'no-members' | 'share' | 'classic' | { epoch: number }>(
-        groupId,
-        (shard, nowMs) => {
-          const group = shard.find(groupId)
-          if (group === undefined || group.isEmpty) return { records: [], answer: 'no-members' }
-          if (group.type === 'share') return { records: [], answer: 'share' }
-          if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), answer: 'classic' }
-          const epoch = group.epoch + 1
-          const targets = Array.from(
-            group.members.keys(),
-            memberId => ({ kind: 'target-member', groupId, memberId, value: { topicPartitions: [] } }) as const
-          )
-          const records = [
-            { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
-            ...targets,
-            // Without a timestamp, the assignment interval does not delay the next target.
-            { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
-          ] as const
-          return { records, answer: { epoch } }
-        }
-      ),
-    finishRebalance: (groupId, epoch, isForced) =>
-      parts().coordinators.groups.runtime.decide<boolean>(groupId, shard => {
+    /** This broker is the coordinator, and has loaded its state. */
+    isCoordinator: async ({ type, key }: CoordinatorKey) => parts().coordinators[type].runtime.shardOf(key) !== null,
+    /**
+     * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
+     * `finishRebalance` must follow with the returned epoch.
+     */
+    startRebalance: (groupId: string) =>
+      parts().coordinators.groups.runtime.execute<RebalanceStart>(groupId, (shard, nowMs) => {
         const group = shard.find(groupId)
-        if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], answer: true }
+        if (group === undefined || group.isEmpty) return { records: [], response: 'no-members' }
+        if (group.type === 'share') return { records: [], response: 'share' }
+        if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), response: 'classic' }
+        const epoch = group.epoch + 1
+        const targets = Array.from(
+          group.members.keys(),
+          memberId => ({ kind: 'target-member', groupId, memberId, value: { topicPartitions: [] } }) as const
+        )
+        const records = [
+          { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
+          ...targets,
+          // Without a timestamp, the assignment interval does not delay the next target.
+          { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
+        ] as const
+        return { records, response: { epoch } }
+      }),
+    /** Lets the coordinator compute new targets once all members are revoking their partitions, or if `isForced`. */
+    finishRebalance: (groupId: string, epoch: number, isForced: boolean) =>
+      parts().coordinators.groups.runtime.execute<boolean>(groupId, shard => {
+        const group = shard.find(groupId)
+        if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], response: true }
         // A static member that has left, with a negative epoch, sends no heartbeats.
-        const isUnaware = [...group.members.values()].some(
+        const hasUnrevoked = [...group.members.values()].some(
           member => member.memberEpoch >= 0 && member.assigned.size > 0
         )
-        if (isUnaware && !isForced) return { records: [], answer: false }
+        if (hasUnrevoked && !isForced) return { records: [], response: false }
         const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
-        return { records: [{ kind: 'consumer-group', groupId, value }], answer: true }
+        return { records: [{ kind: 'consumer-group', groupId, value }], response: true }
       }),
-    async fence(transactionalId) {
+    /** Fences a producer. False if the id is unknown. Rejects while an open transaction is being aborted. */
+    async fence(transactionalId: string) {
       const { coordinator } = parts().coordinators.transactions
       const transaction = await coordinator.describe(transactionalId)
       if (transaction === null) return false

@@ -1,20 +1,12 @@
-// The hooks and commands through which one broker follows the faults that the test process has armed.
+// The hooks and commands through which one broker applies the faults that the test process has armed.
 import type { Clock } from '@streambus/base'
-import { type Broker, type Config, type TestHooks, Unanswered } from '@streambus/broker'
+import { type Broker, type Config, NoResponse, type TestHooks } from '@streambus/broker'
 import { canReach, type FaultHost, type FaultState } from '../../faults/fault-state.ts'
 import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
 import type { Struct } from './api-shapes.ts'
 import { DiskFiller } from './fillable-disk.ts'
 import { PeerLinks } from './peer-links.ts'
-import { RequestFaults } from './request-faults.ts'
-import { BrokerRequestLog, type BrokerRequests } from './request-log.ts'
-
-export interface FaultCommands {
-  setFaults(state: FaultState): Promise<void>
-  /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
-  endDelays(ruleId: number, andOlder: boolean): Promise<void>
-  requests(filter: RequestFilter): Promise<BrokerRequests & { readonly nodeId: number }>
-}
+import { BrokerRequestLog, RequestFaults } from './request-faults.ts'
 
 export interface FaultAgentOptions {
   readonly config: Config
@@ -30,7 +22,7 @@ export class FaultAgent {
       const { brokerId = null } = context.session
       if (brokerId === null) return this.#requests.handle(handler, request as Struct, context)
       const isReachable = this.#links.admitFollower(brokerId, context.exchange)
-      return isReachable ? handler.handle(request, context) : new Unanswered({ responses: [] }, false)
+      return isReachable ? handler.handle(request, context) : new NoResponse({ responses: [] }, false)
     },
     disk: disk => this.#disk.wrap(disk),
     sockets: sockets => this.#links.wrap(sockets),
@@ -39,11 +31,12 @@ export class FaultAgent {
       this.#requests.endDelaysUpTo(Number.POSITIVE_INFINITY)
     }
   }
-  readonly commands: FaultCommands = {
-    setFaults: async state => this.#apply(state),
-    endDelays: async (ruleId, andOlder) =>
+  readonly commands = {
+    setFaults: async (state: FaultState) => this.#apply(state),
+    /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
+    endDelays: async (ruleId: number, andOlder: boolean) =>
       andOlder ? this.#requests.endDelaysUpTo(ruleId) : this.#requests.endDelay(ruleId),
-    requests: async filter => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })
+    requests: async (filter: RequestFilter) => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })
   }
   readonly #options: FaultAgentOptions & { readonly nodeId: number }
   readonly #requests: RequestFaults
@@ -63,10 +56,10 @@ export class FaultAgent {
       log: entry => this.#record(entry)
     })
     this.#apply(options.state)
-    void this.#follow()
+    void this.#pollFaults()
   }
 
-  async #follow(): Promise<void> {
+  async #pollFaults(): Promise<void> {
     const { host, nodeId, config } = this.#options
     const address = config.cluster.advertised ?? config.values['cluster.listener']
     for (;;) {
@@ -86,7 +79,7 @@ export class FaultAgent {
     this.#requests.isIntercepted = state.isIntercepted
     if (state.logGeneration !== this.#logGeneration) this.#log = new BrokerRequestLog()
     this.#logGeneration = state.logGeneration
-    this.#links.cut(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))
+    this.#links.setUnreachable(new Map([...state.addresses].filter(([peerId]) => !canReach(state, nodeId, peerId))))
     const isFilled = state.fullDisks.some(nodeIds => nodeIds?.includes(nodeId) ?? true)
     if (isFilled === this.#disk.isFilled) return
     this.#disk.isFilled = isFilled

@@ -14,32 +14,20 @@ export class DiskFiller {
   }
 
   wrap(disk: Disk): Disk {
-    const removing = (remove: () => void, sizeBytes: () => number): void => {
-      const freedBytes = this.isFilled ? sizeBytes() : 0
+    const removeAndFree = (path: string, sizeOf: typeof fileBytes, remove: () => void): void => {
+      const freedBytes = this.isFilled ? sizeOf(disk, path) : 0
       remove()
       if (this.#freeBytes !== null) this.#freeBytes += freedBytes
     }
     return {
-      open: (path, options) => this.#file(disk.open(path, options)),
+      open: (path, options) => this.#wrapFile(disk.open(path, options)),
       exists: path => disk.exists(path),
       sizeOf: path => disk.sizeOf(path),
       list: directory => disk.list(directory),
       makeDirectory: path => disk.makeDirectory(path),
-      rename: (from, to) =>
-        removing(
-          () => disk.rename(from, to),
-          () => disk.sizeOf(to) ?? 0
-        ),
-      unlink: path =>
-        removing(
-          () => disk.unlink(path),
-          () => disk.sizeOf(path) ?? 0
-        ),
-      removeDirectory: path =>
-        removing(
-          () => disk.removeDirectory(path),
-          () => directoryBytes(disk, path)
-        ),
+      rename: (from, to) => removeAndFree(to, fileBytes, () => disk.rename(from, to)),
+      unlink: path => removeAndFree(path, fileBytes, () => disk.unlink(path)),
+      removeDirectory: path => removeAndFree(path, directoryBytes, () => disk.removeDirectory(path)),
       syncDirectory: path => disk.syncDirectory(path),
       syncDirectorySoon: (path, done) => disk.syncDirectorySoon(path, done),
       space: directory => {
@@ -50,7 +38,7 @@ export class DiskFiller {
     }
   }
 
-  #file(file: DiskFile): DiskFile {
+  #wrapFile(file: DiskFile): DiskFile {
     return {
       get path() {
         return file.path
@@ -81,10 +69,14 @@ export class DiskFiller {
   }
 }
 
+function fileBytes(disk: Disk, path: string): number {
+  return disk.sizeOf(path) ?? 0
+}
+
 function directoryBytes(disk: Disk, directory: string): number {
   if (!disk.exists(directory)) return 0
   return disk.list(directory).reduce((sum, { name, isDirectory }) => {
     const path = `${directory}/${name}`
-    return sum + (isDirectory ? directoryBytes(disk, path) : (disk.sizeOf(path) ?? 0))
+    return sum + (isDirectory ? directoryBytes(disk, path) : fileBytes(disk, path))
   }, 0)
 }

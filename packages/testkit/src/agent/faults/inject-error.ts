@@ -1,32 +1,35 @@
 // Rejects a request, or one of its topics, with an injected error. The rejected part never reaches the handler.
-import { type Answer, Encoded, Unanswered } from '@streambus/broker'
-import { metadataApi } from '@streambus/protocol'
+import { EncodedResponse, type HandlerResponse, NoResponse } from '@streambus/broker'
+import { type AnyApi, metadataApi, shareAcknowledgeApi, shareFetchApi } from '@streambus/protocol'
 import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
 import { errorResponse, type Failure, isTopicError } from './error-response.ts'
-import { hasShareSession, withAcknowledgeErrors, withoutEffect } from './share-session-errors.ts'
 
-export type Serve = (request: Struct) => Promise<Answer<object>>
+export type Serve = (request: Struct) => Promise<HandlerResponse<object>>
 
 export interface Injection extends Omit<Failure, 'isPerTopic'> {
-  /** Undefined: the whole request fails. */
+  /** The topic to reject. If undefined, the whole request fails. */
   readonly topic: string | undefined
   readonly names: TopicNames
 }
 
-/** A request that names no topics has no place for a topic's error: Metadata for the brokers, or an idle ShareFetch. */
-export function canCarry(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
+/** False for a topic-level error if the request names no topic, like a broker-only Metadata or an idle ShareFetch. */
+export function canInjectError(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
 }
 
-export async function injectError(request: Struct, injection: Injection, serve: Serve): Promise<Answer<object>> {
+export async function injectError(
+  request: Struct,
+  injection: Injection,
+  serve: Serve
+): Promise<HandlerResponse<object>> {
   const body = await responseOf(request, injection, serve)
   // A producer with acks=0 learns of an error only from the closed connection.
-  return request['acks'] === 0 ? new Unanswered(body, true) : body
+  return request['acks'] === 0 ? new NoResponse(body, true) : body
 }
 
-export function bodyOf(response: Answer<object>): Struct {
-  return (response instanceof Encoded || response instanceof Unanswered ? response.body : response) as Struct
+export function bodyOf(response: HandlerResponse<object>): Struct {
+  return (response instanceof EncodedResponse || response instanceof NoResponse ? response.body : response) as Struct
 }
 
 async function responseOf(request: Struct, injection: Injection, serve: Serve): Promise<Struct> {
@@ -35,25 +38,58 @@ async function responseOf(request: Struct, injection: Injection, serve: Serve): 
   const { topics: path = [], results = path } = shapeOf(api.name, version)
   if (!failure.isPerTopic) return errorResponse(request, failure)
   const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
-  const rejected = errorResponse(filterAt(request, path, isRejected), failure)
+  const rejection = errorResponse(filterAt(request, path, isRejected), failure)
   if (hasShareSession(api)) {
-    const served = bodyOf(await serve(withoutEffect(request, isRejected)))
-    const others = filterAt(served, results, entry => !isRejected(entry))
-    return concatAt(others, withAcknowledgeErrors(rejected), results)
+    const servedResponse = bodyOf(await serve(withoutEffect(request, isRejected)))
+    const otherTopicsResponse = filterAt(servedResponse, results, entry => !isRejected(entry))
+    return concatAt(otherTopicsResponse, withAcknowledgeErrors(rejection), results)
   }
-  const rest = filterAt(request, path, entry => !isRejected(entry))
-  if (entriesAt(rest, path).length > 0) {
+  const remainingRequest = filterAt(request, path, entry => !isRejected(entry))
+  if (entriesAt(remainingRequest, path).length > 0) {
     // A Fetch response with an error does not wait for records.
-    const served = await serve('maxWaitMs' in rest ? { ...rest, maxWaitMs: 0 } : rest)
-    return concatAt(bodyOf(served), rejected, results)
+    const servedResponse = await serve(
+      'maxWaitMs' in remainingRequest ? { ...remainingRequest, maxWaitMs: 0 } : remainingRequest
+    )
+    return concatAt(bodyOf(servedResponse), rejection, results)
   }
-  if (api !== metadataApi) return rejected
+  if (api !== metadataApi) return rejection
   // The response still lists the brokers.
-  const served = bodyOf(await serve(rest))
-  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejected
+  const served = bodyOf(await serve(remainingRequest))
+  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejection
   return { ...served, topics }
 }
 
 function isForAllTopics(metadata: Struct, version: number): boolean {
   return metadata['topics'] === null || (version === 0 && entriesAt(metadata, ['topics']).length === 0)
+}
+
+function hasShareSession(api: AnyApi): boolean {
+  return api === shareFetchApi || api === shareAcknowledgeApi
+}
+
+/**
+ * Rewrites a share request so that an injected error keeps its session valid. The result advances the session's epoch
+ * and adds all partitions to the session, but acknowledges nothing of the rejected topics and acquires no records.
+ */
+function withoutEffect(request: Struct, isRejected: (topic: unknown) => boolean): Struct {
+  const topics = mapPartitions(request, 'topics', (partition, topic) =>
+    isRejected(topic) ? { ...partition, acknowledgementBatches: [] } : partition
+  )
+  return { ...request, topics, maxWaitMs: 0, maxRecords: 0 }
+}
+
+/** ShareFetch reports the result of acknowledgements in fields of their own. ShareAcknowledge has no such fields. */
+function withAcknowledgeErrors(rejection: Struct): Struct {
+  const responses = mapPartitions(rejection, 'responses', partition => {
+    const { errorCode, errorMessage } = partition
+    return { ...partition, acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage }
+  })
+  return { ...rejection, responses }
+}
+
+function mapPartitions(message: Struct, list: string, change: (partition: Struct, topic: Struct) => Struct): Struct[] {
+  return (entriesAt(message, [list]) as Struct[]).map(topic => {
+    const partitions = (entriesAt(topic, ['partitions']) as Struct[]).map(partition => change(partition, topic))
+    return { ...topic, partitions }
+  })
 }

@@ -19,9 +19,9 @@ export function watchController(broker: WatchedBroker): void {
     return result
   }
   intercept(local.cluster, 'register', (run, registration) => as({ registration }, () => run(registration)))
-  intercept(local.cluster, 'changeBroker', (run, state) => as({ state }, () => run(state)))
-  intercept(local.cluster, 'noteRoom', (run, space) => as({ space }, () => run(space)))
-  intercept(local.cluster, 'alterInSync', (run, proposals) => as({ proposals }, () => run(proposals)))
+  intercept(local.cluster, 'changeBrokerState', (run, state) => as({ state }, () => run(state)))
+  intercept(local.cluster, 'reportDiskFull', (run, space) => as({ space }, () => run(space)))
+  intercept(local.cluster, 'alterPartition', (run, proposals) => as({ proposals }, () => run(proposals)))
   intercept(local.cluster, 'reassign', (run, reassignments) => as({ reassignments }, () => run(reassignments)))
   watchDuties(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
@@ -121,8 +121,19 @@ function changesOf(broker: WatchedBroker, command: Command, records: readonly Me
       )
       const rule = (condition: boolean, invariant: string, what: string): void =>
         holds(condition, invariant, () => `${what}: ${JSON.stringify({ command, topic: topic.name, before, after })}`)
-      const mayForget = topic.configs.get('flush.policy') === 'os'
-      changes.set(key, { command, proposals, topic, before, after, brokers, isLive, comparesLogs, mayForget, rule })
+      const mayLoseUnflushed = topic.configs.get('flush.policy') === 'os'
+      changes.set(key, {
+        command,
+        proposals,
+        topic,
+        before,
+        after,
+        brokers,
+        isLive,
+        comparesLogs,
+        mayLoseUnflushed,
+        rule
+      })
     }
   }
   return changes

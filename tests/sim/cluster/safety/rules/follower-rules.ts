@@ -1,6 +1,6 @@
 // The rules for a follower in one leader epoch: what it requests, and what a response may do to its log.
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
-import type { Following } from '../../../broker-parts.ts'
+import type { FollowerFetchState } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FollowedPartition, FollowStep, LeaderResponse, Replica } from '../../parts.ts'
@@ -27,7 +27,7 @@ export class FollowerRules {
   readonly #replica: Replica
   #requested: FollowedPartition | null = null
 
-  constructor(broker: WatchedBroker, following: Following, initial: InitialState) {
+  constructor(broker: WatchedBroker, following: FollowerFetchState, initial: InitialState) {
     const { replica, isWithdrawn } = following
     this.#broker = broker
     this.#replica = replica
@@ -91,8 +91,8 @@ export class FollowerRules {
       const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset
       this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
     } else if ((response.records?.length ?? 0) === 0 && !isSaving) {
-      const hasNews = logStartOffset > before.startOffset
-      this.#rule(step === (hasNews ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
+      const hasUpdates = logStartOffset > before.startOffset
+      this.#rule(step === (hasUpdates ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
     }
   }
 

@@ -1,26 +1,25 @@
 // Improves the balance of an assignment by moving partitions along chains of members.
-import type { Ledger } from './ledger.ts'
+import type { AssignmentBuilder } from './assignment-builder.ts'
 
 /**
- * Steps of the search over all of its rounds, about 50 ms: a group in which thousands of chains are needed is left less
- * balanced than it might be rather than stalling its coordinator. What is found does not depend on the clock.
+ * The search stops after this many steps (about 50 ms), because a less balanced group is better than a stalled
+ * coordinator. Counting steps instead of time keeps the result deterministic.
  */
 const STEPS_MAX = 5_000_000
 
 /**
- * Shifts slots along chains of members until no chain from a more loaded to a less loaded one (by two or more) is left,
- * which is the best balance there is: a slot moves from the first to the second, one of another pool from the second to
- * the third, and so on.
+ * A chain is a series of moves: member A gives a slot to B, B gives a slot of another pool to C, and so on. Applies
+ * chains until none leads to a member with at least two slots fewer than the first. The balance is then optimal.
  */
-export function shiftAlongChains(ledger: Ledger): void {
-  const search = new ChainSearch(ledger)
-  const least = ledger.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
-  let level = ledger.loads.reduce((a, b) => Math.max(a, b), 0)
-  while (level - least >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
+export function shiftAlongChains(builder: AssignmentBuilder): void {
+  const search = new ChainSearch(builder)
+  const minLoad = builder.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
+  let level = builder.loads.reduce((a, b) => Math.max(a, b), 0)
+  while (level - minLoad >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
 }
 
 interface Link {
-  /** Who gives, −1 at the start of a chain. */
+  /** The index of the previous link, whose member gives up a slot; −1 at the start of a chain. */
   readonly from: number
   readonly pool: number
   readonly to: number
@@ -28,68 +27,68 @@ interface Link {
 
 class ChainSearch {
   steps = 0
-  readonly #ledger: Ledger
-  /** Slots by pool, by member. */
-  readonly #held: Map<number, number[]>[]
-  /** Members and pools from which no chain leads to a member with little enough load: none will, whatever moves. */
-  readonly #doneMembers = new Set<number>()
-  readonly #donePools = new Set<number>()
+  readonly #builder: AssignmentBuilder
+  /** Each member's slots, by pool. */
+  readonly #ownedSlots: Map<number, number[]>[]
+  /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
+  readonly #exhaustedMembers = new Set<number>()
+  readonly #exhaustedPools = new Set<number>()
 
-  constructor(ledger: Ledger) {
-    this.#ledger = ledger
-    this.#held = ledger.memberIds.map(() => new Map())
-    for (const [pool, { first, end }] of ledger.pools.entries()) {
-      for (let slot = first; slot < end; slot++) this.#hold(ledger.owner(slot), pool, slot)
+  constructor(builder: AssignmentBuilder) {
+    this.#builder = builder
+    this.#ownedSlots = builder.memberIds.map(() => new Map())
+    for (const [pool, { first, end }] of builder.pools.entries()) {
+      for (let slot = first; slot < end; slot++) this.#addOwnedSlot(builder.owner(slot), pool, slot)
     }
   }
 
-  /** Relieves one of the members with load `level` of a slot; false if none of them can be. */
+  /** Moves one slot away from a member that has `level` slots. Returns false if no chain allows it. */
   shiftOneFrom(level: number): boolean {
     const chain: Link[] = []
-    const members = new Set(this.#doneMembers)
-    const pools = new Set(this.#donePools)
-    this.steps += members.size + pools.size + this.#ledger.loads.length
-    for (const [member, load] of this.#ledger.loads.entries()) {
+    const members = new Set(this.#exhaustedMembers)
+    const pools = new Set(this.#exhaustedPools)
+    this.steps += members.size + pools.size + this.#builder.loads.length
+    for (const [member, load] of this.#builder.loads.entries()) {
       if (load !== level || members.has(member)) continue
       members.add(member)
       chain.push({ from: -1, pool: -1, to: member })
     }
-    for (let at = 0; at < chain.length; at++) {
-      const from = (chain[at] as Link).to
-      for (const pool of this.#held[from]?.keys() ?? []) {
+    for (let linkIndex = 0; linkIndex < chain.length; linkIndex++) {
+      const from = (chain[linkIndex] as Link).to
+      for (const pool of this.#ownedSlots[from]?.keys() ?? []) {
         this.steps++
         if (pools.has(pool)) continue
         pools.add(pool)
-        for (const to of this.#ledger.pools[pool]?.subscribers ?? []) {
+        for (const to of this.#builder.pools[pool]?.subscribers ?? []) {
           this.steps++
           if (members.has(to)) continue
           members.add(to)
-          chain.push({ from: at, pool, to })
-          if (this.#ledger.load(to) > level - 2) continue
+          chain.push({ from: linkIndex, pool, to })
+          if (this.#builder.load(to) > level - 2) continue
           this.#shift(chain, chain.length - 1)
           return true
         }
       }
     }
-    for (const member of members) this.#doneMembers.add(member)
-    for (const pool of pools) this.#donePools.add(pool)
+    for (const member of members) this.#exhaustedMembers.add(member)
+    for (const pool of pools) this.#exhaustedPools.add(pool)
     return false
   }
 
   #shift(chain: readonly Link[], end: number): void {
     for (let link = chain[end] as Link; link.from >= 0; link = chain[link.from] as Link) {
-      const giver = (chain[link.from] as Link).to
-      const slots = this.#held[giver]?.get(link.pool) as number[]
+      const source = (chain[link.from] as Link).to
+      const slots = this.#ownedSlots[source]?.get(link.pool) as number[]
       const slot = slots.pop() as number
-      if (slots.length === 0) this.#held[giver]?.delete(link.pool)
-      this.#ledger.give(slot, link.to)
-      this.#hold(link.to, link.pool, slot)
+      if (slots.length === 0) this.#ownedSlots[source]?.delete(link.pool)
+      this.#builder.assignSlot(slot, link.to)
+      this.#addOwnedSlot(link.to, link.pool, slot)
     }
   }
 
-  #hold(member: number, pool: number, slot: number): void {
-    const slots = this.#held[member]?.get(pool)
-    if (slots === undefined) this.#held[member]?.set(pool, [slot])
+  #addOwnedSlot(member: number, pool: number, slot: number): void {
+    const slots = this.#ownedSlots[member]?.get(pool)
+    if (slots === undefined) this.#ownedSlots[member]?.set(pool, [slot])
     else slots.push(slot)
   }
 }

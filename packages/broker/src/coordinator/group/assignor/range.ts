@@ -2,7 +2,7 @@
 import { type AssignmentSpec, byId, type MemberAssignment, type PartitionAssignor } from './assignor.ts'
 import { poolsOf } from './pools.ts'
 
-interface Seat {
+interface RangeMember {
   readonly memberId: string
   readonly instanceId: string | null
   readonly topics: ReadonlySet<string>
@@ -10,29 +10,29 @@ interface Seat {
 }
 
 /**
- * Kafka's `range`: each topic in contiguous ranges, in the order of the members, larger ones first. Topics with equally
- * many partitions and the same subscribers are co-partitioned. Static members come first, by instance id, so that they
- * keep their place when they come back under another member id (KIP-848). What members own does not count.
+ * Splits each topic into contiguous ranges in member order, larger ranges first. Topics with the same partition count
+ * and subscribers are co-partitioned. Static members come first, by instance id, so that they keep their ranges when
+ * they rejoin with a new member id (KIP-848). The current assignment is ignored.
  */
 export const rangeAssignor: PartitionAssignor = { name: 'range', assign }
 
 function assign({ members, partitionCounts }: AssignmentSpec): ReadonlyMap<string, MemberAssignment> {
-  const seats: Seat[] = []
+  const rangeMembers: RangeMember[] = []
   for (const [memberId, { instanceId, subscribedTopicIds: topics }] of members) {
-    seats.push({ memberId, instanceId, topics, assignment: new Map() })
+    rangeMembers.push({ memberId, instanceId, topics, assignment: new Map() })
   }
-  seats.sort(bySeat)
-  for (const { topicIds, subscribers } of poolsOf(seats.map(({ topics }) => topics))) {
+  rangeMembers.sort(staticMembersFirst)
+  for (const { topicIds, subscribers } of poolsOf(rangeMembers.map(({ topics }) => topics))) {
     for (const topicId of topicIds) {
       for (const [at, range] of rangesOf(partitionCounts.get(topicId) ?? 0, subscribers.length).entries()) {
-        seats[subscribers[at] as number]?.assignment.set(topicId, range)
+        rangeMembers[subscribers[at] as number]?.assignment.set(topicId, range)
       }
     }
   }
-  return new Map(seats.map(({ memberId, assignment }) => [memberId, assignment]))
+  return new Map(rangeMembers.map(({ memberId, assignment }) => [memberId, assignment]))
 }
 
-function bySeat(a: Seat, b: Seat): number {
+function staticMembersFirst(a: RangeMember, b: RangeMember): number {
   if (a.instanceId !== null && b.instanceId !== null && a.instanceId !== b.instanceId) {
     return byId(a.instanceId, b.instanceId)
   }
@@ -40,11 +40,14 @@ function bySeat(a: Seat, b: Seat): number {
   return byId(a.memberId, b.memberId)
 }
 
-/** The ranges of those that get one; the rest of the members get none. */
+/** Splits the partitions into at most `members` non-empty ranges. */
 function rangesOf(partitions: number, members: number): number[][] {
-  const larger = partitions % members
-  let next = 0
+  const largerRangeCount = partitions % members
+  let nextPartition = 0
   return Array.from({ length: Math.min(partitions, members) }, (_, i) => {
-    return Array.from({ length: Math.floor(partitions / members) + (i < larger ? 1 : 0) }, () => next++)
+    return Array.from(
+      { length: Math.floor(partitions / members) + (i < largerRangeCount ? 1 : 0) },
+      () => nextPartition++
+    )
   })
 }

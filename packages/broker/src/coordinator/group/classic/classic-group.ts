@@ -1,21 +1,18 @@
 // The state of a group that uses the classic protocol: its members, generation and assignment.
+
 import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import type { Group, OffsetCaller } from '../group.ts'
-import { ClassicMember, type MemberProtocol } from './classic-member.ts'
-import { subscribedTopics } from './subscription.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import { CONSUMER_PROTOCOL_TYPE, type Group, type OffsetCaller } from '../group.ts'
+import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-member.ts'
 
 /**
- * Empty: no members, perhaps offsets. PreparingRebalance: members are joining. CompletingRebalance: all have joined,
- * the leader has not assigned yet. Stable: everybody can have the assignment.
+ * Empty: no members, but possibly offsets. PreparingRebalance: waiting for JoinGroup requests. CompletingRebalance:
+ * waiting for the leader's assignment. Stable: the assignment is stored.
  */
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
-/** The protocol type of groups whose members assign topic partitions among themselves. */
-const CONSUMER = 'consumer'
-
-/** A classic group: its members and what they have agreed on. Knows no timers and decides nothing. */
+/** Holds state only. Request handling is in ClassicGroupManager, and timers are in Rebalance. */
 export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string
@@ -24,21 +21,21 @@ export class ClassicGroup implements Group {
   protocolType: string | null = null
   protocol: string | null = null
   leaderId: string | null = null
-  /** Wall time. */
+  /** The wall time of the last state transition. */
   stateSinceMs: number
-  /** In the order in which they joined. */
+  /** The members by id, in join order. */
   readonly members = new Map<string, ClassicMember>()
-  /** They were told their ids and have to join once more with them. */
+  /** Members that received MEMBER_ID_REQUIRED and must rejoin with their new id. */
   readonly pendingMembers = new Set<string>()
-  /** They have joined the generation, and have not asked for their assignment. */
+  /** Members of the current generation that have not sent SyncGroup yet. */
   readonly pendingSync = new Set<string>()
-  /** Somebody new came during the initial delay, so it is made longer. */
+  /** A member joined during the initial rebalance delay, which extends the delay. */
   hasNewMember = false
   isStored = false
-  readonly #memberIdOf = new Map<string, string>()
+  readonly #memberIdByInstanceId = new Map<string, string>()
   #state: ClassicState = 'Empty'
   #previousState: ClassicState = 'Empty'
-  /** Null: cannot be told, so every topic counts. */
+  /** The subscribed topics. Null if they are unknown, in which case every topic counts as subscribed. */
   #topics: ReadonlySet<string> | null = null
 
   constructor(groupId: string, nowMs: number) {
@@ -78,7 +75,7 @@ export class ClassicGroup implements Group {
     return this.protocolType ?? ''
   }
 
-  /** The longest that a member may take to join again. */
+  /** The largest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longestMs = 0
     for (const { rebalanceTimeoutMs } of this.members.values()) longestMs = Math.max(longestMs, rebalanceTimeoutMs)
@@ -102,7 +99,7 @@ export class ClassicGroup implements Group {
   }
 
   staticMemberId(instanceId: string): string | undefined {
-    return this.#memberIdOf.get(instanceId)
+    return this.#memberIdByInstanceId.get(instanceId)
   }
 
   isLeader(memberId: string): boolean {
@@ -113,37 +110,37 @@ export class ClassicGroup implements Group {
     if (this.members.size === 0) this.protocolType = protocolType
     this.members.set(member.memberId, member)
     this.pendingMembers.delete(member.memberId)
-    if (member.instanceId !== null) this.#memberIdOf.set(member.instanceId, member.memberId)
+    if (member.instanceId !== null) this.#memberIdByInstanceId.set(member.instanceId, member.memberId)
     this.leaderId ??= member.memberId
   }
 
-  /** Also of a pending member. */
+  /** Removes a member or a pending member. */
   remove(memberId: string): void {
     const member = this.members.get(memberId)
     this.members.delete(memberId)
     this.pendingMembers.delete(memberId)
     this.pendingSync.delete(memberId)
-    if (member !== undefined && member.instanceId !== null) this.#memberIdOf.delete(member.instanceId)
-    if (this.leaderId === memberId) this.leaderId = firstKey(this.members)
+    if (member !== undefined && member.instanceId !== null) this.#memberIdByInstanceId.delete(member.instanceId)
+    if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null
   }
 
-  /** The same member under another id, at the same place. The old one's parked answers are the caller's. */
+  /** Gives a static member a new id and keeps its join order. The caller must fail the old id's pending requests. */
   replaceStatic(member: ClassicMember, newMemberId: string): void {
     const { memberId, instanceId } = member
     assert(
       instanceId !== null && this.members.get(memberId) === member,
       'only a static member of the group is replaced'
     )
-    const all = [...this.members.values()]
+    const orderedMembers = [...this.members.values()]
     this.members.clear()
     member.memberId = newMemberId
-    for (const each of all) this.members.set(each.memberId, each)
-    this.#memberIdOf.set(instanceId, newMemberId)
+    for (const each of orderedMembers) this.members.set(each.memberId, each)
+    this.#memberIdByInstanceId.set(instanceId, newMemberId)
     if (this.pendingSync.delete(memberId)) this.pendingSync.add(newMemberId)
     if (this.leaderId === memberId) this.leaderId = newMemberId
   }
 
-  /** Whether somebody with these protocols can be in the group with the others. */
+  /** Whether a member with these protocols is compatible with the current members. */
   supports(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (protocolType === '' || protocols.length === 0) return false
     if (this.members.size === 0) return true
@@ -159,12 +156,13 @@ export class ClassicGroup implements Group {
       const vote = protocols.find(({ name }) => counts.get(name) === this.members.size)?.name
       if (vote !== undefined) votes.set(vote, (votes.get(vote) ?? 0) + 1)
     }
-    let selected = ''
-    for (const [name, count] of votes) if (selected === '' || count > (votes.get(selected) ?? 0)) selected = name
-    return selected
+    let selectedProtocol = ''
+    for (const [name, count] of votes)
+      if (selectedProtocol === '' || count > (votes.get(selectedProtocol) ?? 0)) selectedProtocol = name
+    return selectedProtocol
   }
 
-  /** The leader stays if it has joined again; else it is somebody who has. False: nobody has. */
+  /** Keeps the leader if it has rejoined, or else elects a member that has. Returns false if no member has rejoined. */
   electJoinedLeader(): boolean {
     if (this.leaderId !== null && this.members.get(this.leaderId)?.joinReply != null) return true
     for (const { memberId, joinReply } of this.members.values()) {
@@ -175,7 +173,7 @@ export class ClassicGroup implements Group {
     return false
   }
 
-  /** All who will be in it have joined. */
+  /** Starts the next generation, at the end of the join phase. */
   beginGeneration(nowMs: number): void {
     this.generation++
     this.protocol = this.members.size === 0 ? null : this.selectProtocol()
@@ -187,7 +185,7 @@ export class ClassicGroup implements Group {
   /** Throws UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID when another member has the instance id. */
   memberFor(memberId: string, instanceId: string | null): ClassicMember {
     if (instanceId !== null) {
-      const owner = this.#memberIdOf.get(instanceId)
+      const owner = this.#memberIdByInstanceId.get(instanceId)
       if (owner === undefined) throw unknownMember(this.groupId, memberId)
       if (owner !== memberId) {
         const message = `the instance id ${instanceId} belongs to a newer member than ${memberId}`
@@ -206,12 +204,12 @@ export class ClassicGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    if (this.protocolType !== CONSUMER) return false
+    if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return false
     return this.#topics?.has(topic) ?? true
   }
 
   checkCommit({ memberId, instanceId, epoch, isTransactional = false }: OffsetCaller): null {
-    // Tools, and consumers that choose their partitions themselves.
+    // Admin clients and consumers with manual assignment commit without a generation.
     if (epoch < 0 && this.isEmpty) return null
     if (epoch >= 0 || memberId !== '' || instanceId !== null) {
       this.memberFor(memberId, instanceId)
@@ -227,11 +225,11 @@ export class ClassicGroup implements Group {
   }
 
   checkFetch(): void {
-    // Whoever knows the group may see its offsets.
+    // A classic group does not validate the member in OffsetFetch.
   }
 
   checkOffsetDeletion(): void {
-    if (this.isEmpty || this.protocolType === CONSUMER) return
+    if (this.isEmpty || this.protocolType === CONSUMER_PROTOCOL_TYPE) return
     const message = `group ${this.groupId} has members, and their subscription is unknown`
     throw new CoordinatorError('NON_EMPTY_GROUP', message)
   }
@@ -242,21 +240,23 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * KIP-211: offsets age from when the group became empty, or from a later commit, as of a tool; those of a topic
-   * nobody subscribes to, from the commit.
+   * KIP-211: retention starts when the group becomes empty, or at a later commit. For a topic without subscribers it
+   * starts at the commit.
    */
-  agingSinceMs(commitMs: number): number | null {
+  retentionStartMs(commitMs: number): number | null {
     if (this.protocolType === null || this.protocolType === '') return commitMs
-    // Records of old versions do not say since when: −1.
+    // `stateSinceMs` is −1 if the group was loaded from an old record version.
     if (this.isEmpty) return Math.max(this.stateSinceMs, commitMs)
-    return this.protocolType === CONSUMER && this.#state === 'Stable' && this.#topics !== null ? commitMs : null
+    return this.protocolType === CONSUMER_PROTOCOL_TYPE && this.#state === 'Stable' && this.#topics !== null
+      ? commitMs
+      : null
   }
 
   tombstones(): readonly GroupRecord[] {
     return [{ kind: 'classic-group', groupId: this.groupId, value: null }]
   }
 
-  /** The generation as it is stored, with these assignments. */
+  /** Builds the group metadata record of the current generation, with the given assignments. */
   toRecord(assignmentOf: (member: ClassicMember) => Buffer): GroupRecord {
     const members = [...this.members.values()].map(member => ({
       memberId: member.memberId,
@@ -279,10 +279,10 @@ export class ClassicGroup implements Group {
     return { kind: 'classic-group', groupId: this.groupId, value }
   }
 
-  /** One that had members until then, of whatever protocol. */
+  /** Creates the classic replacement of a group that became empty at `emptySinceMs`. */
   static emptySince(groupId: string, emptySinceMs: number): ClassicGroup {
     const group = new ClassicGroup(groupId, emptySinceMs)
-    group.protocolType = CONSUMER
+    group.protocolType = CONSUMER_PROTOCOL_TYPE
     group.isStored = true
     return group
   }
@@ -291,18 +291,17 @@ export class ClassicGroup implements Group {
     const group = new ClassicGroup(groupId, value.currentStateTimestamp)
     group.isStored = true
     group.generation = value.generation
-    for (const stored of value.members) {
-      const protocols = value.protocol === null ? [] : [{ name: value.protocol, metadata: stored.subscription }]
+    for (const storedMember of value.members) {
+      const protocols = value.protocol === null ? [] : [{ name: value.protocol, metadata: storedMember.subscription }]
       const member = new ClassicMember({
-        memberId: stored.memberId,
-        instanceId: stored.groupInstanceId,
-        clientId: stored.clientId,
-        clientHost: stored.clientHost,
-        sessionTimeoutMs: stored.sessionTimeout,
-        rebalanceTimeoutMs: stored.rebalanceTimeout === -1 ? stored.sessionTimeout : stored.rebalanceTimeout,
+        ...storedMember,
+        instanceId: storedMember.groupInstanceId,
+        sessionTimeoutMs: storedMember.sessionTimeout,
+        rebalanceTimeoutMs:
+          storedMember.rebalanceTimeout === -1 ? storedMember.sessionTimeout : storedMember.rebalanceTimeout,
         protocols
       })
-      member.assignment = stored.assignment
+      member.assignment = storedMember.assignment
       group.add(member, value.protocolType)
     }
     group.protocolType = value.protocolType === '' ? null : value.protocolType
@@ -323,7 +322,7 @@ export class ClassicGroup implements Group {
 
   #readTopics(): void {
     this.#topics = null
-    if (this.protocolType !== CONSUMER) return
+    if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return
     const topics = new Set<string>()
     for (const member of this.members.values()) {
       const names = subscribedTopics(member.metadataFor(this.protocol))
@@ -336,9 +335,4 @@ export class ClassicGroup implements Group {
 
 function unknownMember(groupId: string, memberId: string): CoordinatorError {
   return new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${memberId}'`)
-}
-
-function firstKey(map: ReadonlyMap<string, unknown>): string | null {
-  for (const key of map.keys()) return key
-  return null
 }

@@ -1,30 +1,36 @@
-// One member of a classic group, with its join and sync requests that still wait for a response.
+// A member of a classic group: its pending JoinGroup and SyncGroup requests, subscription and assignment.
 import type { Prng } from '@streambus/base'
-import type { Input, JoinGroupResponse, SyncGroupResponse } from '@streambus/protocol'
+import { DecodeError, type Input, type JoinGroupResponse, type SyncGroupResponse } from '@streambus/protocol'
+import { decodeAssignment, decodeSubscription } from '@streambus/protocol/consumer-protocol'
 import { randomUuid } from '../../../metadata/uuid.ts'
 
 export interface MemberProtocol {
   readonly name: string
-  /** Means something to the members only. */
+  /** Protocol metadata, which is opaque to the broker. */
   readonly metadata: Buffer
 }
 
-export type JoinAnswer = Input<JoinGroupResponse>
-export type SyncAnswer = Input<SyncGroupResponse>
+export type JoinResponse = Input<JoinGroupResponse>
+export type SyncResponse = Input<SyncGroupResponse>
 
-const EMPTY = Buffer.alloc(0)
-/** Characters of the part of a member's id that says who it is: with the rest it fits in a string of the protocol. */
-const WHO_MAX = 255
+const EMPTY_BUFFER = Buffer.alloc(0)
+/** Limits the prefix of a member id, so that the whole id fits in a protocol string. */
+const MEMBER_ID_PREFIX_MAX = 255
 
-/** As Kafka makes it: who it is, and what no other one has. */
+/** Builds a member id as Kafka does: the instance id or client id, then a UUID. */
 export function newMemberId(
   { instanceId, clientId }: Pick<ClassicMember, 'instanceId' | 'clientId'>,
   prng: Prng
 ): string {
-  return `${(instanceId ?? clientId).slice(0, WHO_MAX)}-${randomUuid(prng)}`
+  return `${(instanceId ?? clientId).slice(0, MEMBER_ID_PREFIX_MAX)}-${randomUuid(prng)}`
 }
 
-/** A member of a classic group. */
+/** The fields that a member's JoinGroup request sets. */
+export type MemberMetadata = Pick<
+  ClassicMember,
+  'memberId' | 'instanceId' | 'clientId' | 'clientHost' | 'sessionTimeoutMs' | 'rebalanceTimeoutMs' | 'protocols'
+>
+
 export class ClassicMember {
   memberId: string
   readonly instanceId: string | null
@@ -32,36 +38,28 @@ export class ClassicMember {
   readonly clientHost: string
   sessionTimeoutMs: number
   rebalanceTimeoutMs: number
-  /** The most preferred first. */
+  /** The supported protocols, in order of preference. */
   protocols: readonly MemberProtocol[]
-  /** Empty while there is none. */
-  assignment: Buffer = EMPTY
-  /** Its first join is still parked. */
+  /** Empty until the leader has sent an assignment. */
+  assignment: Buffer = EMPTY_BUFFER
+  /** True while the member's first JoinGroup request is pending. */
   isNew = false
-  /** Parked answers: the other members have not come yet, or the leader's assignment is not stored yet. */
-  joinReply: ((answer: JoinAnswer) => void) | null = null
-  syncReply: ((answer: SyncAnswer) => void) | null = null
+  /** The callbacks of the member's pending JoinGroup and SyncGroup requests. */
+  joinReply: ((response: JoinResponse) => void) | null = null
+  syncReply: ((response: SyncResponse) => void) | null = null
 
-  constructor(of: {
-    readonly memberId: string
-    readonly instanceId: string | null
-    readonly clientId: string
-    readonly clientHost: string
-    readonly sessionTimeoutMs: number
-    readonly rebalanceTimeoutMs: number
-    readonly protocols: readonly MemberProtocol[]
-  }) {
-    this.memberId = of.memberId
-    this.instanceId = of.instanceId
-    this.clientId = of.clientId
-    this.clientHost = of.clientHost
-    this.sessionTimeoutMs = of.sessionTimeoutMs
-    this.rebalanceTimeoutMs = of.rebalanceTimeoutMs
-    this.protocols = of.protocols
+  constructor(metadata: MemberMetadata) {
+    this.memberId = metadata.memberId
+    this.instanceId = metadata.instanceId
+    this.clientId = metadata.clientId
+    this.clientHost = metadata.clientHost
+    this.sessionTimeoutMs = metadata.sessionTimeoutMs
+    this.rebalanceTimeoutMs = metadata.rebalanceTimeoutMs
+    this.protocols = metadata.protocols
   }
 
   metadataFor(protocol: string | null): Buffer {
-    return this.protocols.find(({ name }) => name === protocol)?.metadata ?? EMPTY
+    return this.protocols.find(({ name }) => name === protocol)?.metadata ?? EMPTY_BUFFER
   }
 
   /** Whether joining with these protocols changes nothing. */
@@ -69,23 +67,49 @@ export class ClassicMember {
     return (
       protocols.length === this.protocols.length &&
       protocols.every(({ name, metadata }, i) => {
-        const own = this.protocols[i]
-        return own?.name === name && own.metadata.equals(metadata)
+        const currentProtocol = this.protocols[i]
+        return currentProtocol?.name === name && currentProtocol.metadata.equals(metadata)
       })
     )
   }
 
-  answerJoin(answer: JoinAnswer): boolean {
+  completeJoin(response: JoinResponse): boolean {
     const reply = this.joinReply
     this.joinReply = null
-    reply?.(answer)
+    reply?.(response)
     return reply !== null
   }
 
-  answerSync(answer: SyncAnswer): boolean {
+  completeSync(response: SyncResponse): boolean {
     const reply = this.syncReply
     this.syncReply = null
-    reply?.(answer)
+    reply?.(response)
     return reply !== null
+  }
+}
+
+/** The topics in a classic consumer's subscription; null if the metadata cannot be decoded. */
+export function subscribedTopics(metadata: Buffer): readonly string[] | null {
+  // Version 0 is a prefix of every later version, and includes the topics.
+  return tryDecode(() => decodeSubscription(metadata, 0).topics)
+}
+
+/**
+ * The partitions in a classic consumer's assignment, by topic. The assignment is empty during a rebalance. Returns null
+ * if it cannot be decoded.
+ */
+export function assignedPartitions(assignment: Buffer): ReadonlyMap<string, readonly number[]> | null {
+  if (assignment.length === 0) return new Map()
+  return tryDecode(() => {
+    return new Map(decodeAssignment(assignment).partitions.map(({ topic, partitions }) => [topic, partitions]))
+  })
+}
+
+function tryDecode<T>(read: () => T): T | null {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
   }
 }

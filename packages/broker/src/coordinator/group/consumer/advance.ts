@@ -1,12 +1,14 @@
 // Decides what one heartbeat changes: the group's epoch, its target assignment and the member's partitions.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { PartitionAssignor } from '../assignor/assignor.ts'
+import { rangeAssignor } from '../assignor/range.ts'
+import { uniformAssignor } from '../assignor/uniform.ts'
+import type { GroupContext } from '../group-context.ts'
 import type { RebalanceReason } from '../group-probe.ts'
-import type { GroupTiming } from '../group-settings.ts'
 import { type ConsumerGroup, preferredAssignor } from './consumer-group.ts'
 import { type ConsumerMember, withEpochs } from './consumer-member.ts'
 import {
-  currentRecord,
+  currentAssignmentRecord,
   epochRecord,
   memberRecord,
   memberTombstones,
@@ -14,63 +16,50 @@ import {
   targetRecord
 } from './consumer-records.ts'
 import { reconcile } from './reconcile.ts'
-import {
-  type GroupTopics,
-  metadataHash,
-  type Regexes,
-  subscribedNames,
-  subscriptionsOf,
-  topicIdsOf
-} from './subscriptions.ts'
+import { metadataHash, type Regexes, subscribedNames, subscriptionsOf, topicIdsOf } from './subscriptions.ts'
 import { computeTarget } from './target-assignment.ts'
 import { NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** Members of a group whose targets follow every change at once. */
-const SMALL_GROUP = 100
+/** Above this member count, the interval between target assignments grows with the group. */
+const SMALL_GROUP_SIZE_MAX = 100
 
-export interface AdvanceOptions {
-  readonly topics: GroupTopics
-  readonly timing: (groupId: string) => GroupTiming
-  /** By the name that most members ask for; the default when nobody asks. */
-  readonly assignorOf: (name: string) => PartitionAssignor
-}
+const ASSIGNORS = new Map([uniformAssignor, rangeAssignor].map(assignor => [assignor.name, assignor]))
 
-/** One member as the group knows it, and as it says it is now. */
-export interface MemberStep {
+/** The change that one heartbeat makes to a member. */
+export interface MemberUpdate {
   /** The member before the heartbeat; a new member has only its id. */
   readonly before: ConsumerMember
   readonly after: ConsumerMember
-  /** The static member whose place it takes, with what that one had. */
+  /** The static member that this member replaces, if any. */
   readonly replaced: ConsumerMember | null
-  /** What the member says that it owns; null: it does not say. */
+  /** The partitions that the member reports as owned; null if the request omits them. */
   readonly owned: TopicPartitions | null
-  /** What the patterns match once this is written, and whether that is something else than before. */
+  /** The group's resolved regexes after this heartbeat. */
   readonly regexes: Regexes
   readonly isMatchChanged: boolean
   readonly nowMs: number
 }
 
-export interface Advanced {
+export interface HeartbeatOutcome {
   readonly records: readonly GroupRecord[]
   readonly member: ConsumerMember
-  /** Why the group's epoch rises; null: it does not. */
+  /** Why the group epoch is bumped; null if it is unchanged. */
   readonly reason: RebalanceReason | null
-  /** Until the group's next target, which the member should then ask for; 0: it has the latest. */
+  /** The time until the next target assignment may be computed; 0 if the target is current. */
   readonly waitMs: number
 }
 
-/** The members with the step's one; put together when the first asks, because most heartbeats do not. */
-interface Members {
+/** The group's members including the updated one. Computed lazily, because most heartbeats do not need it. */
+interface LazyMembers {
   readonly members: () => ReadonlyMap<string, ConsumerMember>
 }
 
 /**
- * One heartbeat's worth of progress (KIP-848): the group's epoch rises when a subscription or a topic has changed, a
- * higher epoch gets a new target, and the member takes a step towards its part of it. Pure but for the note which
- * version of the topics the group was checked against.
+ * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
+ * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
-export function advance(options: AdvanceOptions, group: ConsumerGroup, step: MemberStep): Advanced {
-  const { before, after, replaced, nowMs } = step
+export function advance(context: GroupContext, group: ConsumerGroup, update: MemberUpdate): HeartbeatOutcome {
+  const { before, after, replaced, nowMs } = update
   const { groupId } = group
   const records: GroupRecord[] = []
   if (replaced !== null) records.push(...memberTombstones(groupId, replaced.memberId))
@@ -78,80 +67,81 @@ export function advance(options: AdvanceOptions, group: ConsumerGroup, step: Mem
   if (isNew || after !== before) records.push(memberRecord(groupId, after))
 
   const subscriptionChanged = !isSameSubscription(before, after)
-  let all: ReadonlyMap<string, ConsumerMember> | null = null
-  const members = (): ReadonlyMap<string, ConsumerMember> => (all ??= membersWith(group, step))
-  const { epoch, reason, hash } = groupEpoch(options, group, { ...step, isNew, subscriptionChanged, members })
+  let cachedMembers: ReadonlyMap<string, ConsumerMember> | null = null
+  const members = (): ReadonlyMap<string, ConsumerMember> => (cachedMembers ??= membersWith(group, update))
+  const { epoch, reason, hash } = groupEpoch(context, group, { ...update, isNew, subscriptionChanged, members })
   if (reason !== null) records.push(epochRecord(groupId, epoch, hash))
 
-  const waitMs = epoch <= group.assignmentEpoch ? 0 : untilNextTarget(options, group, after, nowMs)
+  const waitMs = epoch <= group.assignmentEpoch ? 0 : nextTargetDelayMs(context, group, after, nowMs)
   const hasTarget = epoch <= group.assignmentEpoch || waitMs > 0
   const target = hasTarget
     ? group.targetOf((replaced ?? after).memberId)
-    : newTarget(options, group, { ...step, members }, records)
+    : newTarget(context, group, { ...update, members }, records)
   if (!hasTarget) records.push(targetEpochRecord(groupId, epoch, nowMs))
   else if (replaced !== null) records.push(targetRecord(groupId, after.memberId, target))
 
   const targetEpoch = hasTarget ? group.assignmentEpoch : epoch
-  const member = towards(options, group, { ...step, targetEpoch, target, subscriptionChanged })
-  if (member !== after || isNew) records.push(currentRecord(groupId, member))
+  const member = reconcileMember(context, group, { ...update, targetEpoch, target, subscriptionChanged })
+  if (member !== after || isNew) records.push(currentAssignmentRecord(groupId, member))
   return { records, member, reason, waitMs }
 }
 
-/** The members once `after` is one of them. */
-export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<MemberStep, 'after' | 'replaced'>) {
+/** The group's members after the update. */
+export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<MemberUpdate, 'after' | 'replaced'>) {
   const members = new Map(group.members)
   if (replaced !== null) members.delete(replaced.memberId)
   return members.set(after.memberId, after)
 }
 
 function groupEpoch(
-  { topics }: AdvanceOptions,
+  { topics }: GroupContext,
   group: ConsumerGroup,
-  step: MemberStep & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
+  update: MemberUpdate & LazyMembers & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
-  const { subscriptionChanged, isMatchChanged, isNew } = step
-  // A member that is in no epoch yet cannot be in 0: that is how it says that it joins.
-  let isDue = subscriptionChanged || isMatchChanged || group.epoch === 0
+  const { subscriptionChanged, isMatchChanged, isNew } = update
+  // Epoch 0 means "joining" in a heartbeat, so a group with members must move past it.
+  let needsEpochBump = subscriptionChanged || isMatchChanged || group.epoch === 0
   const { topicsVersion } = topics
-  if (!isDue && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
-  const hash = metadataHash(subscribedNames(step.members().values(), step.regexes), topics)
+  if (!needsEpochBump && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
+  const hash = metadataHash(subscribedNames(update.members().values(), update.regexes), topics)
   const haveTopicsChanged = hash !== group.metadataHash
-  isDue ||= haveTopicsChanged
-  // Not before it is written: whoever comes next looks again.
-  if (!isDue) group.checkedVersion = topicsVersion
-  if (!isDue) return { epoch: group.epoch, reason: null, hash }
-  const own: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
-  const reason = isNew || subscriptionChanged ? own : 'topics_changed'
+  needsEpochBump ||= haveTopicsChanged
+  // After a change the version stays unchecked, because the write may fail. The next heartbeat checks again.
+  if (!needsEpochBump) group.checkedVersion = topicsVersion
+  if (!needsEpochBump) return { epoch: group.epoch, reason: null, hash }
+  const memberReason: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
+  const reason = isNew || subscriptionChanged ? memberReason : 'topics_changed'
   return { epoch: group.epoch + 1, reason, hash }
 }
 
 /**
- * A target costs as much as the group has members, and each of a thousand that join at once would need one: the larger
- * the group, the longer a target serves. A member of the classic protocol cannot wait.
+ * Rate-limits target assignments by group size. Their cost grows with the group, and a thousand simultaneous joins
+ * would otherwise compute one each. Classic protocol members cannot wait.
  */
-function untilNextTarget(
-  { timing }: AdvanceOptions,
+function nextTargetDelayMs(
+  { timing }: GroupContext,
   { groupId, members, assignedMs }: ConsumerGroup,
   { classic }: ConsumerMember,
   nowMs: number
 ): number {
   if (classic !== null || assignedMs > nowMs) return 0
-  const sizeMs = members.size > SMALL_GROUP ? members.size : 0
-  return Math.max(0, assignedMs + Math.max(sizeMs, timing(groupId).assignmentIntervalMs) - nowMs)
+  const sizeDelayMs = members.size > SMALL_GROUP_SIZE_MAX ? members.size : 0
+  return Math.max(0, assignedMs + Math.max(sizeDelayMs, timing(groupId).assignmentIntervalMs) - nowMs)
 }
 
-/** Adds what changes to the records, and returns this member's target. */
+/** Computes a target assignment, appends its changes to `records`, and returns this member's target. */
 function newTarget(
-  { topics, assignorOf }: AdvanceOptions,
+  { topics, settings }: GroupContext,
   group: ConsumerGroup,
-  step: MemberStep & Members,
+  update: MemberUpdate & LazyMembers,
   records: GroupRecord[]
 ): TopicPartitions {
-  const { after, replaced, regexes } = step
+  const { after, replaced, regexes } = update
   const { groupId } = group
-  const members = step.members()
+  const members = update.members()
+  const requestedAssignor = ASSIGNORS.get(preferredAssignor(members.values()))
   const { target, changed, removed } = computeTarget({
-    assignor: assignorOf(preferredAssignor(members.values())),
+    assignor: requestedAssignor ?? ASSIGNORS.get(settings().consumer.assignors[0] ?? '') ?? uniformAssignor,
     members: subscriptionsOf(members, regexes, topics),
     target: group.targets,
     replaced: new Map(replaced === null ? [] : [[after.memberId, replaced.memberId]]),
@@ -164,14 +154,14 @@ function newTarget(
   return target.get(after.memberId) ?? NO_PARTITIONS
 }
 
-function towards(
-  { topics }: AdvanceOptions,
+function reconcileMember(
+  { topics }: GroupContext,
   group: ConsumerGroup,
-  of: MemberStep & { targetEpoch: number; target: TopicPartitions; subscriptionChanged: boolean }
+  update: MemberUpdate & { targetEpoch: number; target: TopicPartitions; subscriptionChanged: boolean }
 ): ConsumerMember {
-  const { after, targetEpoch, target, owned, subscriptionChanged, regexes } = of
-  const isThere = after.state === 'stable' && after.memberEpoch === targetEpoch
-  if (isThere && !subscriptionChanged) return after
+  const { after, targetEpoch, target, owned, subscriptionChanged, regexes } = update
+  const isReconciled = after.state === 'stable' && after.memberEpoch === targetEpoch
+  if (isReconciled && !subscriptionChanged) return after
   const member = reconcile(after, {
     targetEpoch,
     target,
@@ -186,6 +176,6 @@ function towards(
 function isSameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
   if (a.subscribedRegex !== b.subscribedRegex) return false
   const names = new Set(a.subscribedTopics)
-  const others = new Set(b.subscribedTopics)
-  return names.size === others.size && b.subscribedTopics.every(name => names.has(name))
+  const otherNames = new Set(b.subscribedTopics)
+  return names.size === otherNames.size && b.subscribedTopics.every(name => names.has(name))
 }

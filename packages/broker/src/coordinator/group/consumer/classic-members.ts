@@ -1,67 +1,67 @@
 // Serves members that still use the classic protocol in a group that uses the consumer protocol.
+
 import { DecodeError, type ErrorName, Errors } from '@streambus/protocol'
 import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
-import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import { type Decision, nothing } from '../../runtime/shard.ts'
-import { type JoinAnswer, newMemberId, type SyncAnswer } from '../classic/classic-member.ts'
-import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-verbs.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import { nothing } from '../../runtime/shard.ts'
+import {
+  type JoinReply,
+  type JoinRequest,
+  KNOWN_MEMBER_ID_VERSION,
+  type MemberIdentity,
+  type SyncReply,
+  type SyncRequest
+} from '../classic/classic-group-manager.ts'
+import { newMemberId } from '../classic/classic-member.ts'
 import { joinFailure } from '../classic/rebalance.ts'
+import { CONSUMER_PROTOCOL_TYPE, type GroupResult } from '../group.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
+import { advanceMember, type ConsumerContext, checkGroupSize, replaceStaticMember } from './consumer-group-manager.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
-import { advanceMember, type ConsumerVerbsOptions, checkRoom, takeOver } from './consumer-verbs.ts'
-import type { Migration } from './migration.ts'
-import { byTopicId, byTopicName } from './named-partitions.ts'
-
-export interface ClassicMembersOptions extends ConsumerVerbsOptions {
-  readonly migration: Migration
-}
-
-type Step = Decision<GroupRecord, void>
-
-const CONSUMER = 'consumer'
+import { downgrade } from './migration.ts'
+import { byTopicId, byTopicName } from './topic-partitions.ts'
 
 /**
- * Members that speak the classic protocol in a group of the consumer protocol, as while a group is being moved from
- * one to the other: a join is a heartbeat with a subscription, a sync fetches the assignment, and who has to give up or
- * may get partitions is sent back to join (KIP-848).
+ * Serves classic members during an online migration (KIP-848). JoinGroup acts as a heartbeat with a subscription, and
+ * SyncGroup fetches the assignment. A member that must revoke or can receive partitions is made to rejoin.
  */
 export class ClassicMembers {
-  readonly #options: ClassicMembersOptions
+  readonly #context: ConsumerContext
 
-  constructor(options: ClassicMembersOptions) {
-    this.#options = options
+  constructor(context: ConsumerContext) {
+    this.#context = context
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  join(group: ConsumerGroup, request: JoinRequest, reply: (answer: JoinAnswer) => void, nowMs: number): Step {
-    const { prng, lifetimes, probe, topics, migration } = this.#options
+  join(group: ConsumerGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
+    const { prng, timeouts, probe, topics } = this.#context
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
     const isUnknown = request.memberId === ''
     const memberId = isUnknown ? newMemberId(request, prng) : request.memberId
-    checkRoom(this.#options, group, memberId)
+    checkGroupSize(this.#context, group, memberId)
     const [protocol] = request.protocols
-    if (protocol === undefined || !supports(group, request)) throw inconsistent(`of member ${memberId}`)
+    if (protocol === undefined || !supportsProtocols(group, request))
+      throw inconsistentProtocolError(`of member ${memberId}`)
     if (isUnknown && instanceId === null && apiVersion >= KNOWN_MEMBER_ID_VERSION) {
       reply(joinFailure('MEMBER_ID_REQUIRED', memberId))
       return nothing()
     }
     const subscription = readSubscription(protocol.metadata, memberId)
-    const { before, replaced } = subscriber(group, { memberId, instanceId, isUnknown })
-    const after = joined(before, request, subscription)
+    const { before, replaced } = resolveMember(group, { memberId, instanceId, isUnknown })
+    const after = applyJoinRequest(before, request, subscription)
     const owned = byTopicId(subscription.ownedPartitions, topics)
-    const { records, member, reason } = advanceMember(this.#options, group, { before, after, replaced, owned, nowMs })
+    const { records, member, reason } = advanceMember(this.#context, group, { before, after, replaced, owned, nowMs })
 
     const { groupId, epoch } = group
-    const classicRecords = replaced && migration.downgrade(group, [replaced], { by: member, nowMs })
+    const classicRecords = replaced && downgrade(this.#context, group, [replaced], { replacement: member, nowMs })
     if (classicRecords === null) {
-      lifetimes.touch(groupId, member)
-      lifetimes.expectSync(groupId, { ...member, rebalanceTimeoutMs })
+      timeouts.touch(groupId, member)
+      timeouts.expectSync(groupId, { ...member, rebalanceTimeoutMs })
     }
-    const answer = {
+    const response = {
       errorCode: Errors.NONE.code,
       generationId: classicRecords === null ? member.memberEpoch : epoch,
-      protocolType: CONSUMER,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
       protocolName: protocol.name,
       leader: '',
       memberId,
@@ -69,78 +69,89 @@ export class ClassicMembers {
     }
     return {
       records: classicRecords ?? records,
-      answer: undefined,
+      response: undefined,
       committed: () => {
         if (before.memberEpoch === 0) probe.member(groupId, 'joined', member)
-        lifetimes.progressed(groupId, reason, nowMs)
-        reply(answer)
+        timeouts.reportRebalance(groupId, reason, nowMs)
+        reply(response)
       },
       failed: error => reply(joinFailure(error, request.memberId))
     }
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  sync(group: ConsumerGroup, request: SyncRequest, reply: (answer: SyncAnswer) => void): Step {
-    const { lifetimes, topics } = this.#options
+  sync(group: ConsumerGroup, request: SyncRequest, reply: SyncReply): GroupResult {
+    const { timeouts, topics } = this.#context
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
-    const [first] = classic.protocols
-    if (protocolType !== null && protocolType !== CONSUMER) throw inconsistent(`type ${protocolType}`)
-    if (protocolName !== null && protocolName !== first?.name) throw inconsistent(`name ${protocolName}`)
-    // Who gives up partitions has joined already; when it has done so it is sent to join once more.
+    const [preferredProtocol] = classic.protocols
+    if (protocolType !== null && protocolType !== CONSUMER_PROTOCOL_TYPE)
+      throw inconsistentProtocolError(`type ${protocolType}`)
+    if (protocolName !== null && protocolName !== preferredProtocol?.name)
+      throw inconsistentProtocolError(`name ${protocolName}`)
+    // A revoking member needs its assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
-      lifetimes.expectJoin(group.groupId, member)
-      throw rebalancing(group)
+      timeouts.expectJoin(group.groupId, member)
+      throw rebalanceInProgressError(group)
     }
-    lifetimes.synced(group.groupId, member.memberId)
-    lifetimes.touch(group.groupId, member)
-    const version = first === undefined ? 0 : readSubscription(first.metadata, member.memberId).version
+    timeouts.synced(group.groupId, member.memberId)
+    timeouts.touch(group.groupId, member)
+    const version =
+      preferredProtocol === undefined ? 0 : readSubscription(preferredProtocol.metadata, member.memberId).version
     const assignment = encodeAssignment({ version, partitions: byTopicName(member.assigned, topics) })
     const committed = (): void => reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment })
-    return { records: [], answer: undefined, committed }
+    return { records: [], response: undefined, committed }
   }
 
-  /** Throws CoordinatorError; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
-  heartbeat(group: ConsumerGroup, leaver: Leaver, generation: number): void {
-    const { lifetimes } = this.#options
-    const { member } = classicMember(group, leaver, generation)
-    lifetimes.touch(group.groupId, member)
+  /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
+  heartbeat(group: ConsumerGroup, identity: MemberIdentity, generation: number): void {
+    const { timeouts } = this.#context
+    const { member } = classicMember(group, identity, generation)
+    timeouts.touch(group.groupId, member)
     const isBehind = member.memberEpoch < group.epoch
-    const mayGetMore = member.state === 'unreleased' && !isWaiting(group, member)
-    if (!isBehind && member.state !== 'unrevoked' && !mayGetMore) return
-    lifetimes.expectJoin(group.groupId, member)
-    throw rebalancing(group)
+    const canReceivePartitions = member.state === 'unreleased' && !hasUnreleasedPartitions(group, member)
+    if (!isBehind && member.state !== 'unrevoked' && !canReceivePartitions) return
+    timeouts.expectJoin(group.groupId, member)
+    throw rebalanceInProgressError(group)
   }
 
-  /** The error of each, in their order. */
-  leave(group: ConsumerGroup, leavers: readonly Leaver[], nowMs: number): Decision<GroupRecord, readonly ErrorName[]> {
-    const gone = new Set<ConsumerMember>()
-    const answer = leavers.map((leaver): ErrorName => {
+  /** Responds with one error code per member, in request order. */
+  leave(
+    group: ConsumerGroup,
+    leavingMembers: readonly MemberIdentity[],
+    nowMs: number
+  ): GroupResult<readonly ErrorName[]> {
+    const removedMembers = new Set<ConsumerMember>()
+    const response = leavingMembers.map((identity): ErrorName => {
       try {
-        gone.add(classicMember(group, leaver, null).member)
+        removedMembers.add(classicMember(group, identity, null).member)
         return 'NONE'
       } catch (error) {
         if (error instanceof CoordinatorError) return error.errorName
         throw error
       }
     })
-    if (gone.size === 0) return { records: [], answer }
+    if (removedMembers.size === 0) return { records: [], response }
     const removal = { event: 'left', reason: 'member_left', nowMs } as const
-    return { ...this.#options.lifetimes.remove(group, [...gone], removal), answer }
+    return { ...this.#context.timeouts.remove(group, [...removedMembers], removal), response }
   }
 }
 
-function subscriber(
+function resolveMember(
   group: ConsumerGroup,
   { memberId, instanceId, isUnknown }: { memberId: string; instanceId: string | null; isUnknown: boolean }
 ): { before: ConsumerMember; replaced: ConsumerMember | null } {
   if (instanceId !== null && !isUnknown) return { before: group.staticMemberFor(instanceId, memberId), replaced: null }
-  const present = instanceId === null ? undefined : group.staticMember(instanceId)
-  if (present !== undefined) return takeOver(present, { memberId, instanceId, isClassic: true })
+  const staticMember = instanceId === null ? undefined : group.staticMember(instanceId)
+  if (staticMember !== undefined) return replaceStaticMember(staticMember, { memberId, instanceId, isClassic: true })
   return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
 }
 
-function joined(before: ConsumerMember, request: JoinRequest, subscription: ConsumerSubscription): ConsumerMember {
+function applyJoinRequest(
+  before: ConsumerMember,
+  request: JoinRequest,
+  subscription: ConsumerSubscription
+): ConsumerMember {
   const { instanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = request
   return {
     ...before,
@@ -155,34 +166,41 @@ function joined(before: ConsumerMember, request: JoinRequest, subscription: Cons
   }
 }
 
-/** Tools take static members out by their instance ids alone. Null: no generation is said. */
-function classicMember(group: ConsumerGroup, { memberId, instanceId }: Leaver, generation: number | null) {
+/**
+ * Finds and validates a classic member. Admin clients may give only an instance id. A null generation is not checked.
+ */
+function classicMember(group: ConsumerGroup, { memberId, instanceId }: MemberIdentity, generation: number | null) {
   const staticId = memberId === '' && instanceId !== null ? group.staticMember(instanceId)?.memberId : undefined
   const id = staticId ?? memberId
   const member = instanceId === null ? group.memberFor(id) : group.staticMemberFor(instanceId, id)
   const { classic, memberEpoch } = member
   if (classic === null) {
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${id} does not use the classic protocol.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `member ${id} joined with the consumer protocol`)
   }
   if (generation !== null && generation !== memberEpoch) {
-    const message = `The request generation id ${generation} is not equal to the epoch ${memberEpoch} of member ${id}.`
+    const message = `member ${id} is in generation ${memberEpoch}, not ${generation}`
     throw new CoordinatorError('ILLEGAL_GENERATION', message)
   }
   return { member, classic }
 }
 
 /** All classic members must have one protocol in common. */
-function supports(group: ConsumerGroup, { protocolType, protocols }: JoinRequest): boolean {
-  if (protocolType !== CONSUMER) return false
-  const others = [...group.members.values()].flatMap(({ classic }) => (classic === null ? [] : [classic.protocols]))
-  return protocols.some(({ name }) => others.every(theirs => theirs.some(each => each.name === name)))
+function supportsProtocols(group: ConsumerGroup, { protocolType, protocols }: JoinRequest): boolean {
+  if (protocolType !== CONSUMER_PROTOCOL_TYPE) return false
+  const protocolLists = [...group.members.values()].flatMap(({ classic }) =>
+    classic === null ? [] : [classic.protocols]
+  )
+  return protocols.some(({ name }) =>
+    protocolLists.every(memberProtocols => memberProtocols.some(each => each.name === name))
+  )
 }
 
-/** Whether some of its partitions are still with others. */
-function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
+/** Whether other members still own partitions of this member's target assignment. */
+function hasUnreleasedPartitions(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
   for (const [topicId, partitions] of group.targetOf(memberId)) {
-    const own = new Set(assigned.get(topicId))
-    if (partitions.some(partition => !own.has(partition) && group.ownerEpoch(topicId, partition) !== -1)) return true
+    const ownedPartitions = new Set(assigned.get(topicId))
+    if (partitions.some(partition => !ownedPartitions.has(partition) && group.ownerEpoch(topicId, partition) !== -1))
+      return true
   }
   return false
 }
@@ -191,15 +209,19 @@ function readSubscription(metadata: Buffer, memberId: string): ConsumerSubscript
   try {
     return decodeSubscription(metadata)
   } catch (error) {
-    if (error instanceof DecodeError) throw inconsistent(`of member ${memberId}, whose subscription is malformed`)
+    if (error instanceof DecodeError)
+      throw inconsistentProtocolError(`of member ${memberId}, whose subscription is malformed`)
     throw error
   }
 }
 
-function inconsistent(what: string): CoordinatorError {
-  return new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} is incompatible with the group`)
+function inconsistentProtocolError(description: string): CoordinatorError {
+  return new CoordinatorError(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `the protocol ${description} is incompatible with the group`
+  )
 }
 
-function rebalancing({ groupId }: ConsumerGroup): CoordinatorError {
+function rebalanceInProgressError({ groupId }: ConsumerGroup): CoordinatorError {
   return new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; the member must rejoin`)
 }

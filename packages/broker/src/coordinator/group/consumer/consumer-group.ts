@@ -6,22 +6,21 @@ import type {
   OffsetRecord,
   ShareRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { CommitPartitionValidator, Group, OffsetCaller } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
-import { PartitionOwners } from './partition-owners.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** The first version of OffsetCommit and OffsetFetch that knows members of the consumer protocol. */
+/** The first version of OffsetCommit and OffsetFetch that supports member epochs. */
 const MEMBER_EPOCH_VERSION = 9
 
-/** Empty: no members. Assigning: a target has to be computed. Reconciling: members are on their way to it. */
+/** Empty: no members. Assigning: the target assignment is stale. Reconciling: members are converging on it. */
 export type ConsumerState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable'
 
-/** All records of groups of the consumer protocol. */
+/** The record types of consumer protocol groups. */
 export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord | ShareRecord>
 
-/** What is known of the topics that match a regular expression. */
+/** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedRegex {
   readonly topics: readonly string[]
   /** The metadata version that this was resolved against. */
@@ -30,25 +29,25 @@ export interface ResolvedRegex {
 }
 
 /**
- * A group of the consumer protocol (KIP-848): what its records add up to. Three epochs move one after the other: the
- * group's, when a subscription or a topic changed; the assignment's, when the target for it is computed; each member's,
- * when it has given up what it must for that target. Changed by records alone.
+ * Only replayed records change a group. Three epochs advance in order: the group epoch when a subscription or topic
+ * changes, the assignment epoch when the target assignment is computed, and each member epoch when the member has
+ * revoked the partitions that are not in its target.
  */
 export class ConsumerGroup implements Group {
   readonly type = 'consumer'
   readonly isStored = true
   readonly groupId: string
-  /** The version of the topics that the group's epoch is known to be up to; −1: to none. Not in the records. */
+  /** The last `topicsVersion` at which the metadata hash was found current, or −1. Not persisted. */
   checkedVersion = -1
   readonly #members = new Map<string, ConsumerMember>()
-  readonly #memberIdOf = new Map<string, string>()
+  readonly #memberIdByInstanceId = new Map<string, string>()
   readonly #target = new Map<string, TopicPartitions>()
   readonly #regexes = new Map<string, ResolvedRegex>()
   readonly #owners = new PartitionOwners()
-  /** How many members want a topic by its name. */
-  readonly #subscribers = new Map<string, number>()
+  /** Subscriber counts by topic name, without regex subscriptions. */
+  readonly #subscriberCounts = new Map<string, number>()
   #epoch = 0
-  /** Wall time at which that epoch was written. */
+  /** The wall time at which the group epoch was written. */
   #epochSinceMs = 0
   #metadataHash = 0
   #assignmentEpoch = 0
@@ -56,7 +55,7 @@ export class ConsumerGroup implements Group {
 
   readonly #defaultAssignor: () => string
 
-  /** `defaultAssignor`: of groups in which nobody asks for one. */
+  /** `defaultAssignor` applies if no member requests an assignor. */
   constructor(groupId: string, defaultAssignor: () => string) {
     this.groupId = groupId
     this.#defaultAssignor = defaultAssignor
@@ -66,7 +65,7 @@ export class ConsumerGroup implements Group {
     return this.#epoch
   }
 
-  /** Wall time, of a group without members: their removal was what last raised its epoch. */
+  /** The wall time at which an empty group lost its last member, which was also its last epoch bump. */
   get emptySinceMs(): number {
     return this.#epochSinceMs
   }
@@ -75,7 +74,7 @@ export class ConsumerGroup implements Group {
     return this.#assignmentEpoch
   }
 
-  /** Wall time of the target; 0: there was none, or it is not known. */
+  /** The wall time at which the target assignment was computed; 0 if unknown. */
   get assignedMs(): number {
     return this.#assignedMs
   }
@@ -130,7 +129,7 @@ export class ConsumerGroup implements Group {
   }
 
   staticMember(instanceId: string): ConsumerMember | undefined {
-    const memberId = this.#memberIdOf.get(instanceId)
+    const memberId = this.#memberIdByInstanceId.get(instanceId)
     return memberId === undefined ? undefined : this.#members.get(memberId)
   }
 
@@ -138,14 +137,14 @@ export class ConsumerGroup implements Group {
     return this.#target.get(memberId) ?? NO_PARTITIONS
   }
 
-  /** The member epoch in which somebody holds the partition; −1: it is free. */
+  /** The member epoch of the partition's owner; −1 if it has no owner. */
   ownerEpoch(topicId: string, partition: number): number {
     return this.#owners.epochOf(topicId, partition)
   }
 
-  /** Every topic that somebody wants, by name or by a regular expression as it was resolved last. */
+  /** All topics that members subscribe to, by name or by resolved regex. */
   subscribedTopics(): ReadonlySet<string> {
-    const topics = new Set(this.#subscribers.keys())
+    const topics = new Set(this.#subscriberCounts.keys())
     for (const { subscribedRegex } of this.#members.values()) {
       for (const topic of this.#regexes.get(subscribedRegex)?.topics ?? []) topics.add(topic)
     }
@@ -153,56 +152,56 @@ export class ConsumerGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    return this.#subscribers.has(topic) || this.subscribedTopics().has(topic)
+    return this.#subscriberCounts.has(topic) || this.subscribedTopics().has(topic)
   }
 
   /** Throws CoordinatorError. */
   memberFor(memberId: string): ConsumerMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no member '${memberId}'`)
   }
 
   /** Throws CoordinatorError; FENCED_INSTANCE_ID when another member has the instance id. */
   staticMemberFor(instanceId: string, memberId: string): ConsumerMember {
     const member = this.staticMember(instanceId)
-    if (member === undefined) throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
+    if (member === undefined) throw new CoordinatorError('UNKNOWN_MEMBER_ID', `no member has instance id ${instanceId}`)
     if (member.memberId === memberId) return member
-    const message = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`
+    const message = `the instance id ${instanceId} belongs to member ${member.memberId}, not to ${memberId}`
     throw new CoordinatorError('FENCED_INSTANCE_ID', message)
   }
 
   /**
-   * A commit in an older epoch counts for the partitions that the member has had since then or longer: the next epoch
-   * may have begun while the commit was under way (KIP-1251).
+   * Accepts an older member epoch for partitions that the member has owned since that epoch, because the epoch may have
+   * been bumped while the commit was in flight (KIP-1251).
    */
-  checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitJudge | null {
+  checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitPartitionValidator | null {
     if (epoch < 0 && (this.isEmpty || (isTransactional && memberId === ''))) return null
     const member = this.memberFor(memberId)
     if (!isTransactional && member.classic === null && apiVersion < MEMBER_EPOCH_VERSION) {
       const message = `a consumer protocol member must use OffsetCommit version ${MEMBER_EPOCH_VERSION} or later`
       throw new CoordinatorError('UNSUPPORTED_VERSION', message)
     }
-    const { sinceEpochs, memberEpoch, classic } = member
+    const { partitionEpochs, memberEpoch, classic } = member
     if (epoch < 0 || epoch >= memberEpoch) {
       this.#checkEpoch(member, epoch)
       return null
     }
     return (topicId, partition) => {
-      const sinceEpoch = sinceEpochs.get(topicId)?.get(partition)
-      if (sinceEpoch !== undefined && epoch >= sinceEpoch) return 'NONE'
+      const assignmentEpoch = partitionEpochs.get(topicId)?.get(partition)
+      if (assignmentEpoch !== undefined && epoch >= assignmentEpoch) return 'NONE'
       return classic === null ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION'
     }
   }
 
   checkFetch({ memberId, epoch }: OffsetCaller): void {
-    // Tools, and consumers that choose their partitions themselves.
+    // Admin clients and consumers with manual assignment send no member id or epoch.
     if (memberId === '' && epoch < 0) return
     this.#checkEpoch(this.memberFor(memberId), epoch)
   }
 
   checkOffsetDeletion(): void {
-    // Whether somebody reads a topic is known here, so each partition is judged by itself.
+    // The subscriptions are always known, so deletion is validated per partition.
   }
 
   checkDeletion(): void {
@@ -210,8 +209,8 @@ export class ConsumerGroup implements Group {
     throw new CoordinatorError('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
   }
 
-  /** As of classic groups. */
-  agingSinceMs(commitMs: number): number {
+  /** Offset retention starts as in classic groups (KIP-211). */
+  retentionStartMs(commitMs: number): number {
     return this.isEmpty ? Math.max(this.emptySinceMs, commitMs) : commitMs
   }
 
@@ -232,7 +231,7 @@ export class ConsumerGroup implements Group {
     return records
   }
 
-  /** True when the group is gone with it. `writtenMs`: wall time. */
+  /** Applies a record written at the wall time `writtenMs`. Returns true if it deletes the group. */
   replay(record: ConsumerRecord, writtenMs: number): boolean {
     switch (record.kind) {
       case 'consumer-group':
@@ -253,9 +252,10 @@ export class ConsumerGroup implements Group {
         else this.#target.set(record.memberId, fromList(record.value.topicPartitions))
         return false
       case 'current-assignment': {
-        // After a compaction it may stand in front of the record of the member itself.
+        // After compaction, the assignment record may precede the member record.
         const member = this.#members.get(record.memberId) ?? newConsumerMember(record.memberId)
-        if (record.value !== null || this.#members.has(record.memberId)) this.#put(withAssignment(member, record.value))
+        if (record.value !== null || this.#members.has(record.memberId))
+          this.#putMember(withAssignment(member, record.value))
         return false
       }
       case 'regex': {
@@ -280,48 +280,92 @@ export class ConsumerGroup implements Group {
     const member = this.#members.get(memberId)
     if (value === null) return member === undefined ? undefined : this.#remove(member)
     if (member !== undefined && member.instanceId !== value.instanceId) this.#forgetInstance(member)
-    this.#put(withMetadata(member ?? newConsumerMember(memberId), value))
-    if (value.instanceId !== null) this.#memberIdOf.set(value.instanceId, memberId)
+    this.#putMember(withMetadata(member ?? newConsumerMember(memberId), value))
+    if (value.instanceId !== null) this.#memberIdByInstanceId.set(value.instanceId, memberId)
   }
 
-  #put(member: ConsumerMember): void {
+  #putMember(member: ConsumerMember): void {
     const before = this.#members.get(member.memberId) ?? null
-    this.#count(before, -1)
-    this.#count(member, 1)
+    this.#updateSubscriberCounts(before, -1)
+    this.#updateSubscriberCounts(member, 1)
     this.#owners.replace(before, member)
     this.#members.set(member.memberId, member)
   }
 
   #remove(member: ConsumerMember): void {
-    this.#count(member, -1)
+    this.#updateSubscriberCounts(member, -1)
     this.#owners.replace(member, null)
     this.#members.delete(member.memberId)
     this.#forgetInstance(member)
   }
 
-  /** A member with the same instance id may have taken its place already. */
+  /** Keeps the mapping if a newer member already has the instance id. */
   #forgetInstance({ instanceId, memberId }: ConsumerMember): void {
-    if (instanceId !== null && this.#memberIdOf.get(instanceId) === memberId) this.#memberIdOf.delete(instanceId)
+    if (instanceId !== null && this.#memberIdByInstanceId.get(instanceId) === memberId)
+      this.#memberIdByInstanceId.delete(instanceId)
   }
 
-  #count(member: ConsumerMember | null, change: 1 | -1): void {
+  #updateSubscriberCounts(member: ConsumerMember | null, change: 1 | -1): void {
     for (const topic of member?.subscribedTopics ?? []) {
-      const count = (this.#subscribers.get(topic) ?? 0) + change
-      if (count === 0) this.#subscribers.delete(topic)
-      else this.#subscribers.set(topic, count)
+      const count = (this.#subscriberCounts.get(topic) ?? 0) + change
+      if (count === 0) this.#subscriberCounts.delete(topic)
+      else this.#subscriberCounts.set(topic, count)
     }
   }
 }
 
-/** The assignor that most members ask for; empty: nobody asks for one. */
+/** The assignor that most members request; empty if none does. */
 export function preferredAssignor(members: Iterable<ConsumerMember>): string {
   const votes = new Map<string, number>()
-  let preferred = ''
+  let topAssignor = ''
   for (const { serverAssignor } of members) {
     if (serverAssignor === null) continue
     const count = (votes.get(serverAssignor) ?? 0) + 1
     votes.set(serverAssignor, count)
-    if (count > (votes.get(preferred) ?? 0)) preferred = serverAssignor
+    if (count > (votes.get(topAssignor) ?? 0)) topAssignor = serverAssignor
   }
-  return preferred
+  return topAssignor
+}
+
+/**
+ * Maps each owned partition to its owner's member epoch. A partition that is pending revocation stays owned until the
+ * member acknowledges the revocation.
+ */
+class PartitionOwners {
+  readonly #epochs = new Map<string, Map<number, number>>()
+
+  /** The member epoch of the partition's owner; −1 if it has no owner. */
+  epochOf(topicId: string, partition: number): number {
+    return this.#epochs.get(topicId)?.get(partition) ?? -1
+  }
+
+  /** Updates the ownership after a member was added, changed or removed. */
+  replace(before: ConsumerMember | null, after: ConsumerMember | null): void {
+    if (before !== null) {
+      this.#release(before.assigned, before.memberEpoch)
+      this.#release(before.pendingRevocation, before.memberEpoch)
+    }
+    if (after !== null) {
+      this.#acquire(after.assigned, after.memberEpoch)
+      this.#acquire(after.pendingRevocation, after.memberEpoch)
+    }
+  }
+
+  /** Releases only the partitions still owned in `epoch`, because another member's record may have taken them over. */
+  #release(partitions: TopicPartitions, epoch: number): void {
+    for (const [topicId, partitionIds] of partitions) {
+      const ownerEpochs = this.#epochs.get(topicId)
+      if (ownerEpochs === undefined) continue
+      for (const partition of partitionIds) if (ownerEpochs.get(partition) === epoch) ownerEpochs.delete(partition)
+      if (ownerEpochs.size === 0) this.#epochs.delete(topicId)
+    }
+  }
+
+  #acquire(partitions: TopicPartitions, epoch: number): void {
+    for (const [topicId, partitionIds] of partitions) {
+      let ownerEpochs = this.#epochs.get(topicId)
+      if (ownerEpochs === undefined) this.#epochs.set(topicId, (ownerEpochs = new Map()))
+      for (const partition of partitionIds) ownerEpochs.set(partition, epoch)
+    }
+  }
 }

@@ -3,13 +3,11 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { type ConsumerMember, MEMBER_STATES } from './consumer-member.ts'
 import { type TopicPartitions, toList } from './topic-partitions.ts'
 
-// What decisions about groups of the consumer protocol are written as; ConsumerGroup reads them.
-
 export function epochRecord(groupId: string, epoch: number, metadataHash: number): GroupRecord {
   return { kind: 'consumer-group', groupId, value: { epoch, metadataHash } }
 }
 
-/** What the member says of itself. */
+/** Builds the record of a member's metadata and subscription. */
 export function memberRecord(groupId: string, member: ConsumerMember): GroupRecord {
   const { memberId, instanceId, rackId, clientId, clientHost, classic } = member
   return {
@@ -33,13 +31,13 @@ export function memberRecord(groupId: string, member: ConsumerMember): GroupReco
   }
 }
 
-/** What the member owns, and how far it has come. */
-export function currentRecord(groupId: string, member: ConsumerMember): GroupRecord {
-  const { memberId, memberEpoch, previousEpoch, state, assigned, pendingRevocation, sinceEpochs } = member
+/** Builds the record of a member's current assignment and reconciliation state. */
+export function currentAssignmentRecord(groupId: string, member: ConsumerMember): GroupRecord {
+  const { memberId, memberEpoch, previousEpoch, state, assigned, pendingRevocation, partitionEpochs } = member
   const withEpochs = (partitions: TopicPartitions) =>
     toList(partitions).map(each => ({
       ...each,
-      assignmentEpochs: each.partitions.map(partition => epochOf(sinceEpochs, each.topicId, partition))
+      assignmentEpochs: each.partitions.map(partition => partitionEpochs.get(each.topicId)?.get(partition) ?? 0)
     }))
   return {
     kind: 'current-assignment',
@@ -60,12 +58,11 @@ export function targetRecord(groupId: string, memberId: string, target: TopicPar
   return { kind: 'target-member', groupId, memberId, value: { topicPartitions } }
 }
 
-/** All targets of that epoch are written. */
+/** Builds the record that marks the target assignment of an epoch as complete. */
 export function targetEpochRecord(groupId: string, assignmentEpoch: number, nowMs: number): GroupRecord {
   return { kind: 'target-assignment', groupId, value: { assignmentEpoch, assignmentTimestamp: nowMs } }
 }
 
-/** The member is gone. */
 export function memberTombstones(groupId: string, memberId: string): GroupRecord[] {
   return [
     { kind: 'current-assignment', groupId, memberId, value: null },
@@ -74,11 +71,6 @@ export function memberTombstones(groupId: string, memberId: string): GroupRecord
   ]
 }
 
-/** Nobody uses the pattern any more. */
 export function regexTombstone(groupId: string, regularExpression: string): GroupRecord {
   return { kind: 'regex', groupId, regularExpression, value: null }
-}
-
-function epochOf(epochs: ConsumerMember['sinceEpochs'], topicId: string, partition: number): number {
-  return epochs.get(topicId)?.get(partition) ?? 0
 }

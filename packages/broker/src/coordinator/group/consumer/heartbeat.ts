@@ -1,17 +1,17 @@
 // Types for consumer protocol heartbeats, and the checks that every heartbeat must pass.
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import type { IsVisible } from './pattern-matching.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { IsVisible } from './subscription-regex.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
-/** Member epochs that are none (KIP-848). */
+/** The member epoch of a heartbeat that joins the group (KIP-848). */
 export const JOIN_EPOCH = 0
-/** A static member that will be back under the same instance id. */
+/** The member epoch with which a static member leaves temporarily. */
 export const STATIC_LEAVE_EPOCH = -2
 
-/** The version of ConsumerGroupHeartbeat from which on members choose their ids. */
-const OWN_MEMBER_ID_VERSION = 1
+/** From this ConsumerGroupHeartbeat version, clients generate their member ids. */
+const CLIENT_MEMBER_ID_VERSION = 1
 
-/** What a member says with a heartbeat. Null, or −1: the same as in the last one. */
+/** A ConsumerGroupHeartbeat request. Null or −1 means that a field is unchanged since the last heartbeat. */
 export interface ConsumerHeartbeat {
   readonly apiVersion: number
   readonly clientId: string
@@ -23,56 +23,54 @@ export interface ConsumerHeartbeat {
   readonly rebalanceTimeoutMs: number
   readonly subscribedTopics: readonly string[] | null
   readonly subscribedRegex: string | null
-  /** Patterns match nothing else. Default: it may know of every topic. */
+  /** Limits regex matches to the topics that the principal may describe. Default: all topics. */
   readonly isVisible?: IsVisible | undefined
   readonly serverAssignor: string | null
   readonly owned: TopicPartitions | null
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatResponse {
   readonly memberId: string
   readonly memberEpoch: number
-  /** 0 for who has left. */
+  /** 0 in the response to a leaving member. */
   readonly heartbeatIntervalMs: number
-  /** Null: as the member knows it. */
+  /** Null if the assignment is unchanged. */
   readonly assignment: TopicPartitions | null
 }
 
-/** After a join, or when the member says everything because it is not sure what was heard of it. */
-export function isFull({
-  memberEpoch,
-  rebalanceTimeoutMs,
-  subscribedTopics,
-  subscribedRegex,
-  owned
-}: ConsumerHeartbeat) {
+/** Whether the heartbeat sets all fields, as it does on a join or after a lost response. */
+export function isFullHeartbeat(request: ConsumerHeartbeat): boolean {
+  const { memberEpoch, rebalanceTimeoutMs, subscribedTopics, subscribedRegex, owned } = request
   if (memberEpoch === JOIN_EPOCH) return true
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }
 
-/** Throws CoordinatorError for what no member may send, whatever the group is like. Kafka's words. */
+/** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
-  if (instanceId?.trim() === '') throw invalid("InstanceId can't be empty.")
-  if (request.rackId?.trim() === '') throw invalid("RackId can't be empty.")
-  if (memberId.trim() === '' && (apiVersion >= OWN_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH)) {
-    throw invalid("MemberId can't be empty.")
+  if (instanceId?.trim() === '')
+    throw invalidRequest('the instance id is blank: set group.instance.id to a name, or unset it')
+  if (request.rackId?.trim() === '')
+    throw invalidRequest('the rack id is blank: set client.rack to a name, or unset it')
+  if (memberId.trim() === '' && (apiVersion >= CLIENT_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH)) {
+    throw invalidRequest('the heartbeat has no member id')
   }
-  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
-  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) throw invalid("InstanceId can't be null.")
+  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalidRequest(`member epoch ${memberEpoch} is out of range`)
+  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null)
+    throw invalidRequest('a static leave needs an instance id')
   if (memberEpoch === JOIN_EPOCH) checkJoin(request)
   if (serverAssignor === null || assignors.includes(serverAssignor)) return
-  const message = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${assignors.join(', ')}.`
+  const message = `this broker has no assignor ${serverAssignor}: choose one of ${assignors.join(', ')}`
   throw new CoordinatorError('UNSUPPORTED_ASSIGNOR', message)
 }
 
 function checkJoin({ rebalanceTimeoutMs, owned, subscribedTopics, subscribedRegex }: ConsumerHeartbeat): void {
-  if (rebalanceTimeoutMs === -1) throw invalid('RebalanceTimeoutMs must be provided in first request.')
-  if (owned?.size !== 0) throw invalid('TopicPartitions must be empty when (re-)joining.')
+  if (rebalanceTimeoutMs === -1) throw invalidRequest('a joining member must send its rebalance timeout')
+  if (owned?.size !== 0) throw invalidRequest('a joining member must send an empty list of owned partitions')
   if (subscribedTopics !== null || subscribedRegex !== null) return
-  throw invalid('Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.')
+  throw invalidRequest('a joining member must subscribe to topic names or to a regular expression')
 }
 
-function invalid(message: string): CoordinatorError {
+function invalidRequest(message: string): CoordinatorError {
   return new CoordinatorError('INVALID_REQUEST', message)
 }

@@ -2,136 +2,149 @@
 import type { ConsumerMember, MemberState } from './consumer-member.ts'
 import { isSame, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** How far a member has come. */
+/** The fields of a member that reconciliation changes. */
 export type MemberProgress = Pick<
   ConsumerMember,
   'memberEpoch' | 'previousEpoch' | 'state' | 'assigned' | 'pendingRevocation'
 >
 
-export interface Goal {
-  /** The assignment epoch of the group, and what this member shall have in it. */
+export interface ReconciliationInput {
+  /** The group's assignment epoch, to which `target` belongs. */
   readonly targetEpoch: number
   readonly target: TopicPartitions
-  /** Partitions of other topics are taken away at once, also while the target still has them. */
+  /** Partitions of other topics are revoked immediately, even if the target still includes them. */
   readonly subscribedTopicIds: ReadonlySet<string>
-  /** It asks for other topics than before, and the target may not be up to that yet. */
+  /** The member's subscription has changed, and the target may not reflect that yet. */
   readonly subscriptionChanged: boolean
   /**
-   * What the member says that it owns; null: it does not say. Requests of one member must come in the order in which it
-   * sent them: an old one that says that nothing is owned would free what the member has got since.
+   * The partitions that the member reports as owned; null if omitted. A member's requests must be processed in order,
+   * because a stale empty list would release partitions that it has received since.
    */
   readonly owned: TopicPartitions | null
-  /** The epoch of whoever holds the partition, or must still give it up; −1: it is free. */
+  /** The member epoch of the partition's owner, even if revocation is pending; −1 if it has no owner. */
   readonly ownerEpoch: (topicId: string, partition: number) => number
 }
 
 /**
- * The member one step nearer to its target, or the same object if it cannot move (KIP-848). Two rules keep a partition
- * from having two owners: a member stays in its epoch until it no longer reports what it was told to give up, and it
- * gets a partition only once nobody holds it. To be called with every heartbeat and after every new target. Pure.
+ * Returns the member one step closer to its target, or the same object if it cannot advance (KIP-848). Two rules
+ * prevent double ownership: a member keeps its epoch until it acknowledges a revocation, and it receives only
+ * partitions without an owner. This pure function is called on every heartbeat and after every new target.
  */
-export function reconcile<M extends MemberProgress>(member: M, goal: Goal): M {
+export function reconcile<M extends MemberProgress>(member: M, input: ReconciliationInput): M {
   switch (member.state) {
     case 'stable':
-      if (member.memberEpoch !== goal.targetEpoch) return towardsTarget(member, goal)
-      return goal.subscriptionChanged ? withoutUnwanted(member, goal) : member
+      if (member.memberEpoch !== input.targetEpoch) return towardsTarget(member, input)
+      return input.subscriptionChanged ? revokeUnsubscribed(member, input) : member
     case 'unrevoked':
-      if (!mayOwn(goal.owned, member.pendingRevocation)) return towardsTarget(member, goal, nextEpoch(member, goal))
-      return goal.subscriptionChanged ? withoutUnwanted(member, goal) : member
+      if (!mayOwn(input.owned, member.pendingRevocation)) return towardsTarget(member, input, nextEpoch(member, input))
+      return input.subscriptionChanged ? revokeUnsubscribed(member, input) : member
     case 'unreleased':
-      return towardsTarget(member, goal)
+      return towardsTarget(member, input)
   }
 }
 
-interface Parts {
-  readonly kept: number[]
+interface AssignmentDiff {
+  readonly retained: number[]
   readonly revoked: number[]
-  readonly granted: number[]
-  /** Some are still with others. */
-  readonly isHeld: boolean
+  readonly added: number[]
+  /** Other members still own some of the target partitions. */
+  readonly hasUnreleased: boolean
 }
 
 /**
  * The next epoch of a member that has revoked its partitions, which fences its earlier commits for partitions that
  * other members may own now. If the member released them itself and the target is outdated, the epoch stays.
  */
-function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: Goal): number {
+function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: ReconciliationInput): number {
   return Math.min(memberEpoch + 1, targetEpoch)
 }
 
-/** `memberEpoch`: the one in which it is if it has to give up something before it can be in the target's. */
-function towardsTarget<M extends MemberProgress>(member: M, goal: Goal, memberEpoch = member.memberEpoch): M {
-  const kept = new Map<string, readonly number[]>()
-  const revoked = new Map<string, readonly number[]>()
+/** `memberEpoch` is the member's epoch if it must revoke partitions before it can move to the target epoch. */
+function towardsTarget<M extends MemberProgress>(
+  member: M,
+  input: ReconciliationInput,
+  memberEpoch = member.memberEpoch
+): M {
+  const retainedPartitions = new Map<string, readonly number[]>()
+  const revokedPartitions = new Map<string, readonly number[]>()
   const assigned = new Map<string, readonly number[]>()
   let state: MemberState = 'stable'
-  for (const topicId of new Set([...goal.target.keys(), ...member.assigned.keys()])) {
-    const parts = partsOf(topicId, member, goal)
-    if (parts.isHeld) state = 'unreleased'
-    if (parts.kept.length > 0) kept.set(topicId, parts.kept)
-    if (parts.revoked.length > 0) revoked.set(topicId, parts.revoked)
-    const all = [...parts.kept, ...parts.granted].sort((a, b) => a - b)
-    if (all.length > 0) assigned.set(topicId, all)
+  for (const topicId of new Set([...input.target.keys(), ...member.assigned.keys()])) {
+    const diff = diffOf(topicId, member, input)
+    if (diff.hasUnreleased) state = 'unreleased'
+    if (diff.retained.length > 0) retainedPartitions.set(topicId, diff.retained)
+    if (diff.revoked.length > 0) revokedPartitions.set(topicId, diff.revoked)
+    const nextPartitions = [...diff.retained, ...diff.added].sort((a, b) => a - b)
+    if (nextPartitions.length > 0) assigned.set(topicId, nextPartitions)
   }
-  if (revoked.size > 0 && mayOwn(goal.owned, revoked)) {
-    return moved(member, { state: 'unrevoked', memberEpoch, assigned: kept, pendingRevocation: revoked })
+  if (revokedPartitions.size > 0 && mayOwn(input.owned, revokedPartitions)) {
+    return transition(member, {
+      state: 'unrevoked',
+      memberEpoch,
+      assigned: retainedPartitions,
+      pendingRevocation: revokedPartitions
+    })
   }
-  return moved(member, { state, memberEpoch: goal.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
+  return transition(member, { state, memberEpoch: input.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
 }
 
-function partsOf(topicId: string, member: MemberProgress, { target, subscribedTopicIds, ownerEpoch }: Goal): Parts {
-  const wanted = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
-  const had = member.assigned.get(topicId) ?? []
-  const known = new Set(had)
-  const missing = [...wanted].filter(partition => !known.has(partition))
-  // What it has just given up and gets back is still in its own name.
-  const givenUp = new Set(member.pendingRevocation.get(topicId))
-  const isFree = (partition: number) => givenUp.has(partition) || ownerEpoch(topicId, partition) === -1
-  const granted = missing.filter(isFree)
+function diffOf(
+  topicId: string,
+  member: MemberProgress,
+  { target, subscribedTopicIds, ownerEpoch }: ReconciliationInput
+): AssignmentDiff {
+  const targetPartitions = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
+  const currentPartitions = member.assigned.get(topicId) ?? []
+  const currentSet = new Set(currentPartitions)
+  const missingPartitions = [...targetPartitions].filter(partition => !currentSet.has(partition))
+  // A partition that the member has just revoked is still registered to it, so it can get that partition back.
+  const justRevoked = new Set(member.pendingRevocation.get(topicId))
+  const isFree = (partition: number) => justRevoked.has(partition) || ownerEpoch(topicId, partition) === -1
+  const added = missingPartitions.filter(isFree)
   return {
-    kept: had.filter(partition => wanted.has(partition)),
-    revoked: had.filter(partition => !wanted.has(partition)),
-    granted,
-    isHeld: granted.length < missing.length
+    retained: currentPartitions.filter(partition => targetPartitions.has(partition)),
+    revoked: currentPartitions.filter(partition => !targetPartitions.has(partition)),
+    added,
+    hasUnreleased: added.length < missingPartitions.length
   }
 }
 
-/** Takes away the topics that it no longer wants, in the epoch in which it is. */
-function withoutUnwanted<M extends MemberProgress>(member: M, goal: Goal): M {
+/** Revokes the partitions of unsubscribed topics without changing the member epoch. */
+function revokeUnsubscribed<M extends MemberProgress>(member: M, input: ReconciliationInput): M {
   const assigned = new Map(member.assigned)
-  const revoked = new Map(member.pendingRevocation)
+  const revokedPartitions = new Map(member.pendingRevocation)
   for (const [topicId, partitions] of member.assigned) {
-    if (goal.subscribedTopicIds.has(topicId)) continue
+    if (input.subscribedTopicIds.has(topicId)) continue
     assigned.delete(topicId)
-    revoked.set(
+    revokedPartitions.set(
       topicId,
-      [...(revoked.get(topicId) ?? []), ...partitions].sort((a, b) => a - b)
+      [...(revokedPartitions.get(topicId) ?? []), ...partitions].sort((a, b) => a - b)
     )
   }
   if (assigned.size === member.assigned.size) return member
   const { memberEpoch } = member
-  if (mayOwn(goal.owned, revoked)) {
-    return moved(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revoked })
+  if (mayOwn(input.owned, revokedPartitions)) {
+    return transition(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revokedPartitions })
   }
-  return moved(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
+  return transition(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
 }
 
-/** Also if it does not say. */
+/** Whether the member may still own any of `partitions`. True if it did not report its partitions. */
 function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boolean {
   if (owned === null) return true
-  for (const [topicId, numbers] of owned) {
-    const among = new Set(partitions.get(topicId))
-    if (numbers.some(number => among.has(number))) return true
+  for (const [topicId, partitionIds] of owned) {
+    const partitionSet = new Set(partitions.get(topicId))
+    if (partitionIds.some(partition => partitionSet.has(partition))) return true
   }
   return false
 }
 
-/** Every step ends what was valid before: a member that is told something new in its epoch knows that epoch. */
-function moved<M extends MemberProgress>(member: M, to: Omit<MemberProgress, 'previousEpoch'>): M {
-  const isThere =
-    member.state === to.state &&
-    member.memberEpoch === to.memberEpoch &&
-    isSame(member.assigned, to.assigned) &&
-    isSame(member.pendingRevocation, to.pendingRevocation)
-  return isThere ? member : { ...member, ...to, previousEpoch: member.memberEpoch }
+/** Any change also updates `previousEpoch`, so the epoch before that is no longer accepted. */
+function transition<M extends MemberProgress>(member: M, nextProgress: Omit<MemberProgress, 'previousEpoch'>): M {
+  const isUnchanged =
+    member.state === nextProgress.state &&
+    member.memberEpoch === nextProgress.memberEpoch &&
+    isSame(member.assigned, nextProgress.assigned) &&
+    isSame(member.pendingRevocation, nextProgress.pendingRevocation)
+  return isUnchanged ? member : { ...member, ...nextProgress, previousEpoch: member.memberEpoch }
 }

@@ -1,46 +1,34 @@
 // Updates the topics that a group's regular expressions match when subscriptions or topics change.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
+import type { ProtocolContext } from '../group-context.ts'
 import type { ConsumerGroup, ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, regexTombstone } from './consumer-records.ts'
-import { type IsVisible, PatternMatching } from './pattern-matching.ts'
-import type { PatternCompiler } from './subscription-regex.ts'
-import { type GroupTopics, metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
+import { type IsVisible, PatternMatching } from './subscription-regex.ts'
+import { metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
 
-/** The compiler is loaded when the first group needs it. */
-export interface Patterns {
-  /** Null: not loaded yet. */
-  readonly compile: PatternCompiler | null
-  load(): Promise<PatternCompiler>
+export interface RegexOptions extends ProtocolContext<ConsumerGroup> {
+  /** Called when the group epoch is bumped because the matching topics have changed. */
+  readonly onEpochBump: (group: ConsumerGroup, nowMs: number) => void
 }
 
-/** Who may know of which topic changes with the access rules. */
-export type MatchedTopics = GroupTopics & { readonly acls?: { readonly version: number } }
-
-export interface RegexOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly topics: MatchedTopics
-  readonly patterns: Patterns
-  readonly find: (groupId: string) => ConsumerGroup | undefined
-  /** The group's epoch rises, because its patterns match other topics. */
-  readonly changed: (group: ConsumerGroup, nowMs: number) => void
-}
-
-/** What a heartbeat does to the patterns of its group. */
+/** The effect of one heartbeat on the group's resolved regexes. */
 export interface RegexStep {
   readonly records: readonly GroupRecord[]
-  /** As it is once the records are written. */
+  /** The resolved regexes after `records` are applied. */
   readonly regexes: Regexes
   readonly isChanged: boolean
 }
 
-/** New topics are looked for at most this often; a new pattern is resolved at once. Kafka's number. */
+/** The minimum interval between refreshes, as in Kafka. A new regex is resolved immediately. */
 const REFRESH_MIN_MS = 10_000
-/** Until the compiler is loaded. */
+/** The poll interval while the regex compiler is loading. */
 const LOAD_POLL_MS = 20
 
-interface Continued {
+interface RefreshProgress {
   readonly before: PatternMatching | null
   readonly isVisible: IsVisible
   readonly nowMs: number
@@ -52,63 +40,63 @@ interface Refresh {
 }
 
 /**
- * Which topics the patterns of a group match: decided anew when a member brings a pattern that nobody had, and when
- * topics came or went, or access rules changed. A few hundred topics are matched at once, more of them in slices. As in
- * Kafka, a pattern matches for the whole group what the member may know of that has it looked at.
+ * Resolves a group's regexes when a member adds a new one, or when topics or ACLs change. More than a few hundred
+ * topics are matched over several event loop turns. As in Kafka, the ACLs of the member that triggers the refresh apply
+ * to the whole group.
  */
 export class RegexRefresh {
   readonly #options: RegexOptions
-  readonly #last = new WeakMap<ConsumerGroup, Refresh>()
-  readonly #running = new Set<string>()
+  readonly #lastRefresh = new WeakMap<ConsumerGroup, Refresh>()
+  readonly #refreshingGroups = new Set<string>()
 
   constructor(options: RegexOptions) {
     this.#options = options
   }
 
-  /** For the heartbeat of a member that becomes `after`; `members`: the group with it. */
+  /** Refreshes the regexes during a heartbeat. `members` already includes the heartbeat's changes. */
   step(
     group: ConsumerGroup,
     members: ReadonlyMap<string, ConsumerMember>,
     { nowMs, isVisible = () => true }: { readonly nowMs: number; readonly isVisible?: IsVisible | undefined }
   ): RegexStep {
-    const wanted = wantedBy(members)
-    const records = unused(group, wanted)
-    const isIdle = this.#running.has(group.groupId) || !this.#isDue(group, wanted, nowMs)
-    if (wanted.size === 0 || isIdle) return { records, regexes: group.regexes, isChanged: false }
-    const matching = this.#begin(wanted, isVisible)
+    const regexTexts = subscribedRegexes(members)
+    const records = unusedRegexTombstones(group, regexTexts)
+    const skipsRefresh = this.#refreshingGroups.has(group.groupId) || !this.#isDue(group, regexTexts, nowMs)
+    if (regexTexts.size === 0 || skipsRefresh) return { records, regexes: group.regexes, isChanged: false }
+    const matching = this.#startMatching(regexTexts, isVisible)
     if (matching !== null && matching.advance()) {
-      const resolved = this.#resolve(group, matching, nowMs)
-      for (const [text, regex] of resolved) records.push(regexRecord(group.groupId, text, regex))
-      return { records, regexes: new Map([...group.regexes, ...resolved]), isChanged: resolved.length > 0 }
+      const changedRegexes = this.#resolve(group, matching, nowMs)
+      for (const [text, regex] of changedRegexes) records.push(regexRecord(group.groupId, text, regex))
+      return { records, regexes: new Map([...group.regexes, ...changedRegexes]), isChanged: changedRegexes.length > 0 }
     }
-    this.#running.add(group.groupId)
-    this.#later(group.groupId, matching, isVisible)
+    this.#refreshingGroups.add(group.groupId)
+    this.#scheduleNextStep(group.groupId, matching, isVisible)
     return { records, regexes: group.regexes, isChanged: false }
   }
 
-  /** Nothing is to be done for a heartbeat of a member that keeps this pattern; empty: it has none. */
+  /** Whether the regex `text` needs no refresh. An empty string means that the member has no regex. */
   isUpToDate(group: ConsumerGroup, text: string, nowMs: number): boolean {
     return text === '' || (group.regexes.has(text) && !this.#isOutdated(group, nowMs))
   }
 
-  #isDue(group: ConsumerGroup, wanted: ReadonlySet<string>, nowMs: number): boolean {
-    for (const text of wanted) if (!group.regexes.has(text)) return true
+  #isDue(group: ConsumerGroup, regexTexts: ReadonlySet<string>, nowMs: number): boolean {
+    for (const text of regexTexts) if (!group.regexes.has(text)) return true
     return this.#isOutdated(group, nowMs)
   }
 
   #isOutdated(group: ConsumerGroup, nowMs: number): boolean {
-    const last = this.#last.get(group)
-    if (last === undefined) return true
-    return last.version !== this.#version && nowMs - last.atMs >= REFRESH_MIN_MS
+    const lastRefresh = this.#lastRefresh.get(group)
+    if (lastRefresh === undefined) return true
+    return lastRefresh.version !== this.#version && nowMs - lastRefresh.atMs >= REFRESH_MIN_MS
   }
 
   get #version(): number {
     const { topicsVersion, acls } = this.#options.topics
-    return topicsVersion + (acls?.version ?? 0)
+    return topicsVersion + acls.version
   }
 
-  /** Null: not possible yet. */
-  #begin(wanted: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
+  /** Returns null while the compiler is loading. */
+  #startMatching(regexTexts: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
     const { patterns, topics } = this.#options
     const { compile } = patterns
     if (compile === null) {
@@ -116,60 +104,62 @@ export class RegexRefresh {
       return null
     }
     const names = Array.from(topics.topics(), ({ name }) => name)
-    return new PatternMatching({ texts: wanted, names, version: this.#version, compile, isVisible })
+    return new PatternMatching({ texts: regexTexts, names, version: this.#version, compile, isVisible })
   }
 
-  #later(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
+  #scheduleNextStep(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
     const delayMs = matching === null ? LOAD_POLL_MS : 0
     this.#options.timers.set(`regex ${groupId}`, delayMs, nowMs =>
-      this.#continue(groupId, { before: matching, isVisible, nowMs })
+      this.#continueRefresh(groupId, { before: matching, isVisible, nowMs })
     )
   }
 
-  #continue(groupId: string, { before, isVisible, nowMs }: Continued): Decision<GroupRecord, void> {
-    const { find, changed, topics } = this.#options
+  #continueRefresh(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
+    const { find, onEpochBump, topics } = this.#options
     const group = find(groupId)
-    const wanted = group === undefined ? new Set<string>() : wantedBy(group.members)
-    const matching = before ?? this.#begin(wanted, isVisible)
+    const regexTexts = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
+    const matching = before ?? this.#startMatching(regexTexts, isVisible)
     if (group !== undefined && (matching === null || !matching.advance())) {
-      this.#later(groupId, matching, isVisible)
+      this.#scheduleNextStep(groupId, matching, isVisible)
       return nothing()
     }
-    this.#running.delete(groupId)
+    this.#refreshingGroups.delete(groupId)
     if (group === undefined || matching === null) return nothing()
-    const resolved = this.#resolve(group, matching, nowMs).filter(([text]) => wanted.has(text))
-    if (resolved.length === 0) return nothing()
-    const regexes = new Map([...group.regexes, ...resolved])
+    const changedRegexes = this.#resolve(group, matching, nowMs).filter(([text]) => regexTexts.has(text))
+    if (changedRegexes.length === 0) return nothing()
+    const regexes = new Map([...group.regexes, ...changedRegexes])
     const hash = metadataHash(subscribedNames(group.members.values(), regexes), topics)
-    const records = resolved.map(([text, regex]) => regexRecord(groupId, text, regex))
+    const records = changedRegexes.map(([text, regex]) => regexRecord(groupId, text, regex))
     records.push(epochRecord(groupId, group.epoch + 1, hash))
-    changed(group, nowMs)
-    return { records, answer: undefined }
+    onEpochBump(group, nowMs)
+    return { records, response: undefined }
   }
 
-  /** The patterns that match something else than what is known of them. */
+  /** Returns the regexes whose matching topics have changed. */
   #resolve(group: ConsumerGroup, { found, version }: PatternMatching, nowMs: number): [string, ResolvedRegex][] {
-    const resolved: [string, ResolvedRegex][] = []
+    const changedRegexes: [string, ResolvedRegex][] = []
     for (const [text, topics] of found) {
-      const known = group.regexes.get(text)?.topics
-      const isSame = known?.length === topics.length && known.every((name, i) => name === topics[i])
-      if (!isSame) resolved.push([text, { topics, version, resolvedMs: nowMs }])
+      const previousTopics = group.regexes.get(text)?.topics
+      const isSame = previousTopics?.length === topics.length && previousTopics.every((name, i) => name === topics[i])
+      if (!isSame) changedRegexes.push([text, { topics, version, resolvedMs: nowMs }])
     }
-    // Not before it is written: whoever comes next looks again.
-    if (resolved.length === 0) this.#last.set(group, { version, atMs: nowMs })
-    return resolved
+    // A refresh with changes is not remembered, because its write may fail. The next heartbeat checks again.
+    if (changedRegexes.length === 0) this.#lastRefresh.set(group, { version, atMs: nowMs })
+    return changedRegexes
   }
 }
 
-/** Tombstones of the patterns that nobody uses any more. */
-export function unused(group: ConsumerGroup, wanted: ReadonlySet<string>): GroupRecord[] {
-  return [...group.regexes.keys()].filter(text => !wanted.has(text)).map(text => regexTombstone(group.groupId, text))
+/** Builds tombstones for the regexes that no member subscribes to. */
+export function unusedRegexTombstones(group: ConsumerGroup, regexTexts: ReadonlySet<string>): GroupRecord[] {
+  return [...group.regexes.keys()]
+    .filter(text => !regexTexts.has(text))
+    .map(text => regexTombstone(group.groupId, text))
 }
 
-export function wantedBy(members: ReadonlyMap<string, ConsumerMember>): Set<string> {
-  const wanted = new Set<string>()
-  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') wanted.add(subscribedRegex)
-  return wanted
+export function subscribedRegexes(members: ReadonlyMap<string, ConsumerMember>): Set<string> {
+  const regexTexts = new Set<string>()
+  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') regexTexts.add(subscribedRegex)
+  return regexTexts
 }
 
 function regexRecord(groupId: string, regularExpression: string, regex: ResolvedRegex): GroupRecord {

@@ -1,25 +1,24 @@
-// Keeps the committed offsets of groups in memory.
-/** What a group has committed for a partition. */
+// Keeps the committed offsets of groups in memory, and defines the listeners for their changes.
+
 export interface CommittedOffset {
   readonly offset: number
   /** Leader epoch of the last consumed record; −1 if unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
-  /** Wall time. */
+  /** The wall time of the commit. */
   readonly commitMs: number
-  /** −1: the broker's retention counts. Clients up to version 4 of OffsetCommit could choose. Wall time. */
+  /** The expiry wall time that a client set with OffsetCommit v4 or older; −1 for the broker's retention. */
   readonly expireMs: number
 }
 
-type ByPartition = Map<number, CommittedOffset>
-type ByTopic = Map<string, ByPartition>
+type OffsetsByPartition = Map<number, CommittedOffset>
+type OffsetsByTopic = Map<string, OffsetsByPartition>
 
 /** The committed offsets of the groups of one shard. */
 export class OffsetStore {
-  readonly #groups = new Map<string, ByTopic>()
+  readonly #groups = new Map<string, OffsetsByTopic>()
   #count = 0
 
-  /** How many offsets there are. */
   get count(): number {
     return this.#count
   }
@@ -28,13 +27,9 @@ export class OffsetStore {
     return this.#groups.get(groupId)?.get(topic)?.get(partition)
   }
 
-  has(groupId: string): boolean {
-    return this.#groups.has(groupId)
-  }
-
-  /** By topic, then partition. Empty for a group without offsets. */
+  /** The group's offsets by topic and partition. */
   of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
-    return this.#groups.get(groupId) ?? NONE
+    return this.#groups.get(groupId) ?? NO_OFFSETS
   }
 
   groupIds(): IterableIterator<string> {
@@ -60,4 +55,27 @@ export class OffsetStore {
   }
 }
 
-const NONE: ByTopic = new Map()
+const NO_OFFSETS: OffsetsByTopic = new Map()
+
+export interface GroupPartition {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+}
+
+/** Receives every offset change in log order. It is called during replay, so it must not throw. */
+export interface OffsetListener {
+  /** `isLive` is false while the shard is loading. `before` is the previous offset. */
+  offsetStored(
+    key: GroupPartition,
+    offset: CommittedOffset,
+    change: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
+  ): void
+  /** The offset was deleted or has expired. */
+  offsetDeleted(key: GroupPartition): void
+}
+
+export interface GroupListener extends OffsetListener {
+  /** The group was deleted, or moved to another coordinator. */
+  groupDeleted(groupId: string): void
+}

@@ -1,43 +1,30 @@
 // Handles the heartbeats and session timeouts of share group members. Every member gets all its topics' partitions.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { TopicImage } from '../../../metadata/image.ts'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
-import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
-import type { GroupTopics } from '../consumer/subscriptions.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import { nothing } from '../../runtime/shard.ts'
+import { type ConsumerHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import { toList } from '../consumer/topic-partitions.ts'
-import type { GroupProbe } from '../group-probe.ts'
-import type { ShareSettings } from '../group-settings.ts'
+import type { GroupResult } from '../group.ts'
+import type { ProtocolContext } from '../group-context.ts'
+import type { ShareStateManager } from '../share-state/share-state-manager.ts'
 import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
-import { missingStarts } from './state-records.ts'
-import type { ShareStateStore } from './state-store.ts'
 
 export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
-/** While a subscribed topic is missing, the heartbeat interval grows from the first to the second value. */
+/** While a subscribed topic is missing, the heartbeat interval grows from `min` to `max`. */
 const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
 /** Kafka's member state: a share member has nothing to revoke or to wait for. */
-const STABLE = 0
+const STABLE_STATE = 0
 
-export interface ShareHeartbeat {
-  readonly memberId: string
-  readonly memberEpoch: number
-  readonly clientId: string
-  readonly clientHost: string
-  /** Null: unchanged. */
-  readonly rackId: string | null
-  /** Null: unchanged. */
-  readonly subscribedTopics: readonly string[] | null
-}
+export type ShareHeartbeat = Pick<
+  ConsumerHeartbeat,
+  'memberId' | 'memberEpoch' | 'clientId' | 'clientHost' | 'rackId' | 'subscribedTopics'
+>
 
-export interface MembershipOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly shareSettings: (groupId: string) => ShareSettings
-  readonly topics: GroupTopics
-  readonly probe: GroupProbe
-  readonly store: ShareStateStore
-  /** A timer may outlive its group. */
-  readonly find: (groupId: string) => ShareGroup | undefined
+export interface MembershipOptions extends ProtocolContext<ShareGroup> {
+  readonly states: ShareStateManager
 }
 
 /** Methods throw CoordinatorError. */
@@ -50,67 +37,73 @@ export class Membership {
 
   /** After a coordinator failover, every member gets a full session timeout. */
   loaded({ groupId, members }: ShareGroup): void {
-    for (const memberId of members.keys()) this.#touch(groupId, memberId)
+    for (const memberId of members.keys()) this.#restartSessionTimeout(groupId, memberId)
   }
 
-  /** `group` may be one that is not written yet. */
-  heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
+  /** `group` may be new and not stored yet. */
+  heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     const { memberId, memberEpoch } = request
     const { groupId } = group
     if (memberEpoch === LEAVE_EPOCH) {
-      const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
-      return { ...this.#remove(group, group.memberFor(memberId), 'left'), answer }
+      const response = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
+      return { ...this.#remove(group, group.memberFor(memberId), 'left'), response }
     }
     const settings = this.#options.shareSettings(groupId)
-    const before = admit(group, request, settings.membersMax)
-    const names = request.subscribedTopics ? [...new Set(request.subscribedTopics)].sort() : before?.subscribedTopics
-    const subscribed = names ?? []
-    const topics = subscribed.flatMap(name => this.#options.topics.topicByName(name) ?? [])
-    const described = memberRecord(groupId, before, { ...request, subscribedTopics: subscribed })
-    const isCurrent = before !== undefined && described === null && isAssigned(before, topics)
+    const existingMember = validateMember(group, request, settings.membersMax)
+    const names = request.subscribedTopics
+      ? [...new Set(request.subscribedTopics)].sort()
+      : existingMember?.subscribedTopics
+    const topicNames = names ?? []
+    const topics = topicNames.flatMap(name => this.#options.topics.topicByName(name) ?? [])
+    const metadataRecord = memberRecord(groupId, existingMember, { ...request, subscribedTopics: topicNames })
+    const isCurrent = existingMember !== undefined && metadataRecord === null && isAssigned(existingMember, topics)
     const assigned = isCurrent
-      ? before.assigned
+      ? existingMember.assigned
       : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
-    const epoch = isCurrent ? before.memberEpoch : group.epoch + 1
-    const waitedMs = before === undefined || described !== null ? 0 : nowMs - before.subscribedMs
-    const intervalMs = topics.length < subscribed.length ? missingTopicIntervalMs(waitedMs) : Infinity
-    const answer = {
+    const epoch = isCurrent ? existingMember.memberEpoch : group.epoch + 1
+    const waitedMs = existingMember === undefined || metadataRecord !== null ? 0 : nowMs - existingMember.subscribedMs
+    const intervalMs = topics.length < topicNames.length ? missingTopicIntervalMs(waitedMs) : Infinity
+    const response = {
       memberId,
       memberEpoch: epoch,
       heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
       assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? assigned : null
     }
-    this.#touch(groupId, memberId, settings)
-    if (isCurrent) return { records: [], answer }
+    this.#restartSessionTimeout(groupId, memberId, settings)
+    if (isCurrent) return { records: [], response }
 
     const assignedPartitions = toList(assigned)
-    const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE, assignedPartitions }
+    const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE_STATE, assignedPartitions }
     const records: GroupRecord[] = [
       nextEpochRecord(group),
-      ...(described === null ? [] : [described]),
+      ...(metadataRecord === null ? [] : [metadataRecord]),
       { kind: 'share-assignment', groupId, memberId, value },
-      ...topics.flatMap(topic => missingStarts(this.#options.store, group, topic))
+      ...topics.flatMap(topic => this.#options.states.initialize(group, topic))
     ]
-    const joined = { memberId, instanceId: null, clientId: request.clientId }
+    const joinedMember = { memberId, instanceId: null, clientId: request.clientId }
     const committed = (): void => {
-      if (before === undefined) this.#options.probe.member(groupId, 'joined', joined)
+      if (existingMember === undefined) this.#options.probe.member(groupId, 'joined', joinedMember)
     }
-    return { records, answer, committed }
+    return { records, response, committed }
   }
 
-  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): Decision<GroupRecord, void> {
+  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): GroupResult {
     const { groupId } = group
     const { timers, probe } = this.#options
     timers.cancel(sessionKey(groupId, member.memberId))
     return {
       records: [...memberTombstones(groupId, member.memberId), nextEpochRecord(group)],
-      answer: undefined,
+      response: undefined,
       committed: () => probe.member(groupId, event, member),
-      failed: () => this.#touch(groupId, member.memberId)
+      failed: () => this.#restartSessionTimeout(groupId, member.memberId)
     }
   }
 
-  #touch(groupId: string, memberId: string, { sessionTimeoutMs } = this.#options.shareSettings(groupId)): void {
+  #restartSessionTimeout(
+    groupId: string,
+    memberId: string,
+    { sessionTimeoutMs } = this.#options.shareSettings(groupId)
+  ): void {
     this.#options.timers.set(sessionKey(groupId, memberId), sessionTimeoutMs, () => {
       const group = this.#options.find(groupId)
       const member = group?.members.get(memberId)
@@ -121,22 +114,22 @@ export class Membership {
 
 /** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedTopics }: ShareHeartbeat): void {
-  const invalid = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
+  const invalidRequest = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
   if (memberId.trim() === '' || memberId.length > MEMBER_ID_LENGTH_MAX) {
-    throw invalid(`MemberId must have 1 to ${MEMBER_ID_LENGTH_MAX} characters.`)
+    throw invalidRequest(`a member id has 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
   }
-  if (rackId?.trim() === '') throw invalid("RackId can't be empty.")
-  if (memberEpoch < LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
+  if (rackId?.trim() === '') throw invalidRequest('the rack id is blank: set client.rack to a name, or unset it')
+  if (memberEpoch < LEAVE_EPOCH) throw invalidRequest(`member epoch ${memberEpoch} is out of range`)
   if (memberEpoch !== JOIN_EPOCH || (subscribedTopics?.length ?? 0) > 0) return
-  throw invalid('SubscribedTopicNames must be set in first request.')
+  throw invalidRequest('a joining member must subscribe to at least one topic')
 }
 
 /** Returns the sender of a heartbeat, or undefined for a new member. */
-function admit(group: ShareGroup, request: ShareHeartbeat, membersMax: number): ShareMember | undefined {
+function validateMember(group: ShareGroup, request: ShareHeartbeat, membersMax: number): ShareMember | undefined {
   const { memberId, memberEpoch } = request
   if (memberEpoch === JOIN_EPOCH) {
     if (group.members.has(memberId) || group.memberCount < membersMax) return group.members.get(memberId)
-    const message = `The share group has reached its maximum of ${membersMax} members; raise group.share.max.size.`
+    const message = `group ${group.groupId} is full: group.share.max.size is ${membersMax}`
     throw new CoordinatorError('GROUP_MAX_SIZE_REACHED', message)
   }
   const member = group.memberFor(memberId)
@@ -148,17 +141,17 @@ function admit(group: ShareGroup, request: ShareHeartbeat, membersMax: number): 
 /** Null if the heartbeat changes nothing in the member's record. */
 function memberRecord(
   groupId: string,
-  before: ShareMember | undefined,
+  existingMember: ShareMember | undefined,
   request: ShareHeartbeat & Pick<ShareMember, 'subscribedTopics'>
 ): GroupRecord | null {
   const { memberId, clientId, clientHost, subscribedTopics } = request
-  const rackId = request.rackId ?? before?.rackId ?? null
+  const rackId = request.rackId ?? existingMember?.rackId ?? null
   const isSame =
-    before?.clientId === clientId &&
-    before.clientHost === clientHost &&
-    before.rackId === rackId &&
-    before.subscribedTopics.length === subscribedTopics.length &&
-    before.subscribedTopics.every((name, at) => name === subscribedTopics[at])
+    existingMember?.clientId === clientId &&
+    existingMember.clientHost === clientHost &&
+    existingMember.rackId === rackId &&
+    existingMember.subscribedTopics.length === subscribedTopics.length &&
+    existingMember.subscribedTopics.every((name, at) => name === subscribedTopics[at])
   const value = { rackId, clientId, clientHost, subscribedTopicNames: subscribedTopics }
   return isSame ? null : { kind: 'share-member', groupId, memberId, value }
 }
@@ -168,13 +161,13 @@ function isAssigned({ assigned }: ShareMember, topics: readonly TopicImage[]): b
   return topics.every(({ id, partitions }) => assigned.get(id)?.length === partitions.length)
 }
 
-/** A topic that the client auto-creates appears within moments; a misspelled one must not cause a flood. */
+/** Backs off, because an auto-created topic appears quickly, but a misspelled name must not cause a heartbeat flood. */
 function missingTopicIntervalMs(waitedMs: number): number {
   const { min, max } = MISSING_TOPIC_INTERVAL_MS
   return Math.min(max, Math.max(min, Math.floor(waitedMs / 4)))
 }
 
-/** The length keeps ids with spaces apart. */
+/** The length prefix keeps the key unambiguous when ids contain spaces. */
 function sessionKey(groupId: string, memberId: string): string {
   return `share session ${groupId.length} ${groupId} ${memberId}`
 }

@@ -1,24 +1,27 @@
 // The coordinator of share groups as request handlers use it, with one method for each kind of request.
-import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../inter-broker/table.ts'
-import type { MetadataImage } from '../../../metadata/image.ts'
-import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
-import type { Decision } from '../../runtime/shard.ts'
-import type { HeartbeatAnswer } from '../consumer/heartbeat.ts'
-import type { GroupShard } from '../group-shard.ts'
-import type { ShareHeartbeat } from './membership.ts'
-import type { ShareGroupSnapshot, ShareShard, StartOffsets } from './share-shard.ts'
 
-const LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { MetadataImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
+import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
+import { respondIfLeader } from '../../runtime/shard.ts'
+import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
+import type { GroupResult } from '../group.ts'
+import type { GroupShard } from '../group-shard.ts'
+import type { StartOffsets } from '../share-state/share-state-manager.ts'
+import type { ShareHeartbeat } from './membership.ts'
+import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
+
+const REQUIRED_LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
 const VERSION_TOO_LOW =
-  `Share groups need metadata.version ${LEVEL}. ` +
-  `Upgrade every broker, then run: streambus feature set metadata.version=${LEVEL}`
+  `Share groups need metadata.version ${REQUIRED_LEVEL}. ` +
+  `Upgrade every broker, then run: streambus feature set metadata.version=${REQUIRED_LEVEL}`
 const TOO_MANY_PARTITIONS =
   'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
   'Name fewer topics at once, or raise max.message.bytes of that topic.'
 
-/** Methods resolve once all that they rest on is committed, and reject with CoordinatorError. */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class ShareCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #image: Pick<MetadataImage, 'protocolVersion'>
@@ -28,38 +31,36 @@ export class ShareCoordinator {
     this.#image = image
   }
 
-  /** The member joins, stays or leaves. */
-  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatAnswer> {
-    return this.#decide(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
+  /** Handles ShareGroupHeartbeat, with which a member joins, stays in or leaves the group. */
+  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
+    return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
   }
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {
-    return this.#decide(groupId, shard => {
-      return { records: [], answer: shard.snapshot(shard.existing(groupId)), isLatest: true }
-    })
+    return this.#execute(groupId, shard => respondIfLeader(shard.snapshot(shard.existing(groupId))))
   }
 
   /** Empty if there is no such share group. */
   partitions(groupId: string): Promise<ShareGroupSnapshot['partitions']> {
-    return this.#decide(groupId, shard => {
+    return this.#execute(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group === undefined ? [] : shard.snapshot(group).partitions, isLatest: true }
+      return respondIfLeader(group === undefined ? [] : shard.snapshot(group).partitions)
     })
   }
 
-  alterOffsets(groupId: string, starts: readonly StartOffsets[]): Promise<void> {
-    return this.#decide(groupId, shard => shard.alterOffsets(groupId, starts))
+  alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): Promise<void> {
+    return this.#execute(groupId, shard => shard.alterOffsets(groupId, startOffsets))
   }
 
   /** Resolves with the topics that had state. */
   deleteOffsets(groupId: string, topicIds: readonly string[]): Promise<ReadonlySet<string>> {
-    return this.#decide(groupId, shard => shard.deleteOffsets(groupId, topicIds))
+    return this.#execute(groupId, shard => shard.deleteOffsets(groupId, topicIds))
   }
 
-  async #decide<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => Decision<GroupRecord, T>): Promise<T> {
-    if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
+  async #execute<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => GroupResult<T>): Promise<T> {
+    if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', 'the request has no group id')
     try {
-      return await this.#runtime.decide(groupId, ({ share }, nowMs) => {
+      return await this.#runtime.execute(groupId, ({ share }, nowMs) => {
         if (this.#image.protocolVersion >= SHARE_GROUP_VERSION) return run(share, nowMs)
         throw new CoordinatorError('UNSUPPORTED_VERSION', VERSION_TOO_LOW)
       })

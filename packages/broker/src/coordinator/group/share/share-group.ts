@@ -5,10 +5,10 @@ import type {
   ShareGroupRecord,
   ShareMemberRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from '../consumer/topic-partitions.ts'
 import type { Group } from '../group.ts'
-import type { ShareStateStore } from './state-store.ts'
+import type { ShareStateStore } from '../share-state/share-state-store.ts'
 
 export type MembershipRecord = ShareGroupRecord | ShareMemberRecord | ShareAssignmentRecord
 
@@ -24,7 +24,7 @@ export interface ShareMember {
   /** The wall time at which the subscription was written. */
   readonly subscribedMs: number
   readonly memberEpoch: number
-  /** Still accepted, because the response with `memberEpoch` may have been lost. */
+  /** The previous member epoch. It is still accepted, because the response with `memberEpoch` may have been lost. */
   readonly previousEpoch: number
   readonly assigned: TopicPartitions
 }
@@ -41,7 +41,7 @@ const NEW_MEMBER = {
   assigned: NO_PARTITIONS
 } as const
 
-/** Only records change it. The state of its partitions is in the ShareStateStore. */
+/** Only replayed records change a group. The state of its share partitions is in ShareStateStore. */
 export class ShareGroup implements Group {
   readonly type = 'share'
   readonly isStored = true
@@ -58,7 +58,7 @@ export class ShareGroup implements Group {
     this.#states = states
   }
 
-  /** Rises when a member joins, leaves, or gets another subscription or assignment. */
+  /** The group epoch, which is bumped when a member joins or leaves, or its subscription or assignment changes. */
   get epoch(): number {
     return this.#epoch
   }
@@ -75,7 +75,7 @@ export class ShareGroup implements Group {
     return this.#members.size === 0
   }
 
-  /** A group with state does not expire, because its unfinished jobs would be lost. */
+  /** A group with share state does not expire, because its unacknowledged records would be lost. */
   get isUnused(): boolean {
     return this.isEmpty && this.#states.topicsOf(this.groupId).size === 0
   }
@@ -92,7 +92,7 @@ export class ShareGroup implements Group {
   memberFor(memberId: string): ShareMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no member '${memberId}'`)
   }
 
   checkCommit(): never {
@@ -112,7 +112,7 @@ export class ShareGroup implements Group {
     throw new CoordinatorError('NON_EMPTY_GROUP', `Share group ${this.groupId} has members; stop them first.`)
   }
 
-  agingSinceMs(commitMs: number): number {
+  retentionStartMs(commitMs: number): number {
     return commitMs
   }
 
@@ -156,5 +156,5 @@ export function memberTombstones(groupId: string, memberId: string): MembershipR
 }
 
 export function notConsumerGroup(groupId: string): CoordinatorError {
-  return new CoordinatorError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
+  return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} is not a consumer group`)
 }

@@ -25,19 +25,19 @@ export interface Request {
   readonly isFull: boolean
 }
 
-export interface Answer {
+export interface HeartbeatResponse {
   readonly epoch: number
   readonly assignment: TopicPartitions | null
 }
 
-interface Seat {
+interface ModelMember {
   progress: MemberProgress
   topics: readonly string[]
 }
 
-/** The coordinator's side, as small as it can be: heartbeats in, one assignment per heartbeat out. */
+/** A minimal coordinator, which returns one assignment per heartbeat. */
 export class GroupModel {
-  readonly seats = new Map<string, Seat>()
+  readonly seats = new Map<string, ModelMember>()
   readonly counts: Map<string, number>
   target: ReadonlyMap<string, TopicPartitions> = new Map()
   epoch = 0
@@ -46,8 +46,8 @@ export class GroupModel {
     this.counts = new Map(counts)
   }
 
-  /** Null: unknown or fenced, start again. `late`: the target is computed later, as with a group busy with others. */
-  heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): Answer | null {
+  /** Returns null for an unknown or fenced member. `late` postpones the target assignment, as in a busy group. */
+  heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): HeartbeatResponse | null {
     const seat = this.seats.get(id) ?? (epoch === 0 ? { progress: NEW, topics: [] } : undefined)
     if (seat === undefined || !knows(seat.progress, epoch, owned)) return null
     if (!this.seats.has(id)) this.#isDue = true
@@ -93,7 +93,7 @@ export class GroupModel {
     this.target = computeTarget(input).target
   }
 
-  /** "topic-partition" of all that `id` holds or has yet to give up. */
+  /** The member's assigned and pending-revocation partitions, as "topic-partition". */
   held(id: string): string[] {
     const progress = this.seats.get(id)?.progress
     return progress === undefined ? [] : [...names(progress.assigned), ...names(progress.pendingRevocation)]
@@ -110,7 +110,7 @@ export class GroupModel {
 }
 
 function knows({ memberEpoch, previousEpoch, assigned }: MemberProgress, epoch: number, owned: TopicPartitions | null) {
-  // A join whose answer was lost.
+  // A join whose response was lost.
   if (epoch === 0) return true
   return epoch === memberEpoch || (epoch === previousEpoch && owned !== null && includesAll(assigned, owned))
 }
@@ -119,20 +119,20 @@ export function names(partitions: TopicPartitions): string[] {
   return [...partitions].flatMap(([topic, numbers]) => numbers.map(number => `${topic}-${number}`))
 }
 
-/** A consumer as it should be: one request at a time, says what it owns when that changes, and all after a fault. */
+/** A correct consumer: one request in flight, owned partitions sent on change, and a full heartbeat after a fault. */
 export class ClientModel {
   readonly id: string
   topics: readonly string[]
   epoch = 0
-  /** What it consumes. */
+  /** The partitions that the client consumes. */
   owned: TopicPartitions = NONE
   request: Request | null = null
-  answer: Answer | null | undefined
-  /** What it was told to have and does not have yet. */
+  response: HeartbeatResponse | null | undefined
+  /** The assignment that the client has received but not yet applied. */
   #goal: TopicPartitions | null = null
-  #hasTold = false
-  /** The next request says everything, or at least what is owned. */
-  #mustTell: 'all' | 'owned' | null = 'all'
+  #isReportInFlight = false
+  /** Whether the next request must send all fields, or at least the owned partitions. */
+  #mustReport: 'all' | 'owned' | null = 'all'
 
   constructor(id: string, topics: readonly string[]) {
     this.id = id
@@ -140,33 +140,33 @@ export class ClientModel {
   }
 
   send(): void {
-    if (this.request !== null || this.answer !== undefined) return
-    const owned = this.#mustTell === null ? null : this.owned
-    this.request = { epoch: this.epoch, owned, topics: this.topics, isFull: this.#mustTell === 'all' }
-    this.#hasTold ||= owned !== null
-    this.#mustTell = null
+    if (this.request !== null || this.response !== undefined) return
+    const owned = this.#mustReport === null ? null : this.owned
+    this.request = { epoch: this.epoch, owned, topics: this.topics, isFull: this.#mustReport === 'all' }
+    this.#isReportInFlight ||= owned !== null
+    this.#mustReport = null
   }
 
   receive(): void {
-    const { answer } = this
-    if (answer === undefined) return
-    this.answer = undefined
-    this.#hasTold = false
-    if (answer === null) return this.restart()
-    this.epoch = answer.epoch
-    if (answer.assignment !== null) this.#goal = answer.assignment
+    const { response } = this
+    if (response === undefined) return
+    this.response = undefined
+    this.#isReportInFlight = false
+    if (response === null) return this.restart()
+    this.epoch = response.epoch
+    if (response.assignment !== null) this.#goal = response.assignment
   }
 
-  /** The request or its answer did not arrive. */
+  /** The request or its response did not arrive. */
   fail(): void {
     this.request = null
-    this.answer = undefined
-    this.#mustTell = 'all'
-    // The next answer says again what it shall have: the coordinator may have heard, and gone on.
+    this.response = undefined
+    this.#mustReport = 'all'
+    // The coordinator may have processed the request, so the next response must repeat the assignment.
     this.#goal = null
   }
 
-  /** First it gives up, in a later step it takes. */
+  /** The client revokes first, and takes new partitions in a later step. */
   settle(): void {
     if (this.#goal === null) return
     const goal = new Set(names(this.#goal))
@@ -179,15 +179,15 @@ export class ClientModel {
       this.owned = rest
       return
     }
-    // What it has said to own is what the coordinator goes by until it has answered.
-    if (this.#hasTold) return
+    // The owned partitions must not change while a request that reports them is in flight.
+    if (this.#isReportInFlight) return
     this.owned = this.#goal
     this.#goal = null
-    // Also if it is what was told before: that it has come this far is news.
-    this.#mustTell ??= 'owned'
+    // The client acknowledges the assignment even if its owned partitions are unchanged.
+    this.#mustReport ??= 'owned'
   }
 
-  /** It was fenced. */
+  /** Resets the client after it was fenced. */
   restart(): void {
     this.fail()
     this.owned = NONE

@@ -1,0 +1,117 @@
+// `doctor` check: client versions with known problems, and requests that the broker cannot parse.
+import { formatCount } from '../format.ts'
+import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import type { DoctorFacts } from './facts.ts'
+import { type Finding, listed, ok, warning, withoutMetrics } from './finding.ts'
+import { type ClientBehavior, problemsOf, softwareOf } from './known-clients.ts'
+
+const CHECK = 'clients'
+/** The last ApiVersions version without a client software name. */
+const NAMELESS_VERSION_MAX = 2
+/** The compression types that KafkaJS reads only if the application registers a codec. */
+const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
+
+/** Checks connected client versions against known problems, and reports unsupported requests. */
+export function checkClients({ admin }: DoctorFacts): Finding[] {
+  const metrics = admin?.metrics.value?.after
+  if (!metrics) return [withoutMetrics(CHECK)]
+  const clients = (metrics.scrape.get('streambus_client_software_connections') ?? [])
+    .filter(({ labels, value }) => value > 0 && labels['name'] !== '')
+    .map(({ labels, value }) => ({ name: labels['name'] ?? '', version: labels['version'] ?? '', connections: value }))
+  const behaviors = behaviorsOf(metrics)
+  const findings = [
+    ...clients.flatMap(client => checkSoftware(client, behaviors)),
+    ...checkUnidentifiedClients(metrics),
+    ...checkUnsupportedRequests(metrics)
+  ]
+  if (findings.length > 0) return findings
+  const names = clients.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
+  return [
+    ok(CHECK, names.length === 0 ? 'no client reports its software name' : `no known problems in ${listed(names)}`)
+  ]
+}
+
+interface ConnectedClient {
+  readonly name: string
+  readonly version: string
+  readonly connections: number
+}
+
+function checkSoftware(
+  { name, version, connections }: ConnectedClient,
+  behaviors: ReadonlySet<ClientBehavior>
+): Finding[] {
+  const software = softwareOf(name, version)
+  if (software === null) return []
+  const client = `${name} ${version} (${formatCount(connections)} connections)`
+  return problemsOf(software, behaviors).map(({ problem, fixedIn, source }) =>
+    warning(CHECK, `${client}: ${problem} (${source})`, `upgrade ${software.library} to ${fixedIn}`)
+  )
+}
+
+function behaviorsOf(metrics: TimedScrape): ReadonlySet<ClientBehavior> {
+  const behaviors = new Set<ClientBehavior>()
+  if (requestCount(metrics, 'InitProducerId') > 0) behaviors.add('idempotence')
+  if (requestCount(metrics, 'ConsumerGroupHeartbeat') > 0) behaviors.add('consumer-protocol')
+  if (parseErrorCount(metrics, 'unsupported_version') > 0) behaviors.add('unsupported-version')
+  return behaviors
+}
+
+/** KafkaJS and old clients report no software name, so their problems are inferred from other metrics. */
+function checkUnidentifiedClients(metrics: TimedScrape): Finding[] {
+  const namelessRequests = requestCount(metrics, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
+  if (namelessRequests === 0) return []
+  const findings: Finding[] = []
+  const codecs = (metrics.scrape.get('streambus_produce_batches_total') ?? [])
+    .filter(({ labels, value }) => value > 0 && NEEDS_CODEC.has(labels['codec'] ?? ''))
+    .map(({ labels }) => labels['codec'] ?? '')
+  if (codecs.length > 0) {
+    const message = `some clients report no software name and may be KafkaJS, which needs an extra codec to read the batches compressed with ${codecs.join(', ')} (tulios/kafkajs#1475)`
+    findings.push(warning(CHECK, message, 'register the codecs in KafkaJS, or set compression.type=gzip'))
+  }
+  const outOfOrderCount = gauge(metrics, 'streambus_producer_out_of_order_total') ?? 0
+  if (outOfOrderCount > 0) {
+    const message = `${formatCount(outOfOrderCount)} batches arrived out of order, and some clients report no software name: idempotent KafkaJS producers before 2.0.0 cause this when they send concurrently (tulios/kafkajs#598)`
+    findings.push(warning(CHECK, message, 'upgrade KafkaJS to 2.0.0 or later'))
+  }
+  return findings
+}
+
+const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
+  malformed: ['were malformed', 'identify the client: TLS, HTTP or a port scanner on the Kafka port causes this'],
+  unknown_api: ['used an unsupported API', 'docs/COMPATIBILITY.md lists those APIs; the broker log names the client'],
+  unsupported_version: [
+    'used an unsupported API version',
+    'upgrade clients older than Kafka 2.1; the broker log names them'
+  ]
+}
+
+/** Reports the malformed and unsupported requests since the broker started. */
+function checkUnsupportedRequests(metrics: TimedScrape): Finding[] {
+  const findings = Object.entries(PARSE_ERRORS).flatMap(([reason, [message, remedy]]) => {
+    const count = parseErrorCount(metrics, reason)
+    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${message}`, remedy)]
+  })
+  const frameSizeErrors =
+    gauge(metrics, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
+  if (frameSizeErrors === 0) return findings
+  const what = `${formatCount(frameSizeErrors)} connections since startup were closed for an invalid frame size`
+  return [
+    ...findings,
+    warning(CHECK, what, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
+  ]
+}
+
+function requestCount(
+  metrics: TimedScrape,
+  api: string,
+  matchesVersion: (version: number) => boolean = () => true
+): number {
+  const labelFilter = (labels: Readonly<Record<string, string>>): boolean =>
+    labels['api'] === api && matchesVersion(Number(labels['version']))
+  return gauge(metrics, 'streambus_request_versions_total', labelFilter) ?? 0
+}
+
+function parseErrorCount(metrics: TimedScrape, reason: string): number {
+  return gauge(metrics, 'streambus_request_parse_errors_total', labels => labels['reason'] === reason) ?? 0
+}

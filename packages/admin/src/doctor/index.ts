@@ -1,0 +1,5 @@
+export { attempt, type DoctorFacts, type FileFacts } from './facts.ts'
+export type { Finding, State } from './finding.ts'
+export { type AdminOptions, gatherAdmin } from './gather-admin.ts'
+export { gatherKafka, type KafkaOptions } from './gather-kafka.ts'
+export { runChecks, tally } from './run-checks.ts'

@@ -1,0 +1,59 @@
+// Deletes consumer groups and share groups.
+import { describeShareGroups, fromCoordinators, unknownGroup } from '@streambus/client'
+import { deleteGroupsApi, Errors, errorByCode } from '@streambus/protocol'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+
+export interface FailedDeletion {
+  readonly groupId: string
+  readonly error: BrokerError
+}
+
+/** The groups that were not deleted, in the order of `groupIds`. `membersCommand` lists a group's members. */
+export async function deleteGroups(
+  cluster: ClusterClient,
+  groupIds: readonly string[],
+  membersCommand: string
+): Promise<FailedDeletion[]> {
+  // Shared across retries: a group deleted by the first attempt is unknown in the second.
+  const deletedIds = new Set<string>()
+  const failedDeletions = await fromCoordinators(cluster, groupIds, async (connection, coordinatorGroups) => {
+    const remainingIds = coordinatorGroups.keys.filter(groupId => !deletedIds.has(groupId))
+    const { results } = await connection.send(deleteGroupsApi, { groupsNames: remainingIds })
+    for (const { groupId, errorCode } of results) if (errorCode === 0) deletedIds.add(groupId)
+    const errors = results.filter(({ errorCode }) => errorCode !== 0)
+    const failures = errors.map(({ groupId, errorCode }) => ({
+      groupId,
+      error: errorOf(groupId, errorCode, membersCommand)
+    }))
+    const retriableFailure = failures.find(({ error }) => error.retriable)
+    if (retriableFailure !== undefined) throw retriableFailure.error
+    return failures
+  })
+  return failedDeletions.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
+}
+
+function errorOf(groupId: string, errorCode: number, membersCommand: string): BrokerError {
+  if (errorCode === Errors.GROUP_ID_NOT_FOUND.code) return unknownGroup(groupId)
+  const hasMembers = errorCode === Errors.NON_EMPTY_GROUP.code
+  const detail = hasMembers
+    ? `still has members (see \`${membersCommand}\`); stop them, wait until they have left, then retry`
+    : null
+  return new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
+}
+
+export function unknownQueue(groupId: string): BrokerError {
+  const detail = 'does not exist; `streambus queues` lists the share groups'
+  return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `share group ${groupId}`, detail)
+}
+
+/** Like `deleteGroups`, for share groups only. */
+export async function deleteShareGroups(
+  cluster: ClusterClient,
+  groupIds: readonly string[]
+): Promise<FailedDeletion[]> {
+  // DeleteGroups would delete a consumer group of that id just as well.
+  const existingIds = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
+  const unknownIds = groupIds.filter(id => !existingIds.includes(id))
+  const failures = await deleteGroups(cluster, existingIds, 'streambus queues describe')
+  return [...failures, ...unknownIds.map(groupId => ({ groupId, error: unknownQueue(groupId) }))]
+}

@@ -1,0 +1,75 @@
+// The lag, members and events of a consumer group, as its coordinator reports them.
+/** A null value means that the partition's leader did not respond. */
+export interface PartitionLagFacts {
+  readonly topic: string
+  readonly partition: number
+  readonly committedOffset: number
+  /** Wall time of the last commit. */
+  readonly commitMs: number
+  /** Also null for a deleted partition. */
+  readonly logStartOffset: number | null
+  readonly endOffset: number | null
+  /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */
+  readonly lag: number | null
+  /** Records that were deleted before the group read them. They are reported until the next commit. */
+  readonly lostRecords: number | null
+  /** The age of the oldest unread record. */
+  readonly lagSeconds: number | null
+  /** The group has consumed up to the last stable offset, and waits for an open transaction to end. */
+  readonly isHeldBack: boolean
+  /**
+   * Time until retention may delete the oldest unread record. Infinity if it never will, or if the group has not
+   * reacted to lost records for a day.
+   */
+  readonly headroomSeconds: number | null
+  readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
+}
+
+export interface GroupFacts {
+  readonly group: { readonly groupId: string; readonly stateName: string }
+  readonly memberCount: number
+  /** The total lag; null if the lag of any partition is unknown. */
+  readonly lag: number | null
+  readonly lagSeconds: number | null
+  readonly trend: {
+    readonly recordsPerSecond: number
+    readonly direction: 'growing' | 'steady' | 'shrinking'
+  } | null
+  readonly partitions: readonly PartitionLagFacts[]
+}
+
+export interface MemberFacts {
+  readonly memberId: string
+  readonly clientId: string
+  readonly clientHost: string
+  /** The assigned partitions by topic; null if the group does not use the consumer protocol. */
+  readonly owned: ReadonlyMap<string, readonly number[]> | null
+}
+
+/** An event in a group's timeline. */
+export type GroupEvent = { readonly id: number; readonly timeMs: number } & (
+  | {
+      readonly kind: 'joined' | 'left' | 'expired' | 'fenced'
+      readonly memberId: string
+      readonly clientId: string
+      readonly instanceId: string | null
+    }
+  | { readonly kind: 'rebalance-started'; readonly generation: number; readonly reason: string }
+  | {
+      readonly kind: 'rebalance-ended'
+      readonly generation: number
+      readonly reason: string
+      readonly durationMs: number
+    }
+)
+
+export interface GroupDetails {
+  readonly lag: GroupFacts
+  readonly description: {
+    readonly type: string
+    readonly protocol: string
+    readonly members: readonly MemberFacts[]
+  }
+  /** Oldest first. */
+  readonly events: readonly GroupEvent[]
+}

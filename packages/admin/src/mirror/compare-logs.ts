@@ -1,0 +1,98 @@
+// Compares a partition with its mirror, whose offsets differ, and translates offsets from one to the other.
+import type { LogRecord } from './read-records.ts'
+
+/** The mirror of a compacted partition is indexed in memory. */
+const COMPACTED_RECORDS_MAX = 2_000_000
+
+export interface Logs {
+  readonly source: AsyncIterable<LogRecord>
+  /** The iterator's return value is the offset at which reading ended. */
+  readonly target: AsyncIterator<LogRecord, number>
+  /** Whether the target has earlier records that are not read. */
+  readonly isTargetPartial?: boolean
+  /** Source offsets to translate. */
+  readonly offsets: readonly number[]
+}
+
+export interface Comparison {
+  /** Source records that were read. */
+  readonly records: number
+  /** The source offset of the first record that the target lacks. */
+  readonly firstMissing: number | null
+  /** Target records after the first match that have no counterpart. In a compacted topic: live keys. */
+  readonly extra: number
+  /** Maps each source offset to a target offset at which a consumer can resume without skipping a record. */
+  readonly translated: ReadonlyMap<number, number>
+}
+
+/**
+ * The source must be a subsequence of the target, which may also have duplicates and records that the source has
+ * deleted. Each record is matched with its earliest copy, so a translated offset never skips a record.
+ */
+export async function compareInOrder({ source, target, offsets }: Logs): Promise<Comparison> {
+  const pendingOffsets = offsets.toSorted((a, b) => b - a)
+  const translated = new Map<number, number>()
+  let [records, extra] = [0, 0]
+  let next = await target.next()
+  for await (const record of source) {
+    for (; !next.done && next.value.digest !== record.digest; next = await target.next()) if (records > 0) extra++
+    records++
+    if (next.done) return { records, firstMissing: record.offset, extra: 0, translated: new Map() }
+    while ((pendingOffsets.at(-1) ?? Number.POSITIVE_INFINITY) <= record.offset) {
+      translated.set(pendingOffsets.pop() as number, next.value.offset)
+    }
+    next = await target.next()
+  }
+  // If the source is empty, the target's records count as already deleted from the source.
+  while (records === 0 && !next.done) next = await target.next()
+  for (const offset of pendingOffsets) translated.set(offset, next.done ? next.value : next.value.offset)
+  for (; !next.done; next = await target.next()) extra++
+  return { records, firstMissing: null, extra, translated }
+}
+
+/**
+ * The two logs are compacted independently, so only the latest record of each key must be on the target. With
+ * `isFinal` the source no longer changes, and that record must also be the target's latest.
+ */
+export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Comparison> {
+  const { source, target, isTargetPartial, offsets } = logs
+  const { firstOffsets, liveValues, end } = await indexOf(target)
+  const translated = new Map(offsets.map(offset => [offset, end]))
+  const missingOffsets = new Map<string, number>()
+  const sourceKeys = new Set<string>()
+  let records = 0
+  for await (const { offset, digest, key, isTombstone } of source) {
+    records++
+    const targetOffset = firstOffsets.get(digest)
+    if (targetOffset !== undefined) {
+      for (const [from, to] of translated) if (from <= offset && targetOffset < to) translated.set(from, targetOffset)
+    }
+    const id = key ?? digest
+    // The unread part of the target may hold a value that only a copy of the tombstone deletes.
+    const isDeleted = !liveValues.has(id) && (targetOffset !== undefined || !isTargetPartial)
+    const isLatest = isTombstone && key !== null ? isDeleted : liveValues.get(id) === digest
+    if (isLatest || (!isFinal && targetOffset !== undefined)) missingOffsets.delete(id)
+    else missingOffsets.set(id, offset)
+    if (liveValues.has(id)) sourceKeys.add(id)
+  }
+  if (missingOffsets.size === 0)
+    return { records, firstMissing: null, extra: liveValues.size - sourceKeys.size, translated }
+  const firstMissing = [...missingOffsets.values()].reduce((a, b) => Math.min(a, b))
+  return { records, firstMissing, extra: 0, translated: new Map() }
+}
+
+async function indexOf(log: Logs['target']) {
+  const firstOffsets = new Map<string, number>()
+  const liveValues = new Map<string, string>()
+  for (;;) {
+    const next = await log.next()
+    if (next.done) return { firstOffsets, liveValues, end: next.value }
+    const { offset, digest, key, isTombstone } = next.value
+    if (!firstOffsets.has(digest)) firstOffsets.set(digest, offset)
+    if (isTombstone && key !== null) liveValues.delete(key)
+    else liveValues.set(key ?? digest, digest)
+    if (firstOffsets.size > COMPACTED_RECORDS_MAX) {
+      throw new RangeError(`more than ${COMPACTED_RECORDS_MAX} records in a compacted partition; use --since`)
+    }
+  }
+}

@@ -1,0 +1,23 @@
+export {
+  type AdminAddress,
+  adminUrl,
+  getInCamelCase,
+  getJson,
+  isLoopback,
+  requestJson,
+  UnreachableError
+} from './admin-http.ts'
+export { type AdminGroup, type AdminGroups, findAdminGroups, listAdminGroups } from './groups.ts'
+export { checkBrokers, checkMetadata, type HealthCheck, readHealthChecks } from './health.ts'
+export { kafkaQueues } from './kafka-queues.ts'
+export { gauge, parseExposition, quantile, rate, type ScrapeInterval, type TimedScrape } from './metrics.ts'
+export {
+  adminQueues,
+  type Queue,
+  type QueueDetails,
+  type QueuePartition,
+  type QueueReader,
+  type QueueStats,
+  type Queues
+} from './queues.ts'
+export { type ScrapeTarget, takeNewerScrape, takeScrape } from './scrape.ts'

@@ -1,0 +1,51 @@
+// Backs up one broker by copying the files of its log directories, whether the broker is running or not.
+import path from 'node:path'
+import { makeDirectory, OWNER_ONLY_MODE } from '../files.ts'
+import type { CopiedMetadata, TaskHost } from '../host.ts'
+import { clusterIdOf } from '../log-directories.ts'
+import { type BrokerManifest, writeManifest } from '../manifest.ts'
+import { makePrivate, requireDiskSpace, requireOutside } from '../target-directory.ts'
+import { LogsCopy, verifyLogDirs } from './copy-logs.ts'
+import { tieredPartitionsIn } from './tiered-copy.ts'
+import { cutTransactions } from './transaction-cut.ts'
+
+export interface BrokerBackupOptions extends TaskHost {
+  readonly target: string
+  readonly shouldVerify: boolean
+  readonly metadata: CopiedMetadata
+}
+
+export interface BrokerBackup {
+  readonly manifest: BrokerManifest
+  /** One message for each corruption that the copy shares with its source. */
+  readonly damage: readonly string[]
+}
+
+export async function backupBroker(
+  directories: readonly string[],
+  options: BrokerBackupOptions
+): Promise<BrokerBackup> {
+  const { target, clock, metadata } = options
+  requireOutside(target, directories)
+  requireDiskSpace(target, directories)
+  const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
+  const targets = copies.map(({ to }) => to)
+  if (!makePrivate(target)) for (const each of targets) makeDirectory(each, OWNER_ONLY_MODE)
+  const createdAt = new Date(clock.wallMs()).toISOString()
+  return options.withProgress(async onBytes => {
+    const copy = new LogsCopy(copies, onBytes)
+    await copy.refresh()
+    const cut = await cutTransactions(copy, clock)
+    const totals = await copy.finish()
+    // Verify first, because opening a log repairs it.
+    const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
+    cut?.abortOpenTransactions(() => onBytes(0))
+    const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
+    const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
+    const clusterId = clusterIdOf(directories[0] as string) ?? ''
+    const tieredFields = tieredPartitions.length > 0 && { tieredPartitions }
+    const manifest = { createdAt, clusterId, ...totals, logDirs, ...tieredFields }
+    writeManifest(target, manifest)
+    return { manifest, damage }
+  })
+}

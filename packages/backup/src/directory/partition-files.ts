@@ -1,0 +1,89 @@
+// Opens the files of a partition for copying, so that retention and compaction cannot remove them meanwhile.
+import fs from 'node:fs'
+import { setTimeout as pause } from 'node:timers/promises'
+import { parseLogFileName } from '@streambus/storage-log'
+import { classifyFileName } from '@streambus/storage-log/verify'
+
+export interface OpenFile {
+  readonly name: string
+  readonly descriptor: number
+  /** The size when the file was opened. */
+  readonly sizeBytes: number
+}
+
+/** Limits the attempts to open the files. A segment swap is rare and takes only milliseconds. */
+const ATTEMPTS_MAX = 100
+const PAUSE_MS = 20
+
+/** Opens a consistent set of the partition's files, which the caller must close. Null if the partition was deleted. */
+export async function openPartition(directory: string): Promise<readonly OpenFile[] | null> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const names = namesIn(directory)
+    if (names === null) return null
+    const files = openAll(directory, names)
+    if (files !== null) return files
+    await pause(PAUSE_MS)
+  }
+  throw new Error(`the segments of ${directory} are replaced faster than they can be opened; retry`)
+}
+
+export function closeAll(files: readonly OpenFile[]): void {
+  for (const { descriptor } of files) fs.closeSync(descriptor)
+}
+
+/** Which files of a partition belong into a copy of it. Null: segments are being replaced at this moment. */
+export function filesToCopy(names: readonly string[]): readonly string[] | null {
+  const activeBaseOffset = Math.max(
+    ...names.map(name => parseLogFileName(name)).map(file => (file?.kind === 'log' ? file.baseOffset : -1))
+  )
+  const classifiedFiles = names.map(name => ({ name, file: classifyFileName(name) }))
+  if (classifiedFiles.some(({ file }) => file?.kind === 'manifest' && file.suffixes.length === 0)) return null
+  return classifiedFiles
+    .filter(({ file }) => {
+      if (file === null) return false
+      // The active segment's indexes may refer to records beyond the copy; recovery rebuilds them.
+      if (file.kind.endsWith('index') && file.baseOffset === activeBaseOffset) return false
+      return file.suffixes.every(suffix => suffix === 'corrupt')
+    })
+    .map(({ name }) => name)
+}
+
+function namesIn(directory: string): readonly string[] | null {
+  try {
+    return fs.readdirSync(directory)
+  } catch (error) {
+    if (isNotFound(error)) return null
+    throw error
+  }
+}
+
+/** Returns null if segments were replaced meanwhile, because the open files may then be inconsistent. */
+function openAll(directory: string, names: readonly string[]): readonly OpenFile[] | null {
+  const namesToCopy = filesToCopy(names)
+  if (namesToCopy === null) return null
+  const files: OpenFile[] = []
+  try {
+    for (const name of namesToCopy) {
+      const descriptor = fs.openSync(`${directory}/${name}`, 'r')
+      files.push({ name, descriptor, sizeBytes: fs.fstatSync(descriptor).size })
+    }
+    if (files.every(file => isSameFile(directory, file))) return files
+  } catch (error) {
+    if (!isNotFound(error)) {
+      closeAll(files)
+      throw error
+    }
+  }
+  closeAll(files)
+  return null
+}
+
+/** Only segments are checked. Other files are replaced atomically, and any version of them is valid. */
+function isSameFile(directory: string, { name, descriptor }: OpenFile): boolean {
+  if (!name.endsWith('.log')) return true
+  return fs.statSync(`${directory}/${name}`).ino === fs.fstatSync(descriptor).ino
+}
+
+function isNotFound(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT'
+}

@@ -1,0 +1,223 @@
+// Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp,
+// so the copy waits for the markers up to one moment (the cut), and turns later commit markers into abort markers.
+import fs from 'node:fs'
+import type { Clock } from '@streambus/base'
+import { lockHolder, nodeDisk } from '@streambus/base/node'
+import { sleep } from '@streambus/base/scheduling'
+import {
+  buildEndMarker,
+  forEachRecord,
+  isControl,
+  RecordBatchBuilder,
+  readBaseOffset,
+  readLastOffset,
+  readLeaderEpoch,
+  readMaxTimestamp,
+  readProducerEpoch,
+  readProducerId,
+  readRecordCount,
+  stampOffsetAndEpoch
+} from '@streambus/protocol/records'
+import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
+import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
+import { TRANSACTIONS_TOPIC } from '../cut/protocol.ts'
+import { modeOf, restrictTree } from '../files.ts'
+import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import type { LogsCopy } from './copy-logs.ts'
+import { type CopiedPartition } from './copy-logs.ts'
+import type { Change, MirroredBatch } from './partition-mirror.ts'
+
+const ATTEMPTS_MAX = 20
+const MARKERS_MS_MAX = 3_000
+const POLL_MS = 5
+/** The wall clock may lag the monotonic clock by this much through rounding. More means that it was set back. */
+const CLOCK_SLACK_MS = 2
+const COMMIT = 1
+/** Kafka's id of the transaction state PrepareCommit. */
+const PREPARE_COMMIT = 2
+
+/** The abort marker that replaces a commit marker in the copy. */
+type Replacement = MirroredBatch
+
+export interface TransactionCut {
+  /** Aborts the open transactions in the finished copy, deletes all transactional ids, and fsyncs the logs. */
+  abortOpenTransactions(onStep: () => void): void
+}
+
+/**
+ * Call it right after a refresh. Aborts, in the copy, the transactions that committed after one moment. Returns null if
+ * no coordinator has written since the refresh: the copy is then as consistent as the files after a crash.
+ */
+export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<TransactionCut | null> {
+  const states = new TransactionStates(copy)
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    if ((await copy.refresh(TRANSACTIONS_TOPIC)).size === 0) return null
+    const replacements = await attemptCut(copy, states, clock)
+    if (replacements === null) continue
+    for (const replacement of replacements) replaceMarker(replacement)
+    return { abortOpenTransactions: onStep => abortOpenTransactions(copy, states, clock, onStep) }
+  }
+  const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
+  throw new Error(
+    `the backup cannot be made transactionally consistent: ${reasons}. Use \`streambus backup --cluster\``
+  )
+}
+
+/** Returns the markers to replace, or null if the attempt has failed. Always ends with a refresh of the whole copy. */
+async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Replacement[] | null> {
+  const dataPartitions = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
+  const lockHolders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
+  const isDrained = async (): Promise<boolean> => {
+    const deadlineMs = clock.monotonicMs() + MARKERS_MS_MAX
+    for (let isDone: (() => boolean) | undefined; clock.monotonicMs() < deadlineMs; await sleep(clock, POLL_MS)) {
+      await copy.refresh(TRANSACTIONS_TOPIC)
+      states.read()
+      isDone ??= states.pendingCommits()
+      if (isDone()) return true
+    }
+    return false
+  }
+  const holdersBefore = lockHolders()
+  // Refresh twice, so that little is left to copy after the cutoff time is chosen.
+  for (let round = 0; round < 2; round++) {
+    await copy.refresh()
+    for (const { mirror } of dataPartitions()) mirror.skipBatches()
+  }
+  // A commit is acknowledged before its markers are written.
+  const hasEarlierMarkers = await isDrained()
+  const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
+  await sleep(clock, POLL_MS)
+  const hasAllMarkers = hasEarlierMarkers && (await isDrained())
+  const changes = await copy.refresh()
+  states.read()
+  const isClockSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
+  // After a restart the coordinator writes markers again, with another timestamp.
+  if (!hasAllMarkers || isClockSetBack || lockHolders() !== holdersBefore) return null
+  const replacementsByPartition = dataPartitions().map(partition =>
+    lateCommitsIn(partition, changes.get(partition), cutMs)
+  )
+  return replacementsByPartition.every(each => each !== null) ? replacementsByPartition.flat() : null
+}
+
+/**
+ * Returns abort markers for the commits after `cutMs`. Null if compaction may have replaced earlier records with
+ * records of such a commit.
+ */
+function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): Replacement[] | null {
+  const replacements: Replacement[] = []
+  let isCompacted = change === 'replaced'
+  let nextOffset: number | undefined
+  for (const { bytes, ...location } of mirror.newBatches()) {
+    const baseOffset = readBaseOffset(bytes, 0)
+    isCompacted ||= baseOffset !== (nextOffset ?? baseOffset)
+    nextOffset = readLastOffset(bytes, 0) + 1
+    isCompacted ||= readRecordCount(bytes, 0) !== nextOffset - baseOffset
+    const abortMarker = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
+    if (abortMarker === null) continue
+    // Compaction rewrites a marker to give it a delete horizon.
+    isCompacted ||= abortMarker.length !== bytes.length
+    replacements.push({ ...location, bytes: abortMarker })
+  }
+  return isCompacted && replacements.length > 0 ? null : replacements
+}
+
+/**
+ * Builds the abort marker that replaces a commit marker; null for any other marker. Key: int16 version, int16 type;
+ * value: int16 version, int32 coordinator epoch.
+ */
+function abortFor(marker: Buffer): Buffer | null {
+  let abortMarker: Buffer | null = null
+  forEachRecord(marker, {}, ({ key, value, timestamp }) => {
+    if (key?.readInt16BE(2) !== COMMIT || value === null) return
+    const producer = { producerId: readProducerId(marker, 0), producerEpoch: readProducerEpoch(marker, 0) }
+    abortMarker = buildEndMarker({ ...producer, isCommit: false, coordinatorEpoch: value.readInt32BE(2), timestamp })
+    stampOffsetAndEpoch(abortMarker, 0, readBaseOffset(marker, 0), readLeaderEpoch(marker, 0))
+  })
+  return abortMarker
+}
+
+function replaceMarker({ path, position, bytes }: Replacement): void {
+  const descriptor = fs.openSync(path, 'r+')
+  try {
+    fs.writeSync(descriptor, bytes, 0, bytes.length, position)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+  // The transaction index lacks this abort. The log rebuilds the index when it is opened.
+  fs.rmSync(path.replace(/\.log$/, '.txnindex'), { force: true })
+}
+
+function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock: Clock, onStep: () => void): void {
+  const timestamp = clock.wallMs()
+  const recoveryPoints = new Map<string, number>(
+    copy.directories.flatMap(({ to }) =>
+      readOffsetCheckpoint(nodeDisk, `${to}/${RECOVERY_POINT_CHECKPOINT}`).entries.map(
+        ({ topic, partition, offset }) => [`${to}/${topic}-${partition}`, offset] as const
+      )
+    )
+  )
+  for (const partition of copy.partitions) {
+    const { to: directory } = partition.mirror
+    const fileMode = fs.readdirSync(directory).reduce((mode, name) => mode & modeOf(`${directory}/${name}`), 0o777)
+    try {
+      const recoveryPoint = recoveryPoints.get(directory) ?? 0
+      const log = openOfflineLog({ disk: nodeDisk, clock, directory, recoveryPoint })
+      endOpenTransactions(log, timestamp)
+      for (const transactionalId of states.idsIn(partition)) {
+        const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
+        appendAsCoordinator(log, new RecordBatchBuilder().append(tombstone).build())
+      }
+      log.closeClean()
+    } catch (error) {
+      // The verification reports a corrupt partition, and a broker keeps it offline.
+      if (!(error instanceof LogCorrupt)) throw error
+    }
+    restrictTree(directory, fileMode)
+    onStep()
+  }
+}
+
+interface TransactionState {
+  /** Offset of the id's latest record. */
+  readonly offset: number
+  readonly status: number | null
+}
+
+/** Reads the copy of `__transaction_state`, to list the transactional ids and the commits that lack markers. */
+class TransactionStates {
+  readonly #copy: LogsCopy
+  readonly #byPartition = new Map<CopiedPartition, Map<string, TransactionState>>()
+
+  constructor(copy: LogsCopy) {
+    this.#copy = copy
+  }
+
+  /** Returns a test of whether all commits that are in progress now have completed, as of a later `read`. */
+  pendingCommits(): () => boolean {
+    const preparedCommits = [...this.#byPartition.values()].flatMap(states =>
+      [...states].filter(([, { status }]) => status === PREPARE_COMMIT).map(([id, state]) => ({ states, id, state }))
+    )
+    return () => preparedCommits.every(({ states, id, state }) => states.get(id) !== state)
+  }
+
+  idsIn(partition: CopiedPartition): string[] {
+    return [...(this.#byPartition.get(partition) ?? [])].filter(([, { status }]) => status !== null).map(([id]) => id)
+  }
+
+  /** Reads the records that were copied since the last call. */
+  read(): void {
+    for (const partition of this.#copy.partitions.filter(({ topic }) => topic === TRANSACTIONS_TOPIC)) {
+      const states = this.#byPartition.get(partition) ?? new Map<string, TransactionState>()
+      this.#byPartition.set(partition, states)
+      for (const { bytes } of partition.mirror.newBatches()) {
+        if (readRecordCount(bytes, 0) === 0) continue
+        forEachRecord(bytes, {}, ({ key, value, offset }) => {
+          const record = key === null ? null : decodeTransactionRecord(key, value)
+          // A compacted segment is read again.
+          if (record === null || offset <= (states.get(record.transactionalId)?.offset ?? -1)) return
+          states.set(record.transactionalId, { offset, status: record.value?.transactionStatus ?? null })
+        })
+      }
+    }
+  }
+}

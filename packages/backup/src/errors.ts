@@ -1,0 +1,9 @@
+// The errors of backups and restores that callers distinguish.
+
+/** The arguments do not match the backup, the object store or this machine. The message states the remedy. */
+export class BackupUsageError extends Error {}
+
+/** Data of the backup, or of the cluster that is being backed up, is missing or corrupt. */
+export class CorruptBackupError extends Error {}
+
+export class StoreUnreachableError extends Error {}

@@ -1,0 +1,28 @@
+// Backups of one broker or of a cluster, and their restores. This entry point does not load tiered storage.
+
+export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
+export { verifyLogDirs } from './directory/copy-logs.ts'
+export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
+export { BackupUsageError, CorruptBackupError, StoreUnreachableError } from './errors.ts'
+export type { CopiedMetadata, PartitionRemoteLog, RestorePlan, RestorePlanner, TaskHost } from './host.ts'
+export {
+  clusterIdOf,
+  copySecure,
+  namedDirectories,
+  nodeIdOf,
+  requireLocalLogDirs,
+  SECURE_DIRECTORY
+} from './log-directories.ts'
+export { type BrokerManifest, readManifest } from './manifest.ts'
+export { backupCluster } from './network/backup-cluster.ts'
+export {
+  type ClusterRestoreOptions,
+  type RestoredCluster,
+  restoreCluster,
+  startDirectories,
+  startsTogether,
+  verifyCluster
+} from './restore/restore-cluster.ts'
+export { type SavedCluster } from './restore/saved-cluster.ts'
+export { savedDirectory } from './restore/saved-directory.ts'
+export { withBackupDirectory } from './target-directory.ts'

@@ -1,0 +1,42 @@
+// What a cluster backup needs from the cluster.
+import type { ExportMetadataResponse } from '@streambus/protocol'
+import type { CoordinatorShard, PartitionLeader } from '../cut/protocol.ts'
+
+export type ClusterMetadata = Pick<ExportMetadataResponse, 'clusterId' | 'brokerIds' | 'topics' | 'records'>
+export type TopicInfo = ClusterMetadata['topics'][number]
+
+/** A partition and its leader. Requests for it fail once the leader epoch has changed. */
+export type SourcePartition = PartitionLeader<TopicInfo>
+
+export interface Bounds {
+  readonly logStartOffset: number
+  /** Covers every record that was acknowledged before the request. */
+  readonly highWatermark: number
+}
+
+export interface FetchPosition {
+  readonly partition: SourcePartition
+  readonly offset: number
+  /** The leader epoch of the last fetched batch, or −1 if there is none. */
+  readonly lastEpoch: number
+}
+
+export interface FetchResult extends Bounds {
+  /** Null: the log does not continue at that position, after retention or an unclean election. */
+  readonly batches: Buffer | null
+}
+
+/** Results are in the order of the arguments. Methods reject with RetriableCutError for transient errors. */
+export interface BackupSource {
+  /** The result includes every metadata change that was committed before the call. */
+  metadata(includeRecords: boolean): Promise<ClusterMetadata>
+  /**
+   * Makes the broker delay new transaction commits. Resolves with its loaded coordinators once the markers of earlier
+   * commits are written.
+   */
+  hold(brokerId: number): Promise<readonly CoordinatorShard[]>
+  /** Lets the broker commit transactions again. Rejects if the hold has already expired. */
+  release(brokerId: number): Promise<void>
+  bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]>
+  fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly FetchResult[]>
+}

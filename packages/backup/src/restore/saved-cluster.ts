@@ -1,0 +1,55 @@
+// The source of a restore: a cluster backup in a directory, or a restore point (cut) in an object store.
+import type { CorruptBackupError } from '../errors.ts'
+import type { OnBytes, RestorePlan } from '../host.ts'
+import type { SavedPartition } from '../manifest.ts'
+
+export interface SavedLog extends Omit<SavedPartition, 'checksum'> {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly segmentBytes: number
+  /** The producers whose open transaction is committed. */
+  readonly unmarkedProducerIds?: readonly number[]
+}
+
+export interface BatchVisitor {
+  /** Receives whole batches in offset order, many at a time. Throws to cancel the read. */
+  readonly onBatches: (batches: Buffer) => void
+  /** Receives the error of each unreadable offset range. Reading continues unless it throws. */
+  readonly onCorruption: (error: CorruptBackupError) => void
+}
+
+export type ReadLog = (log: SavedLog, visitor: BatchVisitor) => Promise<void>
+
+export interface RemoteCheck {
+  readonly plan: RestorePlan
+  /** Download and verify each segment. False: only compare its size. */
+  readonly isDeep: boolean
+  readonly onBytes: OnBytes
+}
+
+export interface SavedCluster {
+  /** The backup's directory, or the object store's URL. */
+  readonly location: string
+  /** Differs between backups, so that brokers from different ones never form a cluster. */
+  readonly id: string
+  /** The time of the backup, in RFC 3339 format. */
+  readonly createdAt: string
+  readonly brokerIds: readonly number[]
+  readonly metadata: Uint8Array
+  readonly logs: readonly SavedLog[]
+  /** The caller must read exactly these logs, in this order, so that the source can read ahead. */
+  open(logs: readonly SavedLog[]): ReadLog
+  /** Set for a restore point in an object store. A backup directory has no remote segments. */
+  readonly cut?: {
+    readonly name: string
+    /** A message that suggests earlier restore points, in case this restore point is corrupt. */
+    readonly alternatives: string
+    /** Resolves with a message for each remote segment that is missing or corrupt. */
+    checkRemote(check: RemoteCheck): Promise<string[]>
+  }
+}
+
+export function nameOfLog({ topic, index }: Pick<SavedLog, 'topic' | 'index'>): string {
+  return `${topic}-${index}`
+}

@@ -1,0 +1,177 @@
+// Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
+// `runSliced` and its variants when a caller waits for the work, and `BackgroundTasks` for background tasks.
+import type { Clock, Timer } from '../clock.ts'
+import type { DiskWork } from '../disk.ts'
+
+/** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
+const BUDGET_MS = 20
+/** The budget per turn for the steps between fsyncs. */
+const STEP_MS = 5
+/** The limit on concurrent fsyncs, which leaves half of the thread pool available for producers. */
+const SYNCS_MAX = 8
+
+/**
+ * Runs `work` synchronously for `budgetMs`, and the rest in later turns of the event loop. A turn ends with the step
+ * that exceeds the budget. Returns null if the work is already complete. Throws or rejects with a step's error.
+ */
+export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = BUDGET_MS): Promise<void> | null {
+  if (isDoneInOneTurn(clock, work, budgetMs)) return null
+  return new Promise((resolve, reject) => {
+    const turn = (): void => {
+      try {
+        if (isDoneInOneTurn(clock, work, budgetMs)) resolve()
+        else clock.after(0, turn)
+      } catch (error) {
+        reject(error)
+      }
+    }
+    clock.after(0, turn)
+  })
+}
+
+/**
+ * For asynchronous work: call the result between steps. It returns null while the turn has time left, and otherwise a
+ * promise for the next turn.
+ */
+export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> | null {
+  let deadlineMs = clock.monotonicMs() + budgetMs
+  return () => {
+    if (clock.monotonicMs() < deadlineMs) return null
+    return new Promise(resolve => {
+      clock.after(0, () => {
+        deadlineMs = clock.monotonicMs() + budgetMs
+        resolve()
+      })
+    })
+  }
+}
+
+/**
+ * Runs all `works` in lockstep: each takes one step (time-sliced), then their disk waits run concurrently, and so on.
+ * Rejects with the error of any of them.
+ */
+export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
+  const pause = timeSlicer(clock, STEP_MS)
+  let unfinishedWork: PendingSync[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
+  while (unfinishedWork.length > 0) {
+    const pendingSyncs: PendingSync[] = []
+    for (const { work, error } of unfinishedWork) {
+      const step = error === null ? work.next() : work.throw(error)
+      if (step.done !== true) pendingSyncs.push({ work, wait: step.value, error: null })
+      const nextTurn = pause()
+      if (nextTurn !== null) await nextTurn
+    }
+    const queue = pendingSyncs.values()
+    const runSyncs = async (): Promise<void> => {
+      for (const each of queue) await each.wait().catch((error: unknown) => (each.error = error))
+    }
+    await Promise.all(Array.from({ length: SYNCS_MAX }, runSyncs))
+    unfinishedWork = pendingSyncs
+  }
+}
+
+interface PendingSync {
+  readonly work: DiskWork
+  readonly wait: () => Promise<void>
+  /** The error of the wait, or null. */
+  error: unknown
+}
+
+/** `runSliced` for work with a result. Never throws synchronously. */
+export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): Promise<T> {
+  const results: T[] = []
+  function* captureResult(): Generator<void, void> {
+    results.push(yield* work)
+  }
+  await runSliced(clock, captureResult(), budgetMs)
+  return results[0] as T
+}
+
+/**
+ * Returns the result synchronously if one turn suffices, as it usually does, and otherwise a promise. Work that does
+ * not yield never reads the clock.
+ */
+export function slicedResultOrSync<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
+  let step = work.next()
+  if (step.done === true) return step.value
+  const deadlineMs = clock.monotonicMs() + budgetMs
+  while (clock.monotonicMs() < deadlineMs) {
+    step = work.next()
+    if (step.done === true) return step.value
+  }
+  return new Promise((resolve, reject) => {
+    clock.after(0, () => void slicedResult(clock, work, budgetMs).then(resolve, reject))
+  })
+}
+
+function isDoneInOneTurn(clock: Clock, work: Iterator<void, void>, budgetMs: number): boolean {
+  const deadlineMs = clock.monotonicMs() + budgetMs
+  while (work.next().done !== true) if (clock.monotonicMs() >= deadlineMs) return false
+  return true
+}
+
+/** The maximum length of one slice of background work. */
+const BACKGROUND_BUDGET_MS = 5
+/** The pause between slices, which limits background work to half of the time. */
+const BACKGROUND_PAUSE_MS = 5
+
+export interface BackgroundTasksOptions {
+  readonly clock: Clock
+  /**
+   * Called with the error of a step, after which the rest of that task is dropped. If it throws, the process crashes.
+   */
+  readonly onError: (error: unknown) => void
+}
+
+/** A queue of background tasks that run one at a time, with pauses for client requests. Each task is a generator. */
+export class BackgroundTasks {
+  readonly #options: BackgroundTasksOptions
+  readonly #queue = new Map<string, Generator<void, void>>()
+  #timer: Timer | null = null
+
+  constructor(options: BackgroundTasksOptions) {
+    this.#options = options
+  }
+
+  /** Queues `work` unless a task with the same `key` is unfinished. No step runs before this returns. */
+  add(key: string, work: Generator<void, void>): void {
+    if (this.#queue.has(key)) return
+    this.#queue.set(key, work)
+    if (this.#timer === null) this.#schedule(0)
+  }
+
+  /** Drops the unfinished tasks. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    this.#queue.clear()
+  }
+
+  #schedule(delayMs: number): void {
+    this.#timer = this.#options.clock.after(delayMs, () => {
+      this.#timer = null
+      this.#slice()
+      if (this.#queue.size > 0 && this.#timer === null) this.#schedule(BACKGROUND_PAUSE_MS)
+    })
+  }
+
+  #slice(): void {
+    const { clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
+    for (const [key, work] of this.#queue) {
+      while (this.#step(work)) if (clock.monotonicMs() >= deadlineMs) return
+      this.#queue.delete(key)
+      if (clock.monotonicMs() >= deadlineMs) return
+    }
+  }
+
+  /** Runs one step of a task. Returns true if the task has more steps. */
+  #step(work: Generator<void, void>): boolean {
+    try {
+      return work.next().done !== true
+    } catch (error) {
+      this.#options.onError(error)
+      return false
+    }
+  }
+}

@@ -1,0 +1,111 @@
+// Calls the view services of any broker, directly or by RPC, and sends paged requests to the leaders of partitions.
+import type { Clock } from '@streambus/base'
+import type { PartitionId } from '../partition-access/backlog/backlog.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import type { OtherBrokers } from '../rpc/other-brokers.ts'
+import type { RpcName } from '../rpc/table.ts'
+
+/** The rows per RPC. RPCs share a connection with Raft heartbeats, so a message stays below about 1 MB. */
+export const PAGE_ROWS = 4_000
+const ROW_TEXT_LENGTH = 256
+
+/** How many rows an entry with this much text counts as. Ids can have 32 KiB, and commit metadata 4 KiB. */
+export function rowsOf(textLength: number): number {
+  return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
+}
+
+type Handlers<Services> = { readonly [Name in keyof Services]: (...request: never[]) => Promise<unknown> }
+
+export interface BrokerCallsOptions<Services> {
+  readonly nodeId: number
+  readonly clock: Clock
+  /** This broker's implementation. */
+  readonly local: Services
+  readonly others: Pick<OtherBrokers, 'call'>
+  /** A broker that takes longer counts as missing. */
+  readonly timeoutMs: number
+}
+
+export class BrokerCalls<Services extends Handlers<Services>> {
+  readonly #options: BrokerCallsOptions<Services>
+
+  constructor(options: BrokerCallsOptions<Services>) {
+    this.#options = options
+  }
+
+  /** Null: the broker is down, starting or too slow, or runs a release without this RPC. */
+  async call<Name extends keyof Services & RpcName>(
+    brokerId: number,
+    name: Name,
+    ...request: Parameters<Services[Name]>
+  ): Promise<Awaited<ReturnType<Services[Name]>> | null> {
+    type Response = Awaited<ReturnType<Services[Name]>>
+    const { nodeId, local, others, clock, timeoutMs } = this.#options
+    if (brokerId === nodeId) return (await local[name](...request)) as Response
+    const timeout = Promise.withResolvers<null>()
+    const timer = clock.after(timeoutMs, () => timeout.resolve(null))
+    try {
+      return (await Promise.race([others.call(brokerId, name, request), timeout.promise])) as Response | null
+    } catch (error) {
+      if (error instanceof CoordinatorError) return null
+      throw error
+    } finally {
+      timer.cancel()
+    }
+  }
+}
+
+interface Placement {
+  /** −1 if the partition has no leader. */
+  readonly leader: number
+  readonly replicas: readonly number[]
+}
+
+export interface TopicLookup {
+  topicByName(name: string): { readonly partitions: readonly Placement[] } | undefined
+}
+
+/** One result for each item, in order; null where the partition has no leader or its leader did not respond. */
+export async function fromLeaders<Item extends PartitionId & { readonly group?: string }, Result>(
+  image: TopicLookup,
+  items: readonly Item[],
+  request: (leader: number, page: readonly Item[]) => Promise<readonly (Result | null)[] | null>
+): Promise<(Result | null)[]> {
+  const results = items.map((): Result | null => null)
+  const byLeader = Map.groupBy(items.keys(), index => partitionIn(image, items[index] as Item)?.leader ?? -1)
+  byLeader.delete(-1)
+  const collect = async ([leader, positions]: [number, number[]]): Promise<void> => {
+    for (const page of pagesOf(positions, index => rowsOf(items[index]?.group?.length ?? 0))) {
+      const response = await request(
+        leader,
+        page.map(index => items[index] as Item)
+      )
+      if (response === null) return
+      for (const [row, index] of page.entries()) results[index] = response[row] ?? null
+    }
+  }
+  await Promise.all(Array.from(byLeader, collect))
+  return results
+}
+
+function* pagesOf(positions: readonly number[], rowsAt: (index: number) => number): Generator<number[]> {
+  for (let end = 0; end < positions.length; ) {
+    const start = end
+    for (let rows = 0; rows < PAGE_ROWS && end < positions.length; end++) rows += rowsAt(positions[end] as number)
+    yield positions.slice(start, end)
+  }
+}
+
+/** The brokers to blame for missing results: each partition's leader, or its replicas if it has none. Sorted. */
+export function ownersOf(image: TopicLookup, partitions: Iterable<PartitionId>): number[] {
+  const owners = new Set<number>()
+  for (const id of partitions) {
+    const { leader = -1, replicas = [] } = partitionIn(image, id) ?? {}
+    for (const owner of leader < 0 ? replicas : [leader]) owners.add(owner)
+  }
+  return [...owners].sort((a, b) => a - b)
+}
+
+export function partitionIn(image: TopicLookup, { topic, partition }: PartitionId): Placement | undefined {
+  return image.topicByName(topic)?.partitions[partition]
+}

@@ -1,0 +1,106 @@
+// The brokers, partitions, groups and transactions of the whole cluster, the same from any broker.
+import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
+import type {
+  BrokerView,
+  GroupDetails,
+  GroupView,
+  LogView,
+  PartitionView,
+  TopicView,
+  TransactionView
+} from './broker-view.ts'
+import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import {
+  type BackupView,
+  type RemoteReport,
+  type RemoteSize,
+  totalLag,
+  totalSize,
+  UNCONFIGURED,
+  type UploadLag
+} from './remote-view.ts'
+import type { BrokerReport } from './view-services.ts'
+
+/** A result is complete only if `missingBrokers` is empty. */
+export interface GatheredResult<T> {
+  readonly value: T
+  /** Brokers whose part is missing, because they are down, too slow or still loading it. Sorted. */
+  readonly missingBrokers: readonly number[]
+}
+
+export interface ClusterPartition extends PartitionView {
+  /** The leader's log. Null: the partition is offline, or its leader is missing. */
+  readonly log: LogView | null
+}
+
+export interface ClusterTopic extends TopicView {
+  readonly partitions: readonly ClusterPartition[]
+}
+
+export interface ClusterTransactions {
+  readonly all: readonly TransactionView[]
+  readonly hanging: readonly HangingTransaction[]
+}
+
+/** Each method queries the brokers that own the data. No method rejects because a broker is missing. */
+export interface ClusterView {
+  /** Sorted by id; the lag is at most a few seconds old. */
+  groups(): Promise<GatheredResult<readonly GroupLagView[]>>
+  /**
+   * A null value means that the group does not exist or, with `missingBrokers`, that its coordinator is unavailable.
+   */
+  group(groupId: string): Promise<GatheredResult<GroupView | null>>
+  /** Like `group`, but without the lag, which is expensive to compute. */
+  groupDetails(groupId: string): Promise<GatheredResult<GroupDetails | null>>
+  /** The share groups, which `groups` omits. Sorted by id. */
+  queues(): Promise<GatheredResult<readonly QueueView[]>>
+  /** A null value has the same meaning as for `group`. */
+  queue(groupId: string): Promise<GatheredResult<QueueDetails | null>>
+  /** Names of topics that do not exist are skipped. */
+  topics(names: readonly string[]): Promise<GatheredResult<readonly ClusterTopic[]>>
+  /** Sorted by transactional id. */
+  transactions(): Promise<GatheredResult<ClusterTransactions>>
+  /** Sorted by id. Fenced brokers are missing. */
+  brokers(options: { readonly withChecks: boolean }): Promise<GatheredResult<readonly BrokerReport[]>>
+  /** Null: tiered storage and the continuous backup are off. */
+  remoteStorage(): Promise<GatheredResult<RemoteStatus | null>>
+}
+
+export interface RemoteStatus extends RemoteSize {
+  /** The active controller's URL, or else any broker's. Null: no responding broker has one, or the ACLs hide it. */
+  readonly url: string | null
+  /** The brokers that responded, sorted by id. */
+  readonly brokers: readonly (RemoteReport & { readonly id: number })[]
+  /** Null while a live broker does not report its lag, or a partition is offline. */
+  readonly uploadLag: UploadLag | null
+  readonly backup: BackupView
+}
+
+export type RemoteStatusView = Pick<BrokerView, 'cluster' | 'partitionHealth' | 'remote'>
+
+const NO_CUT = { lastCutMs: null, ageMs: null, isOverdue: false } as const
+
+/** Null if remote storage is off. The metadata keeps a store's id even after all brokers have dropped its URL. */
+export function remoteStatusOf(view: RemoteStatusView, reports: readonly BrokerReport[]): RemoteStatus | null {
+  const remoteView = view.remote()
+  const { controllerId, brokers: registeredBrokers } = view.cluster()
+  const brokers = reports.map(({ id, remote: report }) => ({ id, ...(report ?? { ...UNCONFIGURED, uploadLag: null }) }))
+  const brokersWithUrl = brokers.filter(({ url }) => url !== null)
+  const size = remoteView?.size() ?? totalSize([])
+  const isLiveBrokerMissing = registeredBrokers.some(
+    ({ id, isFenced }) => !isFenced && !reports.some(each => each.id === id)
+  )
+  if (brokersWithUrl.length === 0 && size.segments === 0 && (remoteView === null || !isLiveBrokerMissing)) return null
+  const { url = null, backupIntervalMs = null } =
+    brokersWithUrl.find(({ id }) => id === controllerId) ?? brokersWithUrl[0] ?? {}
+  const isLagKnown = !isLiveBrokerMissing && view.partitionHealth().offline === 0
+  const startedWallMs = Math.min(...reports.map(report => report.startedWallMs))
+  return {
+    url,
+    ...size,
+    brokers,
+    uploadLag: isLagKnown ? totalLag(brokers.map(({ uploadLag }) => uploadLag)) : null,
+    backup: remoteView?.backup(backupIntervalMs, startedWallMs) ?? { ...NO_CUT, intervalMs: backupIntervalMs }
+  }
+}

@@ -1,0 +1,273 @@
+// The connections to the other members of the metadata quorum, for Raft messages and RPCs.
+
+import type { Clock, Prng } from '@streambus/base'
+import type { Member, NodeMessage } from '@streambus/raft/embedded'
+import { type Caller, type HandshakeResponse, type Socket, type Sockets, TcpTransport } from '@streambus/raft/network'
+import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
+import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
+import { describeCaller, expectedNodeId } from './discovery.ts'
+import { isLost } from './lost-voters.ts'
+import type { QuorumListener } from './metadata-quorum.ts'
+
+/** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
+const DUPLICATE_REJECTION_MS = 2_000
+/** The maximum size of `callers`. A few addresses suffice, because they serve only as seeds. */
+const CALLERS_MAX = 16
+/** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
+const NEW_CLUSTER_MS = 24 * 3_600_000
+
+export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
+  readonly clusterId: string
+  readonly id: PeerId
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly sockets: Sockets
+  readonly probe: { readonly quorum: QuorumTrafficProbe }
+  /** The `host:port` to bind (no host: all interfaces), and the address to advertise instead. */
+  readonly listen: string
+  readonly advertised?: string | undefined
+  /** Responds to the handshake of a broker that is not a member yet. */
+  readonly onHandshake: (request: string) => string
+  /** Directory ids of voters that were declared lost. They are ignored, and rejected once they are removed. */
+  readonly lostVoters: ReadonlySet<string>
+  /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
+  readonly onSecondCluster: (problem: string) => void
+  /** The wall-clock time at which this broker created its cluster on an empty disk. Default: null, unknown. */
+  readonly clusterCreatedMs?: number | null
+  /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
+  readonly onForeignCaller?: (problem: string) => void
+  /** Another broker has opened a connection for Kafka requests. */
+  readonly onKafkaConnection: (brokerId: number, socket: Socket) => void
+  /** The peer's process has exited. */
+  readonly onPeerExited: (id: PeerId) => void
+}
+
+export class QuorumNetwork {
+  readonly calls: PeerCalls
+  readonly #options: QuorumNetworkOptions
+  readonly #transport: TcpTransport
+  readonly #traffic: QuorumTraffic
+  readonly #lastContact = new Map<PeerId, number | 'gone'>()
+  /** When each disconnected peer lost its connection. */
+  readonly #disconnectedSinceMs = new Map<PeerId, number>()
+  /** When a member first and last rejected this process because it is connected to another one with the same id. */
+  readonly #duplicateRejections = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
+  /** Addresses at which members have responded. They override the addresses stored in the quorum. */
+  readonly #discoveredAddresses = new Map<PeerId, string>()
+  /** The addresses of members that dial this broker for a member id that it no longer has. */
+  readonly callers = new Set<string>()
+  #members: readonly Member[] = []
+  #listener: QuorumListener | null = null
+  #isMember = false
+  #address = ''
+
+  constructor(options: QuorumNetworkOptions) {
+    const { clock } = options
+    this.#options = options
+    this.#traffic = new QuorumTraffic(clock, options.probe.quorum)
+    this.calls = new PeerCalls({
+      clock,
+      firstId: options.prng.u32(),
+      send: (to, bytes) => this.#transport.sendToApplication(to, bytes),
+      handle: options.handle
+    })
+    this.#transport = this.#createTransport()
+  }
+
+  #createTransport(): TcpTransport {
+    const options = this.#options
+    const { clock } = options
+    return new TcpTransport({
+      cluster: options.clusterId,
+      id: options.id,
+      incarnation: Buffer.from(options.prng.bytes(8)).toString('hex'),
+      advertised: options.advertised,
+      clock,
+      sockets: options.sockets,
+      isNew: () => !this.#isMember,
+      greeting: options.onHandshake,
+      receive: message => {
+        if (isLost(options.lostVoters, message.from)) return
+        this.#lastContact.set(message.from, clock.monotonicMs())
+        this.#traffic.received(message)
+        this.#listener?.receive(message)
+      },
+      told: (from, bytes) => {
+        if (!isLost(options.lostVoters, from)) this.calls.receive(from, bytes)
+      },
+      visited: (from, socket) => options.onKafkaConnection(Number.parseInt(from, 10), socket),
+      connected: id => {
+        this.#lastContact.set(id, clock.monotonicMs())
+        this.#disconnectedSinceMs.delete(id)
+        this.#duplicateRejections.delete(id)
+        this.#traffic.connected(id)
+        this.#listener?.peerConnected(id)
+      },
+      alive: id => void this.#lastContact.set(id, clock.monotonicMs()),
+      lost: id => void this.#disconnectedSinceMs.set(id, clock.monotonicMs()),
+      gone: id => {
+        this.#lastContact.set(id, 'gone')
+        this.calls.onPeerExited(id)
+        this.#listener?.peerGone(id)
+        options.onPeerExited(id)
+      },
+      refusedAsCopy: id => {
+        const lastMs = clock.monotonicMs()
+        const previousRejection = this.#duplicateRejections.get(id)
+        // A rejection that is read after a pause of this process does not show that the other process still runs.
+        const isContinued =
+          previousRejection !== undefined && lastMs - previousRejection.lastMs < DUPLICATE_REJECTION_MS
+        this.#duplicateRejections.set(id, { sinceMs: isContinued ? previousRejection.sinceMs : lastMs, lastMs })
+      },
+      isLost: id =>
+        isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
+      refusedAsLost: ({ address }) => {
+        const evidence = `this broker was named in cluster.voters.lost, and ${address} has continued without it`
+        options.onSecondCluster(`${evidence}: move its data away, and start it with cluster.join=${address}`)
+      },
+      misdialed: caller => this.#onMisdialed(caller)
+    })
+  }
+
+  #onMisdialed(caller: Caller): void {
+    const { id, clusterId, clock, clusterCreatedMs = null, onSecondCluster, onForeignCaller } = this.#options
+    if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
+    if (this.#isMember && this.#members.length === 1) {
+      const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
+      const remedy = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
+      // An established or restored broker may only have an address that the other cluster has used before.
+      const isNewCluster = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
+      const report = isNewCluster ? onSecondCluster : onForeignCaller
+      report?.(`${evidence}: ${remedy}; to keep it separate, change cluster.listener`)
+    } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
+  }
+
+  /** Whether the first attempt to connect to some member is still in progress. */
+  get isDialing(): boolean {
+    return this.#transport.isDialing
+  }
+
+  /** The advertised address; '' before `listen`. */
+  get address(): string {
+    return this.#address
+  }
+
+  /** The address that a connected peer advertises; null: it is not connected. */
+  addressOf(id: PeerId): string | null {
+    return id === this.#options.id ? this.#address : this.#transport.addressOf(id)
+  }
+
+  /** Rejects if the address is in use. */
+  async listen(isAnyPort = false): Promise<void> {
+    const { listen } = this.#options
+    this.#address = await this.#transport.listen(isAnyPort ? listen.replace(/:\d+$/, ':0') : listen)
+  }
+
+  stopListening(): void {
+    this.#transport.stopListening()
+    this.#address = ''
+  }
+
+  attach(listener: QuorumListener): void {
+    this.#listener = listener
+  }
+
+  send(message: NodeMessage): void {
+    this.#traffic.sent(message)
+    this.#transport.send(message)
+  }
+
+  /** Keeps connections to `members` open. */
+  follow(members: readonly Member[]): void {
+    this.#members = members
+    this.#isMember = members.some(({ id }) => id === this.#options.id)
+    this.#transport.setMembers(
+      members.map(({ id, address }) => ({ id, address: this.#discoveredAddresses.get(id) ?? address }))
+    )
+  }
+
+  /** Records that a member responds at this address. */
+  updateAddress({ id, address }: Member): void {
+    if (this.#discoveredAddresses.get(id) === address) return
+    this.#discoveredAddresses.set(id, address)
+    this.follow(this.#members)
+  }
+
+  /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
+  connect(id: PeerId): Promise<Socket> {
+    return this.#transport.connectToApplication(id)
+  }
+
+  /** The monotonic time of the last contact with a member. `gone`: its process has exited since. Null: none yet. */
+  lastContactOf(id: PeerId): number | 'gone' | null {
+    return this.#lastContact.get(id) ?? null
+  }
+
+  /** The monotonic time at which a member disconnected; null: it is connected, or never was. */
+  lostSinceMs(id: PeerId): number | null {
+    return this.#disconnectedSinceMs.get(id) ?? null
+  }
+
+  /**
+   * How long a member has been connected to another process with this broker's id, or null if no member is. After a
+   * restart, the previous process counts as a duplicate until its connections are detected as closed.
+   */
+  duplicateDetectedMs(): number | null {
+    const nowMs = this.#options.clock.monotonicMs()
+    const recentRejections = [...this.#duplicateRejections.values()].filter(
+      ({ lastMs }) => nowMs - lastMs < DUPLICATE_REJECTION_MS
+    )
+    return recentRejections.length === 0
+      ? null
+      : Math.max(...recentRejections.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
+  }
+
+  /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
+  handshake(address: string): Promise<HandshakeResponse> {
+    return this.#transport.handshake(address)
+  }
+
+  close(): void {
+    this.calls.close()
+    this.#transport.close()
+  }
+}
+
+/** Counts Raft messages and measures the round-trip time of the leader's heartbeats. */
+export class QuorumTraffic {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #probe: QuorumTrafficProbe
+  /** When the oldest heartbeat without a response was sent. */
+  readonly #pendingSinceMs = new Map<PeerId, number>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumTrafficProbe) {
+    this.#clock = clock
+    this.#probe = probe
+  }
+
+  sent({ to, body: { kind } }: NodeMessage): void {
+    this.#probe.message(kind, 'out')
+    if (kind !== 'heartbeat') return
+    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeIdOf(to))
+    else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
+  }
+
+  received({ from, body: { kind } }: NodeMessage): void {
+    this.#probe.message(kind, 'in')
+    // Another member is the leader, so this broker's heartbeats get no more responses.
+    if (kind === 'heartbeat') this.#pendingSinceMs.clear()
+    const sentMs = this.#pendingSinceMs.get(from)
+    if (kind !== 'heartbeat-result' || sentMs === undefined) return
+    this.#pendingSinceMs.delete(from)
+    this.#probe.peerResponded(nodeIdOf(from), this.#clock.monotonicMs() - sentMs)
+  }
+
+  /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */
+  connected(id: PeerId): void {
+    this.#pendingSinceMs.delete(id)
+  }
+}
+
+function nodeIdOf(id: PeerId): number {
+  return Number.parseInt(id, 10)
+}

@@ -1,0 +1,94 @@
+// Derives metrics from a Raft member's events: elections, controller changes, quorum loss and snapshot transfers.
+
+import type { Clock } from '@streambus/base'
+import type { NodeId, RoleState, SnapshotPiece } from '@streambus/raft/embedded'
+
+/** Several election timeouts: an ordinary controller failover takes less. */
+const QUORUM_LOST_MS = 3_000
+
+export interface QuorumWatchProbe {
+  /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
+  electionLost(reason: 'lost' | 'timeout'): void
+  /** Not called for the first leader since startup. `leaderlessMs`: the time without a known leader. */
+  leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
+  /** This broker lost its quorum leader, and has known no leader for QUORUM_LOST_MS. */
+  quorumLost(leaderlessMs: number): void
+  /** Called after `quorumLost`, when a leader is known again. */
+  quorumRestored(leaderlessMs: number): void
+}
+
+export class QuorumWatch {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #probe: QuorumWatchProbe
+  #role: RoleState['role'] = 'follower'
+  #lastLeaderTerm = -1
+  #leaderlessSinceMs: number | null = null
+  #isQuorumLost = false
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumWatchProbe) {
+    this.#clock = clock
+    this.#probe = probe
+  }
+
+  onStateChange({ role, term, leader }: RoleState): void {
+    if (this.#role === 'candidate' && role === 'pre-candidate') this.#probe.electionLost('timeout')
+    if (this.#role === 'candidate' && role === 'follower') this.#probe.electionLost('lost')
+    this.#role = role
+    const nowMs = this.#clock.monotonicMs()
+    if (leader === null) {
+      this.#leaderlessSinceMs ??= nowMs
+      return
+    }
+    const leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs)
+    if (this.#lastLeaderTerm !== -1 && this.#lastLeaderTerm !== term) {
+      this.#probe.leaderChanged(leaderlessMs, { nodeId: Number.parseInt(leader, 10), term })
+    }
+    if (this.#isQuorumLost) this.#probe.quorumRestored(leaderlessMs)
+    this.#isQuorumLost = false
+    this.#lastLeaderTerm = term
+    this.#leaderlessSinceMs = null
+  }
+
+  tick(): void {
+    if (this.#isQuorumLost || this.#lastLeaderTerm === -1 || this.#leaderlessSinceMs === null) return
+    const leaderlessMs = this.#clock.monotonicMs() - this.#leaderlessSinceMs
+    if (leaderlessMs < QUORUM_LOST_MS) return
+    this.#isQuorumLost = true
+    this.#probe.quorumLost(leaderlessMs)
+  }
+}
+
+interface SnapshotTransfer {
+  readonly snapshot: string
+  readonly sinceMs: number
+  bytes: number
+  /** The next new chunk. A retransmitted chunk counts once. */
+  next: number
+}
+
+/** Derives the size and duration of snapshot transfers from the chunks sent to each member. */
+export class SentSnapshots {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #onSent: (durationMs: number, bytes: number) => void
+  readonly #transfers = new Map<NodeId, SnapshotTransfer>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, onSent: (durationMs: number, bytes: number) => void) {
+    this.#clock = clock
+    this.#onSent = onSent
+  }
+
+  onChunkSent(to: NodeId, { snapshot: { index, term }, piece, pieceCount, bytes }: SnapshotPiece): void {
+    const snapshot = `${index}/${term}`
+    const nowMs = this.#clock.monotonicMs()
+    let transfer = this.#transfers.get(to)
+    if (transfer?.snapshot !== snapshot) {
+      // The member may have received the first chunks from another leader.
+      transfer = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
+      this.#transfers.set(to, transfer)
+    }
+    if (piece < transfer.next) return
+    transfer.next = piece + 1
+    transfer.bytes += bytes.length
+    if (transfer.next >= pieceCount) this.#onSent(nowMs - transfer.sinceMs, transfer.bytes)
+  }
+}

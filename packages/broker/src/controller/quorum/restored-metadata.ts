@@ -1,0 +1,228 @@
+// The metadata of a cluster that is restored from a cluster backup: its plan, and the files of each broker.
+import { createHash } from 'node:crypto'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import { SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
+import { placeReplicas } from '../placement.ts'
+import { originalReplicas } from '../reassignment.ts'
+import { markerOf, writeMetaProperties } from './meta-properties.ts'
+import {
+  enablesTiering,
+  type PartitionRemoteLog,
+  remoteLogsOf,
+  remoteRecordsOf,
+  withOrigin
+} from './restored-remote-logs.ts'
+
+export { urlsOf } from '../../metadata/remote-table.ts'
+export type { PartitionRemoteLog }
+
+/** The new cluster has its own records of these types. It must not claim the old cluster's store. */
+const REPLACED_RECORD_TYPES = [
+  'cluster',
+  'broker',
+  'broker-state',
+  'broker-removed',
+  'producer-ids',
+  'remote-store',
+  'remote-log'
+]
+/** Skips the producer ids that the old cluster assigned after the backup, because those producers may still run. */
+const SKIPPED_PRODUCER_IDS = 2 ** 32
+
+export interface RestoreRequest {
+  /** The encoded metadata records, as ExportMetadata returned them. */
+  readonly records: Uint8Array
+  readonly brokerIds: readonly number[]
+  /** The ids of the new cluster are derived from this seed, so that each broker can be restored on its own machine. */
+  readonly seed: string
+  /** The URL of the old cluster's store. Undefined: the backup holds all records, so tiering is disabled. */
+  readonly origin?: string | undefined
+  /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
+  readonly droppedUser?: string | undefined
+}
+
+export interface RestorePlan {
+  readonly clusterId: string
+  /** The initial voter, which the other brokers join. */
+  readonly founder: { readonly nodeId: number; readonly directoryId: string }
+  /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
+  directoryIdOf(nodeId: number): string
+  readonly brokerEpoch: number
+  /** The value for the clean shutdown marker of each restored directory. */
+  readonly cleanMarker: number
+  readonly records: readonly MetadataRecord[]
+  /** The number of partitions whose replication factor the restore reduces. */
+  readonly reducedCount: number
+  /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
+  readonly droppedSettings: readonly string[]
+  /** The remote logs. Each segment's `origin` names the store that holds it. */
+  readonly remoteLogs: readonly PartitionRemoteLog[]
+  /** Topics that are no longer tiered, because the request has no origin. */
+  readonly untieredTopics: readonly string[]
+  /** The SCRAM users of the old cluster. */
+  readonly users: ReadonlySet<string>
+  readonly hasAcls: boolean
+  replicasOf(topicId: string, index: number): readonly number[]
+}
+
+/**
+ * Plans a restore, without any I/O. Replicas stay where they were if the broker ids are the same. Throws
+ * UnknownMetadataRecord.
+ */
+export function planRestore(request: RestoreRequest): RestorePlan {
+  const { brokerIds, seed, origin, droppedUser } = request
+  const state = new MetadataState()
+  state.restore(new RecordCodec().decodeAll(request.records))
+  const hasSameBrokers = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
+  const deriveUuid = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
+  const clusterId = deriveUuid('cluster')
+  const directoryIdOf = (nodeId: number): string =>
+    deriveUuid(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
+  const brokerEpoch = state.lastBrokerEpoch + 1
+  const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
+  const replicasByPartition = new Map<string, readonly number[]>()
+  const retainedResources = ['', SEEDED_USERS_RESOURCE, ...brokerIds.map(String)]
+  const droppedSettings = new Set<string>()
+  let reducedCount = 0
+  const allRecords = state.records()
+  const tieringRecords = new Set(origin === undefined ? allRecords.filter(enablesTiering) : [])
+  const retainedRecords = allRecords.flatMap((record): MetadataRecord[] => {
+    const { type } = record
+    if (REPLACED_RECORD_TYPES.includes(type) || tieringRecords.has(record)) return []
+    if (type === 'scram-user' && record.user === droppedUser) return []
+    if (type === 'config' && record.resource === 'broker' && !retainedResources.includes(record.name)) {
+      droppedSettings.add(record.name)
+      return []
+    }
+    if (type !== 'partition') return [record]
+    const formerReplicas = originalReplicas(record)
+    const replicationFactor = Math.min(formerReplicas.length, brokerIds.length)
+    const [replicas = formerReplicas] =
+      hasSameBrokers && formerReplicas.every(id => brokerIds.includes(id))
+        ? []
+        : placeReplicas({ brokers, start: replicasByPartition.size, count: 1, replicationFactor })
+    if (replicas.length < formerReplicas.length) reducedCount++
+    replicasByPartition.set(`${record.topicId}/${record.index}`, replicas)
+    const directories = replicas.map(directoryIdOf)
+    return [
+      { type, topicId: record.topicId, ...restoredPartition(record, replicas, brokerIds.length === 1), directories }
+    ]
+  })
+  const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
+  const records: MetadataRecord[] = [
+    { type: 'cluster', clusterId },
+    ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isSoleBroker: brokerIds.length === 1 })),
+    ...retainedRecords,
+    ...remoteRecordsOf(remoteLogs),
+    { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
+  ]
+  return {
+    clusterId,
+    founder: { nodeId: brokerIds[0] as number, directoryId: deriveUuid('directory') },
+    directoryIdOf,
+    brokerEpoch,
+    cleanMarker: markerOf(brokerEpoch),
+    records,
+    reducedCount,
+    droppedSettings: [...droppedSettings],
+    remoteLogs,
+    untieredTopics: [...tieringRecords].flatMap(each =>
+      each.type === 'config' && each.resource === 'topic' ? each.name : []
+    ),
+    users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
+    hasAcls: retainedRecords.some(({ type }) => type === 'acl'),
+    replicasOf: (topicId, index) => replicasByPartition.get(`${topicId}/${index}`) ?? []
+  }
+}
+
+/**
+ * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
+ * no unclean epoch, because all replicas are equal and continue the remote log.
+ */
+function restoredPartition(
+  original: PartitionImage,
+  replicas: readonly number[],
+  isSoleBroker: boolean
+): PartitionImage {
+  const roles = isSoleBroker
+    ? { leader: replicas[0] as number, isr: replicas }
+    : { leader: -1, isr: [], eligible: replicas }
+  const epochs = { leaderEpoch: original.leaderEpoch + 1, partitionEpoch: original.partitionEpoch + 1 }
+  return { index: original.index, replicas, ...epochs, ...roles }
+}
+
+/** Each broker registers its address when it starts, and is fenced until then. */
+function brokerRecords(
+  nodeId: number,
+  cluster: { readonly brokerEpoch: number; readonly state: MetadataState; readonly isSoleBroker: boolean }
+): MetadataRecord[] {
+  const { protocolVersion } = cluster.state
+  const version = protocolVersion > 0 && { maxVersion: protocolVersion }
+  const emptyAddress = { host: '', port: 0, rack: null }
+  const broker = {
+    type: 'broker',
+    nodeId,
+    ...emptyAddress,
+    epoch: cluster.brokerEpoch,
+    isClean: true,
+    ...version
+  } as const
+  return cluster.isSoleBroker ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
+}
+
+/** Derives a UUID from `parts`. Like those of randomUuid, it never starts with "-". */
+function uuidOf(parts: readonly unknown[]): string {
+  const bytes = createHash('sha256').update(JSON.stringify(parts)).digest().subarray(0, 16)
+  bytes[0] = (bytes[0] as number) & 0x7f
+  return bytes.toString('base64url')
+}
+
+export interface RestoredBroker {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly plan: RestorePlan
+  readonly nodeId: number
+  /** The broker's log directories; the first gets the metadata log. */
+  readonly directories: readonly string[]
+}
+
+/** Every broker gets the same Raft log, in which the initial voter is the only member. Durable when it resolves. */
+export async function writeRestoredMetadata(options: RestoredBroker): Promise<void> {
+  const { disk, clock, prng, plan, nodeId, directories } = options
+  const { clusterId, founder } = plan
+  const ids = directories.map((_, at) => (at === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
+  for (const [at, path] of directories.entries())
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[at] as string })
+  const firstDirectory = directories[0] as string
+  const directory = `${firstDirectory}/${METADATA_DIRECTORY}.new`
+  const identity = { cluster: clusterId, id: `${nodeId}-${ids[0]}` }
+  const writeCompletion = Promise.withResolvers<void>()
+  const { storage } = await DiskStorage.open({ disk, clock, directory, identity, onFatal: writeCompletion.reject })
+  const voterId = `${founder.nodeId}-${founder.directoryId}`
+  const vote = { term: 1, vote: voterId }
+  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, voterId) }, writeCompletion.resolve)
+  await writeCompletion.promise
+  await storage.close()
+  disk.rename(directory, `${firstDirectory}/${METADATA_DIRECTORY}`)
+  disk.syncDirectory(firstDirectory)
+}
+
+/** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */
+function entriesOf({ records }: RestorePlan, voterId: string): OpenedStorage['stored']['entries'] {
+  const codec = new RecordCodec()
+  const membership = { voters: [{ id: voterId, address: '' }], learners: [] }
+  const commands = Array.from(chunksOf(records), (chunk, at) => {
+    return { kind: 'command', command: codec.encodeAll(chunk), index: at + 2, term: 0 } as const
+  })
+  return [
+    { kind: 'membership', membership, index: 1, term: 0 },
+    ...commands,
+    { kind: 'leader', index: commands.length + 2, term: 1 }
+  ]
+}

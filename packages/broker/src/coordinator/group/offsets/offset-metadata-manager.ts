@@ -1,0 +1,136 @@
+// Commits, deletes and expires the offsets of a group.
+
+import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { CommitPartitionValidator, Group, GroupResult } from '../group.ts'
+import type { GroupContext } from '../group-context.ts'
+import type { CommittedOffset, OffsetStore } from './offset-store.ts'
+import type { PendingOffsets } from './pending-offsets.ts'
+import { Tombstones, tombstone } from './tombstones.ts'
+
+/** One partition of an offset commit. */
+export interface PartitionCommit extends TopicPartition {
+  readonly topicId: string
+  readonly offset: number
+  readonly leaderEpoch: number
+  /** Null is stored as an empty string, as in Kafka. */
+  readonly metadata: string | null
+}
+
+export interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface ExpiryResult {
+  readonly expiredCount: number
+  readonly retainedCount: number
+  /** More offsets have expired than fit in the batch. */
+  readonly hasMore: boolean
+}
+
+export interface OffsetOptions extends GroupContext {
+  readonly store: OffsetStore
+  readonly pending: PendingOffsets
+}
+
+/** The caller must first validate the request against the group. */
+export class OffsetMetadataManager {
+  readonly #options: OffsetOptions
+
+  constructor(options: OffsetOptions) {
+    this.#options = options
+  }
+
+  /** Responds with one error code per partition. A `retentionMs` of −1 selects the broker's retention. */
+  commit(
+    groupId: string,
+    commits: readonly PartitionCommit[],
+    request: { validator: CommitPartitionValidator | null; retentionMs: number; nowMs: number }
+  ): GroupResult<readonly ErrorName[]> {
+    const { settings, probe } = this.#options
+    const { metadataBytesMax } = settings()
+    const { validator, retentionMs, nowMs } = request
+    const records: GroupRecord[] = []
+    const response = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
+      const errorName = validator?.(topicId, partition) ?? 'NONE'
+      if (errorName !== 'NONE') return errorName
+      if (metadata !== null && metadata.length > metadataBytesMax) return 'OFFSET_METADATA_TOO_LARGE'
+      const expireTimestamp = retentionMs === -1 ? -1 : nowMs + retentionMs
+      const value = {
+        offset,
+        leaderEpoch,
+        metadata: metadata ?? '',
+        commitTimestamp: nowMs,
+        expireTimestamp,
+        topicId: ZERO_UUID
+      }
+      records.push({ kind: 'offset', groupId, topic, partition, value })
+      return 'NONE'
+    })
+    const committed = (): void => probe.offsetsCommitted(groupId, records.length)
+    return { records, response, ...(records.length > 0 ? { committed } : {}) }
+  }
+
+  /** Responds with one error code per partition. Deleting a missing offset succeeds. */
+  delete(group: Group, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
+    const { store } = this.#options
+    const records: GroupRecord[] = []
+    const response = partitions.map(({ topic, partition }): ErrorName => {
+      if (group.isSubscribedTo(topic)) return 'GROUP_SUBSCRIBED_TO_TOPIC'
+      if (store.get(group.groupId, topic, partition) !== undefined) {
+        records.push(tombstone(group.groupId, topic, partition))
+      }
+      return 'NONE'
+    })
+    return { records, response }
+  }
+
+  /** One batch of tombstones for the group's offsets, including pending transactional ones. */
+  deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly hasMore: boolean } {
+    const { store, pending } = this.#options
+    const tombstones = new Tombstones()
+    const { records } = tombstones
+    for (const [topic, partitions] of store.of(groupId)) {
+      for (const partition of partitions.keys()) {
+        if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
+      }
+    }
+    for (const { topic, partition, groupId: pendingGroupId } of pending.open()) {
+      if (pendingGroupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
+      if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
+    }
+    return { records, hasMore: false }
+  }
+
+  /** Adds tombstones for the group's expired offsets (KIP-211). */
+  expire(group: Group, nowMs: number, tombstones: Tombstones): ExpiryResult {
+    const { store, pending } = this.#options
+    const { groupId } = group
+    let expiredCount = 0
+    let retainedCount = 0
+    for (const [topic, partitions] of store.of(groupId)) {
+      const isSubscribed = group.isSubscribedTo(topic)
+      for (const [partition, offset] of partitions) {
+        // A tombstone would also delete the pending offset of an open transaction.
+        const isRetained =
+          isSubscribed || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        if (isRetained) {
+          retainedCount++
+          continue
+        }
+        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, retainedCount, hasMore: true }
+        expiredCount++
+      }
+    }
+    return { expiredCount, retainedCount, hasMore: false }
+  }
+
+  #isExpired(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
+    const sinceMs = group.retentionStartMs(commitMs)
+    if (sinceMs === null) return false
+    const { timers, settings } = this.#options
+    if (expireMs !== -1) return timers.ageMs(commitMs, nowMs) >= expireMs - commitMs
+    return timers.ageMs(sinceMs, nowMs) >= settings().offsetsRetentionMs
+  }
+}

@@ -1,0 +1,193 @@
+// Initializes, resets and deletes the state of share partitions, and serves their leaders' loads and writes.
+
+import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
+import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { ShareLoad, ShareLoadResponse, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
+import { nothing, respondIfLeader, type ShardTimers } from '../../runtime/shard.ts'
+import type { Group, GroupResult } from '../group.ts'
+import { Tombstones } from '../offsets/tombstones.ts'
+import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
+
+/** The size limit of a load response. The page of in-flight records that reaches the limit is the last page. */
+const LOAD_BYTES_MAX = 256 * 1024
+const PAGE_FRAME_BYTES = 16
+const SWEEP_TIMER_KEY = 'obsolete-share-state'
+
+export interface ShareStateManagerOptions {
+  readonly store: ShareStateStore
+  readonly timers: Pick<ShardTimers<GroupRecord>, 'set'>
+  readonly topics: Pick<MetadataImage, 'wasDeleted'>
+}
+
+type SubscribingGroup = Pick<Group, 'groupId' | 'isSubscribedTo'>
+
+export interface StartOffsets {
+  readonly topic: TopicImage
+  /** Start offsets by partition. */
+  readonly offsets: ReadonlyMap<number, number>
+}
+
+/** Methods throw CoordinatorError. */
+export class ShareStateManager {
+  readonly #options: ShareStateManagerOptions
+
+  constructor(options: ShareStateManagerOptions) {
+    this.#options = options
+  }
+
+  /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
+  load(request: ShareLoad): GroupResult<ShareLoadResponse | null> {
+    const { ownerId, fromSlot } = request
+    const state = this.#options.store.get(request)
+    if (state === undefined) {
+      const message = `share group ${request.groupId} has no state for this partition`
+      throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
+    }
+    if (state.ownerId === ownerId) return respondIfLeader(this.#read(state, fromSlot))
+    if (fromSlot > 0) throw fencedError()
+    if (state.ownerId === null) {
+      const { records } = firstBatch(this.#pageTombstones(state))
+      if (records.length > 0) return { records, response: null }
+    }
+    return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], response: this.#read(state, 0) }
+  }
+
+  write(write: ShareWrite): GroupResult {
+    const state = this.#options.store.get(write)
+    // A partition leader has only one write in flight, so a sequence gap means that its state has diverged.
+    if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fencedError()
+    // A repeated write also appends, because the commit proves to the leader that it is not fenced.
+    if (write.sequence <= state.sequence) return { records: [progressRecord(state)], response: undefined }
+    return {
+      records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)],
+      response: undefined
+    }
+  }
+
+  /**
+   * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
+   * the topic start at 0, or their first records would be skipped (KAFKA-20742).
+   */
+  initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
+    const { groupId } = group
+    const existingStates = this.#options.store.topicsOf(groupId).get(topic.id)
+    const missingPartitions = [...topic.partitions.keys()].filter(partition => existingStates?.has(partition) !== true)
+    if (missingPartitions.length === 0) return []
+    const offset = existingStates !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
+    return missingPartitions.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
+  }
+
+  /** Returns the records that set new start offsets and discard the in-flight records. */
+  reset(group: SubscribingGroup, startOffsets: readonly StartOffsets[]): ShareProgressRecord[] {
+    const { groupId } = group
+    const records = startOffsets.flatMap(({ topic, offsets }) => [
+      // Left without state, the topic's other partitions would later count as added, and start at 0.
+      ...this.initialize(group, topic).filter(({ partition }) => !offsets.has(partition)),
+      ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
+    ])
+    this.sweepSoon()
+    return records
+  }
+
+  deleteTopics(groupId: string, topicIds: readonly string[]): GroupResult<ReadonlySet<string>> {
+    const topics = this.#options.store.topicsOf(groupId)
+    const existingTopicIds = new Set(topicIds.filter(topicId => topics.has(topicId)))
+    const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => existingTopicIds.has(topicId))
+    this.sweepSoon()
+    return {
+      records: states.map(progressTombstone),
+      response: existingTopicIds,
+      ...(existingTopicIds.size === 0 && { confirmsLeadership: true })
+    }
+  }
+
+  /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
+  deletion(groupId: string): ReturnType<typeof firstBatch> {
+    const batch = firstBatch(Array.from(this.#options.store.partitionsOf(groupId), progressTombstone))
+    if (batch.records.length > 0) this.sweepSoon()
+    return batch
+  }
+
+  /** Deletes the state of deleted topics and the obsolete pages, one batch per turn of the event loop. */
+  sweepSoon(): void {
+    this.#options.timers.set(SWEEP_TIMER_KEY, 0, () => {
+      const { records } = firstBatch(this.#obsoleteTombstones())
+      if (records.length === 0) return nothing()
+      this.sweepSoon()
+      return { records, response: undefined }
+    })
+  }
+
+  sweepIfNeeded(): void {
+    if (this.#obsoleteTombstones().next().done !== true) this.sweepSoon()
+  }
+
+  *#obsoleteTombstones(): Generator<ShareProgressRecord | SharePageRecord> {
+    const { store, topics } = this.#options
+    for (const groupId of store.groupIds()) {
+      for (const [topicId, partitions] of store.topicsOf(groupId)) {
+        // Only deleted topics count: an unknown topic may be newer than this broker's metadata.
+        if (topics.wasDeleted(topicId)) yield* Array.from(partitions.values(), progressTombstone)
+      }
+    }
+    for (const id of store.withObsoletePages()) yield* this.#pageTombstones(id)
+  }
+
+  *#pageTombstones(id: SharePartitionId): Generator<SharePageRecord> {
+    for (const slot of this.#options.store.pagesOf(id).keys()) yield pageRecord(id, { slot, bytes: null })
+  }
+
+  #read(state: SharePartitionState, fromSlot: number): ShareLoadResponse {
+    const { progress } = state
+    const pagesBySlot = this.#options.store.pagesOf(state)
+    const slots = Int32Array.from(pagesBySlot.keys()).filter(slot => slot >= fromSlot)
+    const pages: SharePage[] = []
+    let sizeBytes = 0
+    for (const slot of slots.sort()) {
+      if (sizeBytes >= LOAD_BYTES_MAX) return { progress, pages, nextSlot: slot }
+      const bytes = pagesBySlot.get(slot) as Uint8Array
+      pages.push({ slot, bytes })
+      sizeBytes += PAGE_FRAME_BYTES + bytes.length
+    }
+    return { progress, pages, nextSlot: null }
+  }
+}
+
+function fencedError(): CoordinatorError {
+  return new CoordinatorError('FENCED_STATE_EPOCH', 'the share state has another owner, or was reset or deleted')
+}
+
+function progressRecord(state: SharePartitionState): ShareProgressRecord {
+  const { groupId, topicId, partition, ownerId, sequence, progress } = state
+  const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
+  const value = { ownerId, sequence, startOffset, nextOffset, unfinishedCount, leaderEpoch }
+  return { kind: 'share-progress', groupId, topicId, partition, value }
+}
+
+/** Initializes or resets a share partition: it has no owner and no in-flight records. */
+export function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
+  const progress = { startOffset: offset, nextOffset: offset, unfinishedCount: 0, leaderEpoch: -1 }
+  return progressRecord({ ...id, progress, ownerId: null, sequence: 0 })
+}
+
+export function progressTombstone({ groupId, topicId, partition }: SharePartitionId): ShareProgressRecord {
+  return { kind: 'share-progress', groupId, topicId, partition, value: null }
+}
+
+function pageRecord(id: SharePartitionId, { slot, bytes }: SharePage): SharePageRecord {
+  const { groupId, topicId, partition } = id
+  const value = bytes && { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
+  return { kind: 'share-page', groupId, topicId, partition, slot, value }
+}
+
+/** The first tombstones that fit in one batch. */
+function firstBatch(candidates: Iterable<ShareProgressRecord | SharePageRecord>): {
+  readonly records: readonly GroupRecord[]
+  readonly hasMore: boolean
+} {
+  const tombstones = new Tombstones()
+  const { records } = tombstones
+  for (const record of candidates) if (!tombstones.addRecord(record, record.topicId)) return { records, hasMore: true }
+  return { records, hasMore: false }
+}

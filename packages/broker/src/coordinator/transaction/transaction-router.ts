@@ -1,0 +1,45 @@
+// Sends a partition leader's transaction requests to the coordinator, which may be on another broker.
+import { AppendError } from '@streambus/storage-log'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../../rpc/other-brokers.ts'
+import type { TransactionCoordinator } from './transaction-coordinator.ts'
+
+const METHOD_NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
+
+/** Each method takes the transactional id first, and rejects with CoordinatorError. */
+export type TransactionRouter = Pick<TransactionCoordinator, (typeof METHOD_NAMES)[number]>
+
+type Method = (transactionalId: string, ...args: unknown[]) => Promise<void>
+
+/** `coordinatorOf` returns the id of a remote coordinator, or null if the coordinator is local or unavailable. */
+export function transactionRouter(
+  coordinator: TransactionCoordinator,
+  otherBrokers: OtherBrokers,
+  coordinatorOf: (transactionalId: string) => number | null
+): TransactionRouter {
+  const methods = METHOD_NAMES.map(name => {
+    const localMethod = coordinator[name].bind(coordinator) as Method
+    const routedMethod: Method = async (transactionalId, ...args) => {
+      const brokerId = coordinatorOf(transactionalId)
+      if (brokerId === null) return localMethod(transactionalId, ...args)
+      await otherBrokers.call(brokerId, name, [transactionalId, ...args])
+    }
+    return [name, routedMethod] as const
+  })
+  return Object.fromEntries(methods) as unknown as TransactionRouter
+}
+
+/** The RPC handlers for remote partition leaders. Errors cross the connection by name only. */
+export function transactionServices(coordinator: TransactionCoordinator): Services {
+  return new Map(
+    METHOD_NAMES.map(name => {
+      const method = coordinator[name].bind(coordinator) as Method
+      return [name, (...args: Parameters<Method>) => method(...args).catch(rethrowAsCoordinatorError)] as const
+    })
+  )
+}
+
+function rethrowAsCoordinatorError(error: unknown): never {
+  if (!(error instanceof AppendError)) throw error
+  throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
+}

@@ -1,0 +1,133 @@
+// Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
+import { CLUSTER_NAME, lower, type Operation, type ResourceType, type RuleSet } from '@streambus/admin/acl'
+import type { ConsoleSources } from '@streambus/console'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import { visibleCluster, visibleTo } from '../../cluster-view/visible-view.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
+import type { HttpAccess } from '../../security/acl/http-access.ts'
+import { consoleQueues } from './queues.ts'
+
+/** Returns the denial message for the user, or null if the operation is allowed. */
+type DenialCheck = (operation: Operation, type: ResourceType, name: string) => string | null
+type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
+
+const CONTEXT_PREFIX = /^:\.[^:]*:/
+
+interface StoredResources {
+  readonly type: ResourceType
+  /** The operations on `type` that are equivalent to reading or writing the topic's records. */
+  readonly READ: readonly Operation[]
+  readonly WRITE: readonly Operation[]
+}
+
+/** The internal topics that store other resources. WRITE is empty for topics that Produce always rejects. */
+const RESOURCES_BY_TOPIC: ReadonlyMap<string, StoredResources> = new Map([
+  [SCHEMAS_TOPIC, { type: 'SUBJECT', READ: ['READ', 'DESCRIBE'], WRITE: ['WRITE', 'DELETE', 'ALTER_CONFIGS'] }],
+  [OFFSETS_TOPIC, { type: 'GROUP', READ: ['DESCRIBE'], WRITE: [] }],
+  [TRANSACTIONS_TOPIC, { type: 'TRANSACTIONAL_ID', READ: ['DESCRIBE'], WRITE: [] }]
+])
+
+export interface RestrictionOptions {
+  readonly view: BrokerView
+  readonly cluster: ClusterView
+  readonly settings: () => { readonly 'admin.acl.required': boolean }
+  readonly running: () => { readonly controller: { readonly image: { readonly acls: RuleSet } } } | null
+}
+
+export function restrictedSources(
+  sources: ConsoleSources,
+  options: RestrictionOptions,
+  access: HttpAccess
+): ConsoleSources {
+  const { view, cluster } = options
+  const denial: DenialCheck = (operation, type, name) => {
+    if (access.isAllowed(operation, type, name)) return null
+    return `The ACLs do not allow you to ${lower(operation)} ${type === 'CLUSTER' ? 'the cluster' : `${lower(type)} ${name}`}.`
+  }
+  return {
+    ...sources,
+    facts: visibleTo(view, access),
+    cluster: visibleCluster(cluster, access),
+    queues: consoleQueues(visibleCluster(cluster, access)),
+    topicRefusal: (operation, topic) =>
+      denial(operation, 'TOPIC', topic) ?? contentsDenial(options, access, operation, topic),
+    schemas: () => restrictedDecoder(sources, access),
+    clusterRefusal: () => denial('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
+    // Not counted as a denial: the Access page polls, and shows its other parts.
+    quotasRefusal: () =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
+        ? null
+        : 'The ACLs do not allow you to describe-configs on the cluster, which is required to see quotas.',
+    topicSettings: (overrides, topic) =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic) ? sources.topicSettings(overrides, topic) : [],
+    async catalogue() {
+      const catalogue = await sources.catalogue()
+      return catalogue && restrictedCatalogue(catalogue, access)
+    },
+    async commitOffsets(groupId, offsets) {
+      const denials = offsets.map(({ topic }) => denial('READ', 'GROUP', groupId) ?? denial('READ', 'TOPIC', topic))
+      const allowedOffsets = offsets.filter((_, index) => denials[index] === null)
+      const results = (allowedOffsets.length === 0 ? [] : await sources.commitOffsets(groupId, allowedOffsets)).values()
+      return denials.map(each => each ?? results.next().value ?? null)
+    },
+    async abortTransaction(target) {
+      const denialMessage =
+        target.kind === 'known'
+          ? denial('WRITE', 'TRANSACTIONAL_ID', target.id)
+          : (denial('ALTER', 'CLUSTER', CLUSTER_NAME) ?? denial('WRITE', 'TOPIC', target.topic))
+      return denialMessage ?? sources.abortTransaction(target)
+    }
+  }
+}
+
+/** Denies access to an internal topic if a DENY ACL covers a resource stored in it, even if the role allows access. */
+function contentsDenial(
+  { settings, running }: RestrictionOptions,
+  access: HttpAccess,
+  operation: 'READ' | 'WRITE',
+  topic: string
+): string | null {
+  const contents = RESOURCES_BY_TOPIC.get(topic)
+  if (contents === undefined || settings()['admin.acl.required']) return null
+  const { type } = contents
+  for (const { rule } of running()?.controller.image.acls.ofType(type) ?? []) {
+    if (rule.permission !== 'DENY') continue
+    const deniedOperation = contents[operation].find(each => !access.wouldAllow(each, type, rule.resourceName))
+    if (deniedOperation !== undefined && !access.isAllowed(deniedOperation, type, rule.resourceName))
+      return `The ACLs do not allow you to ${lower(deniedOperation)} every ${lower(type)} that topic ${topic} stores.`
+  }
+  return null
+}
+
+/** As in the registry, a schema id needs READ on one of its subjects. Other records are shown undecoded. */
+async function restrictedDecoder(sources: ConsoleSources, access: HttpAccess): ReturnType<ConsoleSources['schemas']> {
+  const decoder = await sources.schemas()
+  const { literals, prefixes } = access.registryRights()
+  const mayReadAll = [...literals, ...prefixes].every(([, operations]) => operations.includes('READ'))
+  if (decoder === null || decoder.problem !== undefined || mayReadAll) return decoder
+  const catalogue = await sources.catalogue()
+  // Each context has its own ids, and the decoder uses those of the default context.
+  const subjects = [...(catalogue?.subjects ?? [])].filter(
+    name => !CONTEXT_PREFIX.test(name) && mayReadSubject(access, name)
+  )
+  const ids = new Set(subjects.flatMap(subject => catalogue?.versions(subject) ?? []).map(({ id }) => id))
+  return { jsonOf: (id, bytes) => (ids.has(id) ? decoder.jsonOf(id, bytes) : null) }
+}
+
+function mayReadSubject(access: HttpAccess, subject: string): boolean {
+  return access.wouldAllow('READ', 'SUBJECT', subject.replace(CONTEXT_PREFIX, ''))
+}
+
+function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogue {
+  const mayRead = (subject: string): boolean => mayReadSubject(access, subject)
+  return {
+    problem: catalogue.problem,
+    subjects: [...catalogue.subjects].filter(mayRead),
+    versions: subject => (mayRead(subject) ? catalogue.versions(subject) : []),
+    levelOf: subject => catalogue.levelOf(subject),
+    referrers: version => catalogue.referrers(version).filter(({ subject }) => mayRead(subject)),
+    compare: (subject, versions) => catalogue.compare(subject, versions)
+  }
+}

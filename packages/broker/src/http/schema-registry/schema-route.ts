@@ -1,0 +1,77 @@
+// Routes schema registry requests: the leader of `_schemas` handles them, and other brokers forward them to it.
+import type { Clock } from '@streambus/base'
+import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
+import { registryError, type SchemaApi } from './schema-api.ts'
+import type { SchemaTopic } from './topic-log.ts'
+import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
+
+/** A failover takes a fraction of a second, or a few seconds after a network partition. */
+const WAIT_MS_MAX = 10_000
+const RETRY_MS = 50
+/** The first HTTP status of a server error. */
+const SERVER_ERROR = 500
+
+export interface SchemaRouteOptions {
+  readonly clock: Clock
+  readonly locateLeader: () => SchemasLeader
+  readonly sendRpc: SchemasRpc
+  /** Handles a request on this broker. */
+  readonly handle: (request: RegistryRequest) => Promise<RegistryResponse>
+}
+
+export class SchemaRoute {
+  readonly #options: SchemaRouteOptions
+
+  constructor(options: SchemaRouteOptions) {
+    this.#options = options
+  }
+
+  async handle(request: RegistryRequest): Promise<RegistryResponse> {
+    const { clock, locateLeader, handle } = this.#options
+    const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
+    for (;;) {
+      const leader = locateLeader()
+      const response = leader === 'here' ? await handle(request) : await this.#forward(leader, request)
+      // This request may have created the topic on another broker, or its leader may have changed.
+      if (response !== null && (response.status < SERVER_ERROR || locateLeader() === leader)) return response
+      // A retry of a successful DELETE would fail with 404.
+      if (typeof leader === 'number' && request.method === 'DELETE')
+        return registryError(503, `broker ${leader} has not responded: check whether the deletion took effect`)
+      if (clock.monotonicMs() > deadlineMs) return registryError(503, 'the topic _schemas has no leader: try again')
+      await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
+    }
+  }
+
+  /** Handles a forwarded request. Returns null if this broker is not the leader of `_schemas`. */
+  async handleForwarded(request: Omit<RegistryRequest, 'query'>, query: string): Promise<RegistryResponse | null> {
+    const { locateLeader, handle } = this.#options
+    return locateLeader() === 'here' ? handle({ ...request, query: new URLSearchParams(query) }) : null
+  }
+
+  async #forward(leader: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
+    if (leader === 'offline') return null
+    return (await this.#options.sendRpc(leader, 'schemaRequest', [
+      request,
+      query.toString()
+    ])) as RegistryResponse | null
+  }
+}
+
+const NOT_FOUND = 404
+
+/**
+ * Keeps a new or stale leader of `_schemas` from returning 404 for a schema that another leader has registered. Only a
+ * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
+ */
+export async function handleAsLeader(
+  topic: Pick<SchemaTopic, 'awaitEnd' | 'isHighWatermarkCurrent' | 'isComplete'>,
+  api: Pick<SchemaApi, 'handle'>,
+  request: RegistryRequest
+): Promise<RegistryResponse> {
+  await topic.awaitEnd()
+  const { isHighWatermarkCurrent } = topic
+  const response = await api.handle(request)
+  if (response.status !== NOT_FOUND || response.route === 'unmatched') return response
+  if (isHighWatermarkCurrent && (await topic.isComplete())) return response
+  return registryError(503, 'this broker cannot confirm that it has all records of _schemas: try again')
+}

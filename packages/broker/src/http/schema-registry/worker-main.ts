@@ -1,0 +1,88 @@
+// The thread that handles registry requests which parse or compare schemas. It has its own copy of the registry state.
+import { parentPort } from 'node:worker_threads'
+import { assert } from '@streambus/base'
+import { Registry, RegistryApi, SchemaTasks } from '@streambus/schema-registry'
+import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
+import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-host.ts'
+
+assert(parentPort !== null, 'this file runs as a worker thread')
+const port = parentPort
+const calls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
+const tasks = new SchemaTasks()
+let lastCallId = 0
+let position: LogPosition | Failure = { incarnation: '', endOffset: 0 }
+
+function send(message: FromWorker): void {
+  port.postMessage(message)
+}
+
+function errorOf({ kind, message }: Failure): Error {
+  if (kind === 'fenced') return new WriterFenced()
+  return kind === 'bug' ? new Error(message) : new SchemaLogError(message, kind === 'too-large')
+}
+
+function logEnd(): LogPosition {
+  if ('kind' in position) throw errorOf(position)
+  return position
+}
+
+function callHost(call: LogCall): Promise<ReadRecords | null> {
+  const pendingCall = Promise.withResolvers<ReadRecords | null>()
+  calls.set(++lastCallId, pendingCall)
+  send({ kind: 'call', id: lastCallId, call })
+  return pendingCall.promise
+}
+
+function report(event: ProbeEvent): (...args: unknown[]) => void {
+  return (...args) => send({ kind: 'probe', event, args })
+}
+
+const log: SchemaLog = {
+  get incarnation() {
+    return logEnd().incarnation
+  },
+  get endOffset() {
+    return logEnd().endOffset
+  },
+  async read(fromOffset, onRecord) {
+    const result = await callHost({ method: 'read', fromOffset })
+    assert(result !== null, 'a read returns records')
+    for (const record of result.records) onRecord(record)
+    return result.nextOffset
+  },
+  settle: async () => void (await callHost({ method: 'settle' })),
+  append: async (records, expected) => void (await callHost({ method: 'append', records, expected }))
+}
+
+const api = new RegistryApi(
+  {
+    registry: new Registry(log, report('corruptRecord'), report('conflict')),
+    probe: {
+      schemaRegistered: report('schemaRegistered'),
+      compatibilityChecked: report('compatibilityChecked'),
+      schemaLookedUp: report('schemaLookedUp')
+    },
+    // The routes that return these two values are served by the main thread.
+    clusterId: () => '',
+    version: ''
+  },
+  report('bug')
+)
+
+port.on('message', (message: ToWorker) => {
+  const { id } = message
+  position = message.position
+  if (message.kind === 'request') {
+    const request = { ...message.request, query: new URLSearchParams(message.query) }
+    void api.handle(request).then(response => send({ kind: 'response', id, response }))
+    return
+  }
+  if (message.kind === 'task') {
+    const text = JSON.stringify(tasks.run(message.task))
+    send({ kind: 'response', id, response: { status: 200, contentType: 'application/json', text, route: 'task' } })
+    return
+  }
+  if (message.failure === null) calls.get(id)?.resolve(message.read)
+  else calls.get(id)?.reject(errorOf(message.failure))
+  calls.delete(id)
+})

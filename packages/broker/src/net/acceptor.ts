@@ -1,0 +1,62 @@
+// Takes over accepted sockets, so that they read into the broker's own buffers.
+import net from 'node:net'
+import type { ReadInto } from '@streambus/base'
+
+/** Receives the result of the handshake. It is not called if the connection closes first. */
+export interface HandshakeListener {
+  /** `principal` comes from the client certificate, and is null without one. */
+  accepted(principal: string | null): void
+  rejected(reason: string): void
+}
+
+/** The step between accepting a socket and its first request, such as a TLS handshake. */
+export interface Acceptor {
+  /** Takes over the accepted socket. What the peer sends is decrypted; what is written to the result is encrypted. */
+  open(tcpSocket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket
+}
+
+/**
+ * Node gives `onread` (reads into the caller's buffer) only to sockets that it constructs itself, so a new socket is
+ * built around the accepted handle. `handle` is what net.Server itself passes; the option is not documented, hence
+ * the check, and the test that a Node upgrade would break first.
+ */
+export function adopt(tcpSocket: net.Socket, onread: ReadInto): net.Socket {
+  const handle = takeHandle(tcpSocket)
+  if (handle === null) return tcpSocket
+  return new net.Socket({ handle, onread, allowHalfOpen: true } as unknown as net.SocketConstructorOpts)
+}
+
+/**
+ * Makes a plaintext socket that is already in use read into `target`. Any other socket keeps emitting 'data' events,
+ * possibly several before an awaiting caller resumes.
+ */
+export function readInto(socket: net.Socket, target: ReadInto): net.Socket {
+  if (socket.constructor !== net.Socket) return socket
+  return adopt(socket, { buffer: () => target.buffer(), callback: count => target.callback(count) })
+}
+
+/** Detaches the handle and destroys the socket object, leaving the connection open. Null if it was already closed. */
+export function takeHandle(tcpSocket: net.Socket): object | null {
+  const internals = tcpSocket as unknown as { _handle: object | null }
+  const handle = internals._handle
+  internals._handle = null
+  tcpSocket.destroy()
+  return handle
+}
+
+/** Adopts connections that another port has accepted and already read from. Their further input is copied. */
+export const handoffAcceptor: Acceptor = {
+  open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
+    socket.on('data', (chunk: Buffer) => {
+      for (let position = 0; position < chunk.length; ) {
+        const target = read.buffer()
+        const count = Math.min(target.length, chunk.length - position)
+        target.set(chunk.subarray(position, position + count))
+        position += count
+        if (!read.callback(count)) socket.pause()
+      }
+    })
+    listener.accepted(null)
+    return socket
+  }
+}

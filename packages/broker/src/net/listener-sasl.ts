@@ -1,0 +1,70 @@
+// Creates the SASL authentication of a listener from its settings, the users and the identity provider.
+import { dynamicLayers } from '../config/dynamic.ts'
+import { resolveListener } from '../config/listener-settings.ts'
+import type { Config } from '../config/load.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { Authentication, type AuthenticationProbe, type SaslConfig } from '../security/sasl/authentication.ts'
+import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
+import type { MechanismName, SaslServer } from '../security/sasl/mechanism.ts'
+import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
+import { checkPassword, plain } from '../security/sasl/plain.ts'
+import { scram } from '../security/sasl/scram.ts'
+import type { Session } from '../security/session.ts'
+import type { OauthOptions } from './listener-oauth.ts'
+
+export interface SaslOptions extends OauthOptions {
+  readonly config: Config
+  readonly image: MetadataImage
+  /** Creates the probe of one connection. `isUser` tests whether a username exists. */
+  readonly probeOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationProbe
+}
+
+/** Creates the SASL state machine of a new connection. */
+export type Authenticate = (session: Session) => Authentication
+
+/** Rejects with a message for the operator. */
+export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
+  const { config, clock, image, probeOf } = options
+  const layers = dynamicLayers(config, image)
+  const listenerSettings = resolveListener(config, layers, listener)
+  const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
+  const mechanisms = listenerSettings['sasl.enabled.mechanisms']
+  if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
+  const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
+  const verify = mechanisms.includes('OAUTHBEARER')
+    ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
+    : null
+  const servers: Readonly<Record<MechanismName, () => SaslServer>> = {
+    PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
+    'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
+    'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
+    OAUTHBEARER: () => oauthBearer(verify as VerifyToken)
+  }
+  const reauthMs = new Map(mechanisms.map(each => [each, settingsOf(each)['connections.max.reauth.ms']]))
+  const rules: SaslConfig = {
+    mechanisms,
+    frameBytesMax: listenerSettings['sasl.server.max.receive.size'],
+    reauthMs: mechanism => reauthMs.get(mechanism) ?? 0,
+    failureDelayMs: listenerSettings['connection.failed.authentication.delay.ms'],
+    begin: mechanism => servers[mechanism]()
+  }
+  const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
+  return session =>
+    new Authentication({
+      rules,
+      clock,
+      probe: probeOf(session, isUser),
+      onAuthenticated: principal => {
+        session.principal = principal
+      }
+    })
+}
+
+/** The PLAIN users of a JAAS entry; empty for another mechanism's entry. Throws a message for the operator. */
+function listedUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
+  const entry = parseJaas(jaas)
+  if (jaas.trim() === '' || ('module' in entry && !entry.module.endsWith('.PlainLoginModule'))) return new Map()
+  const users = usersOfJaas(jaas)
+  if ('problem' in users) throw new Error(`listener ${listener}: sasl.jaas.config cannot be read: ${users.problem}`)
+  return users
+}

@@ -1,0 +1,103 @@
+// Creates the subsystems' probes: the callbacks through which they report events to the metrics.
+import type { BufferPool, Clock } from '@streambus/base'
+import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
+import { type LogProbe, type OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import type { LocalView } from '../cluster-view/local-view.ts'
+import { patternOfSetting } from '../config/name-pattern.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { type ControllerProbe, SILENT_CONTROLLER_PROBE } from '../controller/controller-probe.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { type ConnectionProbe, SILENT_CONNECTION_PROBE } from '../net/connection-probe.ts'
+import { RequestClock } from '../net/pipeline/request-clock.ts'
+import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../replica/partition-probe.ts'
+import type { Log } from './logs/log.ts'
+import { bindLimits, bindState } from './metrics/broker.ts'
+import { bindMetadata, bindReplicas } from './metrics/cluster.ts'
+import { bindConnections, bindSockets, type SocketSources } from './metrics/connections.ts'
+import { bindLag } from './metrics/lag.ts'
+import { bindTopics } from './metrics/partitions.ts'
+import { bindQueues } from './metrics/queues.ts'
+import { bindRemoteState } from './metrics/remote-gauges.ts'
+import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from './metrics/requests.ts'
+import { bindLogState } from './metrics/storage.ts'
+import { TopicFilter, TopicSlots } from './metrics/topic-slots.ts'
+import { bindPartitions } from './metrics/traffic.ts'
+
+export interface InstrumentOptions {
+  readonly metrics: BrokerMetrics
+  readonly view: LocalView
+  readonly clock: Clock
+  /** The effective settings. */
+  readonly settings: () => ConfigValues
+  readonly listeners: SocketSources['listeners']
+  /** Buffers for incoming frames and for Fetch responses. */
+  readonly pool: BufferPool
+  readonly fetchPool: BufferPool
+  readonly openFiles: OpenFiles
+}
+
+/** The probes of the broker's subsystems. */
+export interface Instruments {
+  readonly waits: WaitProbe
+  readonly partitions: PartitionProbe
+  readonly controller: ControllerProbe
+  readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
+  /** Adapts a log probe that also writes log lines. */
+  readonly logs: (probe: LogProbe) => LogProbe
+  readonly requestClock: RequestClock
+}
+
+/**
+ * Used while metrics are disabled. Rare events are still reported, because they are also logged, but their metrics stay
+ * at zero. Per-request and per-batch events are neither reported nor timed.
+ */
+const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
+  waits: SILENT_WAIT_PROBE,
+  partitions: SILENT_PARTITION_PROBE,
+  controller: SILENT_CONTROLLER_PROBE,
+  connections: () => SILENT_CONNECTION_PROBE,
+  logs(probe) {
+    const { appended, flushed, readBytes } = SILENT_LOG_PROBE
+    return { ...probe, appended, flushed, readBytes }
+  }
+}
+
+/** Binds the metrics that are collected before each scrape, and the probes that live as long as the broker. */
+export function connectInstruments(options: InstrumentOptions): Instruments {
+  const { metrics, view, clock, settings, listeners, pool, fetchPool, openFiles } = options
+  const requestClock = new RequestClock(clock, metrics.isEnabled)
+  if (!metrics.isEnabled) return { ...SILENT_INSTRUMENTS, requestClock }
+  const budget = new SeriesBudget(metrics, () => settings()['metrics.series.max'])
+  const filter = new TopicFilter(
+    () => ({ include: settings()['metrics.topics.include'], exclude: settings()['metrics.topics.exclude'] }),
+    patternOfSetting
+  )
+  const slots = new TopicSlots(
+    () => settings()['metrics.topics.max'],
+    name => INTERNAL_TOPICS.has(name),
+    filter
+  )
+  bindState(metrics, view, clock)
+  const groupsMax = (): number => settings()['metrics.groups.max']
+  bindLag(metrics, { view, clock, budget, groupsMax })
+  bindQueues(metrics, { view, budget, groupsMax })
+  bindTopics(metrics, { view, clock, budget, slots })
+  bindRemoteState(metrics, view, slots)
+  bindReplicas(metrics, view)
+  bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
+  bindLimits(metrics, { settings, pools: [pool, fetchPool] })
+  bindSockets(metrics, { listeners, inputBytes: () => pool.takenBytes })
+  return {
+    waits: bindWaits(metrics, () => view.waitCounts()),
+    partitions: bindPartitions(metrics, slots),
+    controller: bindMetadata(metrics, view),
+    connections: (name, isInterBroker) => bindConnections(metrics, name, isInterBroker),
+    logs: probe => probe,
+    requestClock
+  }
+}
+
+export function warnOfNoMetrics(log: Log): void {
+  const message = 'metrics.enabled is false: nothing is measured, /metrics is not served, slow requests are not logged'
+  log.warn(message, { event: 'metrics_off' })
+}

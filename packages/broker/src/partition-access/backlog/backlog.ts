@@ -1,0 +1,81 @@
+// The types that describe a backlog: the records of a partition after a group's committed offset.
+export interface PartitionId {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface BacklogQuery extends PartitionId {
+  /** The group id, under which the leader caches the oldest unread record. */
+  readonly group: string
+  readonly committedOffset: number
+  /** Aborted records count too, as they do for a read_uncommitted share group. Not sent to other brokers. */
+  readonly withAborted?: boolean
+}
+
+export interface MeasureOptions {
+  /** False: only count records, and leave the age and the retention headroom unknown. */
+  readonly withAges: boolean
+  /** Time for reading logs. When it is used up, the remaining backlogs are estimated. */
+  readonly budgetMs: number
+}
+
+export interface Backlog {
+  readonly logStartOffset: number
+  /** The log start offset about a day ago. Unread records below this offset do not count as recently lost. */
+  readonly dayAgoStartOffset: number
+  /** The high watermark. */
+  readonly endOffset: number
+  /** The lowest high watermark of the last ten minutes. */
+  readonly recentEndOffset: number
+  /** The number of unread records, excluding markers, aborted records and compaction gaps. May be an overestimate. */
+  readonly records: number
+  readonly hasTransactions: boolean
+  /** The group has read all records before an open transaction. */
+  readonly isHeldBack: boolean
+  /** Age of the oldest unread record; null: unknown. */
+  readonly lagSeconds: number | null
+  /** The time until retention may delete the oldest unread record. Infinity if never, null if unknown. */
+  readonly headroomSeconds: number | null
+  /** True if the time budget expired during this measurement, or the required remote data is not cached. */
+  readonly isEstimate: boolean
+}
+
+/** A partition's offsets, for computing the lag at a commit. */
+export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAgoStartOffset' | 'endOffset'> {
+  /** Only transaction markers follow this offset; 0: unknown. */
+  readonly dataEndOffset: number
+  /** The latest DeleteRecords. Kafka Streams sends one right after a commit, which must not count as a loss. */
+  readonly lastDeletion: { readonly previousStartOffset: number; readonly agoMs: number } | null
+}
+
+/** The time window for `recentEndOffset`, and for the growth rate that `headroomSeconds` is based on. */
+export const RECENT_MS = 600_000
+
+export interface PartitionOffsets {
+  /** The offset of the next record that the group will consume; −1 if it has not committed. */
+  readonly committedOffset: number
+  readonly logStartOffset: number
+  /** The high watermark, as in Kafka's tools. The coordinator does not know the group's isolation level. */
+  readonly endOffset: number
+}
+
+export interface PartitionLag {
+  /**
+   * The offsets from the committed offset, or the log start if that is later, to the end. This includes compaction gaps
+   * and transaction markers. LocalBacklogs subtracts them: a client that commits "last record + 1" would otherwise stay
+   * behind a trailing marker forever.
+   */
+  readonly records: number
+  /** The offsets below the log start that were deleted before the group read them. Not part of `records`. */
+  readonly lostRecords: number
+  /** The committed offset is above the end, because the topic was recreated or truncated. `records` is 0. */
+  readonly isAboveEnd: boolean
+}
+
+/** A group's lag in one partition; null if it has no committed offset there. */
+export function lagOf({ committedOffset, logStartOffset, endOffset }: PartitionOffsets): PartitionLag | null {
+  if (committedOffset < 0) return null
+  const records = Math.max(0, endOffset - Math.max(committedOffset, logStartOffset))
+  const lostRecords = Math.max(0, logStartOffset - committedOffset)
+  return { records, lostRecords, isAboveEnd: committedOffset > endOffset }
+}

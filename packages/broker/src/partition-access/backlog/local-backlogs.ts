@@ -1,0 +1,279 @@
+// Measures the backlog after a committed offset in the partitions that this broker leads.
+
+import type { Clock } from '@streambus/base'
+import { runSliced, slicedResult } from '@streambus/base/scheduling'
+import type { RetainedSegment, Unread } from '@streambus/storage-log'
+import { remoteRange } from '../../replica/across-tiers.ts'
+import { tryRead } from '../../replica/log-dirs/disk-failure.ts'
+import type { Replica } from '../../replica/replica.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import {
+  type Backlog,
+  type BacklogQuery,
+  lagOf,
+  type MeasureOptions,
+  type PartitionBounds,
+  type PartitionId,
+  RECENT_MS
+} from './backlog.ts'
+import { EndOffsetHistory, StartOffsetHistory } from './offset-history.ts'
+import { RemoteAges } from './remote-ages.ts'
+import { type HeadroomInput, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
+import { UnreadAges, type UnreadQuery } from './unread-ages.ts'
+
+/** The length of a time slice on the event loop. A log read that has started is not interrupted. */
+const SLICE_MS = 5
+/** The time limit for counting one backlog's records. The next measurement resumes an unfinished count. */
+const COUNT_BUDGET_MS = 200
+/** The maximum number of (group, partition) pairs whose oldest unread record is cached. */
+const CACHE_ENTRIES_MAX = 100_000
+/** A cached record is dropped when no coordinator has needed it for one to two such periods. */
+const CACHE_PERIOD_MS = 300_000
+
+const NO_RECORDS = { records: 0, isExact: true }
+
+export interface LocalBacklogsOptions {
+  readonly partitions: Pick<ReplicaManager, 'leader' | 'all'>
+  readonly clock: Clock
+  /** The clock that retention uses. */
+  readonly retentionNowMs: () => number
+}
+
+interface TimeBudget {
+  leftMs: number
+}
+
+type Range = Pick<Backlog, 'logStartOffset' | 'endOffset'>
+
+interface History {
+  readonly ends: EndOffsetHistory
+  readonly starts: StartOffsetHistory
+}
+
+interface Search extends UnreadQuery<Unread> {
+  readonly partition: Replica
+}
+
+export class LocalBacklogs {
+  readonly #options: LocalBacklogsOptions
+  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHE_ENTRIES_MAX })
+  readonly #remoteAges = new RemoteAges()
+  readonly #histories = new WeakMap<Replica, History>()
+  #cacheSweptMs: number
+  #isSampling = false
+  #isStopped = false
+
+  constructor(options: LocalBacklogsOptions) {
+    this.#options = options
+    this.#cacheSweptMs = options.clock.monotonicMs()
+  }
+
+  /** Measures the backlogs in time slices. An entry is null if this broker does not lead the partition. */
+  measure(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<(Backlog | null)[]> {
+    return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  bounds(id: PartitionId): PartitionBounds | null {
+    const replica = this.#leaderReplica(id)
+    if (replica === null) return null
+    const { dataEndOffset, lastDeletion } = replica
+    const nowMs = this.#options.clock.monotonicMs()
+    return {
+      logStartOffset: replica.clientLogStart,
+      endOffset: replica.highWatermark,
+      dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
+      dataEndOffset,
+      lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
+    }
+  }
+
+  /** Time until retention may delete the record at `offset`. Infinity: never. Null: unknown. */
+  headroomSeconds(id: PartitionId, offset: number): number | null {
+    const replica = this.#leaderReplica(id)
+    return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  lastStableOffset(id: PartitionId): number | null {
+    return this.#leaderReplica(id)?.lastStableOffset ?? null
+  }
+
+  /** Call every few seconds. Followers are sampled too, so that a new leader knows its partition's growth rate. */
+  sample(): void {
+    if (this.#isSampling) return
+    this.#isSampling = true
+    void runSliced(this.#options.clock, this.#sampleSteps(), SLICE_MS)
+  }
+
+  /** Call before the logs are closed. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  *#sampleSteps(): Generator<void, void> {
+    const { clock, partitions } = this.#options
+    for (const replica of partitions.all()) {
+      if (this.#isStopped) return
+      if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
+        const { ends, starts } = this.#historyOf(replica)
+        ends.add(clock.wallMs(), endOffsetsOf(replica))
+        starts.add(clock.wallMs(), replica.clientLogStart)
+      }
+      yield
+    }
+    this.#isSampling = false
+    if (clock.monotonicMs() - this.#cacheSweptMs < CACHE_PERIOD_MS) return
+    this.#cacheSweptMs = clock.monotonicMs()
+    this.#ages.endRound()
+    this.#remoteAges.endRound()
+  }
+
+  *#measureAll(queries: readonly BacklogQuery[], options: MeasureOptions): Generator<void, (Backlog | null)[]> {
+    const budget = { leftMs: options.budgetMs }
+    const backlogs: (Backlog | null)[] = []
+    for (const query of queries) {
+      const replica = this.#leaderReplica(query)
+      const steps = replica && this.#measureOne(replica, query, options.withAges, budget)
+      backlogs.push(steps && (yield* whileTrue(() => this.#leaderReplica(query) === replica, steps)))
+      yield
+    }
+    return backlogs
+  }
+
+  /** Measures one backlog. Each generator step reads the log at most once. */
+  *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: TimeBudget): Generator<void, Backlog> {
+    const { group, committedOffset, withAborted = false } = query
+    const range = { logStartOffset: replica.clientLogStart, endOffset: replica.highWatermark }
+    const { logStartOffset, endOffset } = range
+    const offsetLag = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
+    const nowMs = this.#options.clock.wallMs()
+    const { ends, starts } = this.#historyOf(replica)
+    const search = { group, partition: replica, committedOffset, withAborted, nowMs, times: ends }
+    const remote = offsetLag === 0 ? null : remoteRange(replica, committedOffset)
+    const remoteOffsetLag = remote === null ? 0 : remote.endOffset - remote.startOffset
+    const remoteAge = remote !== null && withAges ? this.#remoteAges.ageOf(search, remote) : null
+    const remoteCount = remote === null ? NO_RECORDS : replica.tier.countRecords(remote, withAborted)
+    const searchesLog = offsetLag > 0 && withAges && remoteAge === null
+    const knownSeconds = offsetLag === 0 ? 0 : (remoteAge?.seconds ?? null)
+    const lagSeconds = searchesLog ? yield* this.#ageSeconds(search, budget) : knownSeconds
+    const backlogKind = offsetLag === 0 ? 'nothing' : searchesLog ? this.#classifyBacklog(search, range) : 'records'
+    const records =
+      backlogKind === 'nothing'
+        ? 0
+        : remoteCount.records + (yield* this.#countRecords(search, range, offsetLag - remoteOffsetLag, budget))
+    const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
+    return {
+      logStartOffset,
+      endOffset,
+      dayAgoStartOffset: starts.dayAgoOffset,
+      recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
+      records,
+      hasTransactions: replica.hasTransactions || remoteCount.records < remoteOffsetLag,
+      isHeldBack: backlogKind === 'open-transaction',
+      lagSeconds,
+      headroomSeconds: withAges ? this.#headroom(replica, unreadOffset, ends) : null,
+      isEstimate: budget.leftMs <= 0 || !remoteCount.isExact || remoteAge?.isEstimate === true
+    }
+  }
+
+  /** Returns `nothing` if only markers, aborted records or deleted records follow the committed offset. */
+  #classifyBacklog(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
+    const unread = this.#ages.foundFor(search)
+    const { clientLogStart, highWatermark, lastStableOffset } = search.partition
+    // Records that were deleted meanwhile are still inside the measured range.
+    if (unread === null || clientLogStart !== logStartOffset) return 'records'
+    const { record, nextOffset, untilOffset } = unread
+    // A cached search does not cover the records that were appended since.
+    if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
+    const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
+    return isOpen && record !== null ? 'open-transaction' : 'records'
+  }
+
+  /** Returns `offsetLag` minus the transaction markers, aborted records and compaction gaps found so far. */
+  *#countRecords(search: Search, range: Range, offsetLag: number, budget: TimeBudget): Generator<void, number> {
+    const { partition: replica, withAborted } = search
+    if (!replica.hasTransactions && !replica.settings.isCompacted) return offsetLag
+    const { clock } = this.#options
+    const { logStartOffset } = replica.log
+    // Local retention may have deleted the start of the range since its offsets were read.
+    if (replica.remote !== null && range.endOffset - offsetLag < logStartOffset) return offsetLag
+    let records = offsetLag
+    for (let remainingMs = Math.min(COUNT_BUDGET_MS, budget.leftMs); remainingMs > 0; ) {
+      const startedMs = clock.monotonicMs()
+      const count = replica.countRecords(range.endOffset - offsetLag, range.endOffset, withAborted)
+      const tookMs = clock.monotonicMs() - startedMs
+      budget.leftMs -= tookMs
+      remainingMs -= tookMs
+      if (count === null) return records
+      records = count.records
+      if (count.isDone) return records
+      yield
+      if (replica.log.logStartOffset !== logStartOffset) return records
+    }
+    return records
+  }
+
+  /** Finds the age of the oldest unread record. A long search takes several steps, as long as it makes progress. */
+  *#ageSeconds(search: Search, budget: TimeBudget): Generator<void, number | null> {
+    const { clock } = this.#options
+    let previousOffset = -1
+    while (budget.leftMs > 0) {
+      const startedMs = clock.monotonicMs()
+      const seconds = this.#ages.secondsOf(search)
+      budget.leftMs -= clock.monotonicMs() - startedMs
+      const resumeOffset = this.#ages.searchedTo(search) ?? -1
+      if (seconds !== null || resumeOffset <= previousOffset) return seconds
+      previousOffset = resumeOffset
+      yield
+    }
+    return this.#ages.estimateOf(search)
+  }
+
+  #headroom(replica: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
+    if (unreadOffset === null) return Number.POSITIVE_INFINITY
+    const { log, settings } = replica
+    const { logStartOffset, logEndOffset, sizeBytes } = log
+    const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
+    const inputFor = (segments: readonly RetainedSegment[]): HeadroomInput => ({
+      segments: withRemoteSegments(replica, segments),
+      config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
+      logStartOffset: replica.remote === null ? logStartOffset : replica.clientLogStart,
+      committedOffset: unreadOffset,
+      unreadOffset,
+      bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
+      nowMs: this.#options.retentionNowMs()
+    })
+    return tryRead(() => log.lookUp(({ all }) => retentionHeadroomSeconds(inputFor(all))))
+  }
+
+  /** A new leader's high watermark may be below the previous one until its followers have fetched. */
+  #leaderReplica({ topic, partition }: PartitionId): Replica | null {
+    const leader = this.#options.partitions.leader(topic, partition)
+    return this.#isStopped || typeof leader === 'string' || !leader.isHighWatermarkCurrent ? null : leader.replica
+  }
+
+  #historyOf(replica: Replica): History {
+    let history = this.#histories.get(replica)
+    if (history !== undefined) return history
+    const nowMs = this.#options.clock.wallMs()
+    history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.clientLogStart) }
+    history.ends.add(nowMs, endOffsetsOf(replica))
+    this.#histories.set(replica, history)
+    return history
+  }
+}
+
+/** Runs `steps` and returns their result, or null if `condition` becomes false between two steps. */
+function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Generator<void, T | null> {
+  do {
+    const { done, value } = steps.next()
+    if (done === true) return value
+    yield
+  } while (condition())
+  return null
+}
+
+function endOffsetsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {
+  return { logEndOffset: log.logEndOffset, highWatermark }
+}

@@ -1,0 +1,133 @@
+// Samples a partition's end and start offsets, to estimate when records were appended and deleted.
+const FIELDS_PER_SAMPLE = 3
+
+export interface EndOffsets {
+  readonly logEndOffset: number
+  readonly highWatermark: number
+}
+
+/**
+ * Samples of one partition's end offsets, shared by all groups. They give bounds on a record's append time, the growth
+ * rate, and Burrow's "broker offsets". When the buffer is full, every second older sample is dropped, so that the
+ * distant past loses resolution but is still covered.
+ */
+export class EndOffsetHistory {
+  /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
+  readonly #samples: Float64Array
+  readonly #samplesMax: number
+  #count = 0
+
+  /** `samplesMax` must be at least 4. Each sample takes 24 bytes. */
+  constructor(samplesMax = 16) {
+    if (samplesMax < 4) throw new RangeError(`samplesMax must be at least 4, got ${samplesMax}`)
+    this.#samplesMax = samplesMax
+    this.#samples = new Float64Array(samplesMax * FIELDS_PER_SAMPLE)
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** Call periodically with the wall time. Drops the samples that a backward clock step or a truncation invalidates. */
+  add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
+    while (this.#count > 0 && this.#precedesLastSample(timeMs, logEndOffset, highWatermark)) this.#count--
+    if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
+    else if (this.#count === this.#samplesMax) this.#downsample()
+    this.#samples.set([timeMs, logEndOffset, highWatermark], this.#count * FIELDS_PER_SAMPLE)
+    this.#count++
+  }
+
+  /** A lower bound on the append time of the record at `offset`; −Infinity if unknown. */
+  appendedAfterMs(offset: number): number {
+    for (let i = this.#count - 1; i >= 0; i--) if (this.#field(i, 1) <= offset) return this.#field(i, 0)
+    return Number.NEGATIVE_INFINITY
+  }
+
+  /** An upper bound on the append time of the record at `offset`; Infinity if unknown. */
+  appendedBeforeMs(offset: number): number {
+    for (let i = 0; i < this.#count; i++) if (this.#field(i, 1) > offset) return this.#field(i, 0)
+    return Number.POSITIVE_INFINITY
+  }
+
+  /** The high watermarks seen at or after `timeMs`, oldest first. */
+  watermarksSince(timeMs: number): number[] {
+    const watermarks: number[] = []
+    for (let i = 0; i < this.#count; i++) if (this.#field(i, 0) >= timeMs) watermarks.push(this.#field(i, 2))
+    return watermarks
+  }
+
+  /** The append rate since the last sample at or before `timeMs`, or the oldest sample. 0 without two samples. */
+  recordsPerSecondSince(timeMs: number): number {
+    if (this.#count < 2) return 0
+    const last = this.#count - 1
+    let first = 0
+    while (first + 1 < last && this.#field(first + 1, 0) <= timeMs) first++
+    const seconds = (this.#field(last, 0) - this.#field(first, 0)) / 1000
+    return seconds > 0 ? (this.#field(last, 1) - this.#field(first, 1)) / seconds : 0
+  }
+
+  #field(index: number, field: number): number {
+    return this.#samples[index * FIELDS_PER_SAMPLE + field] as number
+  }
+
+  #precedesLastSample(timeMs: number, logEndOffset: number, highWatermark: number): boolean {
+    const last = this.#count - 1
+    return this.#field(last, 0) > timeMs || this.#field(last, 1) > logEndOffset || this.#field(last, 2) > highWatermark
+  }
+
+  /** Whether the last two samples have these offsets, in which case the new sample replaces the last one. */
+  #isIdle(logEndOffset: number, highWatermark: number): boolean {
+    for (let i = this.#count - 1; i >= this.#count - 2; i--) {
+      if (i < 0 || this.#field(i, 1) !== logEndOffset || this.#field(i, 2) !== highWatermark) return false
+    }
+    return true
+  }
+
+  /** Drops every second sample of the older half, but never the first sample. */
+  #downsample(): void {
+    const half = this.#samplesMax >> 1
+    let writeIndex = 0
+    for (let readIndex = 0; readIndex < this.#count; readIndex++) {
+      if (readIndex < half && readIndex % 2 === 1) continue
+      this.#samples.copyWithin(
+        writeIndex * FIELDS_PER_SAMPLE,
+        readIndex * FIELDS_PER_SAMPLE,
+        (readIndex + 1) * FIELDS_PER_SAMPLE
+      )
+      writeIndex++
+    }
+    this.#count = writeIndex
+  }
+}
+
+interface StartOffsetSample {
+  readonly timeMs: number
+  readonly logStartOffset: number
+}
+
+const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
+
+/** Samples the log start offset hourly for a day (up to 25 hours), to distinguish recent losses from old ones. */
+export class StartOffsetHistory {
+  #samples: readonly [StartOffsetSample, ...StartOffsetSample[]]
+
+  constructor(timeMs: number, logStartOffset: number) {
+    this.#samples = [{ timeMs, logStartOffset }]
+  }
+
+  /** Call periodically with the wall time. A backward clock step restarts the day. */
+  add(timeMs: number, logStartOffset: number): void {
+    const [first, ...laterSamples] = this.#samples
+    const last = laterSamples.at(-1) ?? first
+    if (timeMs < last.timeMs) this.#samples = [{ timeMs, logStartOffset: first.logStartOffset }]
+    else if (timeMs - last.timeMs >= HOUR_MS) this.#samples = [first, ...laterSamples, { timeMs, logStartOffset }]
+    const [, second, ...rest] = this.#samples
+    if (second !== undefined && timeMs - second.timeMs >= DAY_MS) this.#samples = [second, ...rest]
+  }
+
+  /** The log start a day ago, or at the first sample. */
+  get dayAgoOffset(): number {
+    return this.#samples[0].logStartOffset
+  }
+}

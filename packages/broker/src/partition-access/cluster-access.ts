@@ -1,0 +1,208 @@
+// The PartitionReader and PartitionWriter for the whole cluster: they pick the local or the peer implementation.
+
+import { readProducerId } from '@streambus/protocol/records'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
+import type { PeerCallFailed } from '../rpc/peer-calls.ts'
+import type { RpcName } from '../rpc/table.ts'
+import { readReplica, replicaOffsets } from './local-access.ts'
+import {
+  type AppendRequest,
+  DataAccessError,
+  type OffsetsRequest,
+  type Outcome,
+  type PartitionBatches,
+  type PartitionOffsets,
+  type PartitionReader,
+  type PartitionWriter,
+  type ProducerPosition,
+  type ProducerRequest,
+  type ReadOptions,
+  type ReadRequest
+} from './partition-access.ts'
+import { type PeerCall, peerAccess } from './peer-access.ts'
+import { InFlightLimit, type Router } from './router.ts'
+
+/** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
+const READ_TIMEOUT_MS = 12_000
+export const WRITE_TIMEOUT_MS = 15_000
+/** How long a write retries while the partition is leaderless, as it is while the controller compares logs. */
+export const WRITE_LEADERLESS_MS = 2_000
+/** The limit of reads, and separately of appends, in flight to one peer. */
+const PEER_REQUESTS_MAX = 4
+
+type TopicLookup = Pick<MetadataImage, 'topicByName'>
+
+export interface ClusterAccessOptions {
+  readonly nodeId: number
+  readonly image: TopicLookup
+  readonly router: Router
+  readonly peer: (brokerId: number) => PeerCall
+}
+
+export class ClusterReader implements PartitionReader {
+  readonly #options: ClusterAccessOptions
+  readonly #localReader: PartitionReader
+  readonly #partitions: Pick<ReplicaManager, 'followerReader'>
+  readonly #limitOf: ReturnType<typeof peerLimits>
+
+  constructor(
+    options: ClusterAccessOptions,
+    localReader: PartitionReader,
+    partitions: Pick<ReplicaManager, 'followerReader'>
+  ) {
+    this.#options = options
+    this.#localReader = localReader
+    this.#partitions = partitions
+    this.#limitOf = peerLimits(options.nodeId)
+  }
+
+  async offsets(request: OffsetsRequest, options: ReadOptions = {}): Promise<readonly Outcome<PartitionOffsets>[]> {
+    const { image, router } = this.#options
+    const { topic, timestamp } = request
+    const outcomes = await router.each(
+      request.partitions,
+      { locate: partition => leaderOf(image, topic, partition), timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS },
+      (brokerId, partitions) => this.#forBroker(brokerId).offsets({ topic, partitions, timestamp })
+    )
+    return outcomes.map((outcome, index) => {
+      const follower = this.#fallbackReplica(
+        outcome,
+        { topic, partition: request.partitions[index] as number },
+        options
+      )
+      return follower === null ? outcome : replicaOffsets(follower.replica, timestamp)
+    })
+  }
+
+  async read(request: ReadRequest, options: ReadOptions = {}): Promise<PartitionBatches> {
+    const { image, router } = this.#options
+    const locate = (): Outcome<number> => leaderOf(image, request.topic, request.partition)
+    const route = { locate, timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS, limitOf: this.#limitOf }
+    try {
+      return await router.one(route, brokerId => this.#forBroker(brokerId).read(request))
+    } catch (error) {
+      const follower = this.#fallbackReplica(error, request, options)
+      if (follower === null) throw error
+      return readReplica(follower.replica, follower.leaderEpoch, request)
+    }
+  }
+
+  #forBroker(brokerId: number): PartitionReader {
+    return brokerId === this.#options.nodeId ? this.#localReader : peerAccess(this.#options.peer(brokerId))
+  }
+
+  /** The local replica to read if the leader runs an older release. It must be in the ISR, or it may lack records. */
+  #fallbackReplica(
+    outcome: unknown,
+    { topic, partition }: Pick<ReadRequest, 'topic' | 'partition'>,
+    { allowsFollower = false }: ReadOptions
+  ): { readonly replica: Replica; readonly leaderEpoch: number } | null {
+    if (!allowsFollower || !(outcome instanceof DataAccessError) || outcome.errorName !== 'UNSUPPORTED_VERSION')
+      return null
+    const state = this.#options.image.topicByName(topic)?.partitions[partition]
+    if (state === undefined || !state.isr.includes(this.#options.nodeId)) return null
+    const follower = this.#partitions.followerReader(topic, partition)
+    return typeof follower === 'string' ? null : { replica: follower.replica, leaderEpoch: state.leaderEpoch }
+  }
+}
+
+export class ClusterWriter implements PartitionWriter {
+  readonly #options: ClusterAccessOptions
+  readonly #localWriter: PartitionWriter
+  readonly #limitOf: ReturnType<typeof peerLimits>
+
+  constructor(options: ClusterAccessOptions, localWriter: PartitionWriter) {
+    this.#options = options
+    this.#localWriter = localWriter
+    this.#limitOf = peerLimits(options.nodeId)
+  }
+
+  /** Every attempt sends the same producer id and sequence, so the leader recognizes a retry. */
+  append(request: AppendRequest): Promise<number> {
+    const { topic, partition, batch } = request
+    const route = {
+      locate: () => leaderOf(this.#options.image, topic, partition),
+      timeoutMs: WRITE_TIMEOUT_MS,
+      leaderlessMs: WRITE_LEADERLESS_MS,
+      isIdempotent: readProducerId(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0) >= 0,
+      limitOf: this.#limitOf
+    }
+    return this.#options.router.one(route, brokerId => this.#forBroker(brokerId).append(request))
+  }
+
+  producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
+    const { image, router } = this.#options
+    const locate = (partition: number): Outcome<number> => leaderOf(image, request.topic, partition)
+    return router.each(
+      request.partitions,
+      { locate, timeoutMs: WRITE_TIMEOUT_MS, leaderlessMs: WRITE_LEADERLESS_MS },
+      (brokerId, partitions) => this.#forBroker(brokerId).producerPositions({ ...request, partitions })
+    )
+  }
+
+  #forBroker(brokerId: number): PartitionWriter {
+    return brokerId === this.#options.nodeId ? this.#localWriter : peerAccess(this.#options.peer(brokerId))
+  }
+}
+
+export function leaderOf(image: TopicLookup, topic: string, partition: number): Outcome<number> {
+  const state = image.topicByName(topic)?.partitions[partition]
+  // Not UNKNOWN_TOPIC_OR_PARTITION, which is retried because a leader may not have opened a new partition yet.
+  if (state === undefined) return new DataAccessError('INVALID_TOPIC_EXCEPTION', 'it does not exist')
+  if (state.leader >= 0) return state.leader
+  const brokers = `${state.replicas.length === 1 ? 'broker' : 'brokers'} ${state.replicas.join(', ')}`
+  return new DataAccessError('LEADER_NOT_AVAILABLE', `it has no leader; it is assigned to ${brokers}`)
+}
+
+function peerLimits(nodeId: number): (brokerId: number) => InFlightLimit | null {
+  const limits = new Map<number, InFlightLimit>()
+  return brokerId => {
+    if (brokerId === nodeId) return null
+    const limit = limits.get(brokerId) ?? new InFlightLimit(PEER_REQUESTS_MAX)
+    limits.set(brokerId, limit)
+    return limit
+  }
+}
+
+export interface DataAccess {
+  readonly reader: PartitionReader
+  readonly writer: PartitionWriter
+  readonly router: Router
+  /** Sends a partition, offset, share state or abort RPC to any broker, this one included. */
+  readonly broker: (brokerId: number) => PeerCall
+}
+
+function accessError(brokerId: number, { errorName, message, cause }: CoordinatorError): DataAccessError {
+  if (errorName === 'UNSUPPORTED_VERSION')
+    return new DataAccessError(
+      errorName,
+      `broker ${brokerId} runs an older release: upgrade it, or connect to it directly`
+    )
+  const reason = (cause as PeerCallFailed | undefined)?.reason
+  if (reason === 'unreachable') return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} is unreachable`)
+  if (reason === 'unknown')
+    return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} has not responded`, true)
+  // These two errors leave the outcome unknown: a coordinator also returns them if its write times out.
+  return new DataAccessError(errorName, message, ['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'].includes(errorName))
+}
+
+/** Calls this broker's own `services` directly, and those of other brokers by RPC. */
+export function brokerCalls(
+  nodeId: number,
+  services: Services,
+  peers: Pick<OtherBrokers, 'call'>
+): DataAccess['broker'] {
+  const call = async (brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> => {
+    try {
+      if (brokerId === nodeId) return await services.get(name)?.(...(args as never[]))
+      return await peers.call(brokerId, name, args)
+    } catch (error) {
+      throw error instanceof CoordinatorError ? accessError(brokerId, error) : error
+    }
+  }
+  return brokerId => ((name, args) => call(brokerId, name, args)) as PeerCall
+}

@@ -1,0 +1,176 @@
+// An open replica with its current role on this broker: leader, follower or neither.
+
+import { assert, DiskError, mark } from '@streambus/base'
+import { isUnreadable } from '@streambus/storage-log'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
+import type { NotLeaderError } from './commit-queue.ts'
+import type { FollowerReader } from './follower-reader.ts'
+import type { IsrHost } from './isr-tracker.ts'
+import { Leadership } from './leadership.ts'
+import type { TopicProbe } from './partition-probe.ts'
+import type { Replica } from './replica.ts'
+
+/** The replication interface that partitions use. */
+export interface ReplicationHost extends IsrHost {
+  /** Makes `replica` follow broker `leader`. Called again with each metadata change. */
+  follow(replica: Replica, leader: number, leaderEpoch: number): void
+  /** The replica is the leader, has no leader, or is removed: no fetch response may be appended to it any more. */
+  unfollow(replica: Replica): void
+}
+
+export interface HostedPartition {
+  readonly replica: Replica
+  /** Null: this broker is not the leader. */
+  leadership: Leadership | null
+  /** The epoch of the leader that the replica follows; −1: none. */
+  followedEpoch: number
+  /** Serves consumers that fetch from a follower; null until one does. */
+  followerReader: FollowerReader | null
+}
+
+export interface RoleHost {
+  readonly nodeId: number
+  /** Undefined: there is no other broker. */
+  readonly replication?: ReplicationHost
+  /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
+  readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
+  /** Called before `onRemoteRestart` if the leader has saved its records from `fromOffset` on in `directory`. */
+  readonly onDivergedSaved?: (replica: Replica, fromOffset: number, directory: string) => void
+}
+
+/**
+ * Makes the replica leader or follower, as the metadata says. `withWaiters`: see Leadership. Throws DiskError or
+ * LogCorrupt if a leader cannot continue its remote log; the replica must be closed then.
+ */
+export function applyRole(
+  partition: HostedPartition,
+  roles: PartitionImage,
+  host: RoleHost,
+  withWaiters: Set<Leadership>
+): void {
+  const { nodeId, replication } = host
+  const { replica } = partition
+  const { leader, leaderEpoch } = roles
+  const isLeader = leader === nodeId
+  replica.updateRoles(roles, nodeId)
+  if (isLeader) replica.resetRepairState()
+  if (!isLeader || partition.leadership?.epoch !== leaderEpoch) {
+    const previousLeadership = partition.leadership
+    previousLeadership?.end('NOT_LEADER_OR_FOLLOWER')
+    if (isLeader || leader < 0) replication?.unfollow(replica)
+    if (isLeader && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
+    if (isLeader) catchUpRemoteEnd(replica, host)
+    if (isLeader) dropUploadedLoss(replica)
+    partition.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
+    if (previousLeadership !== null) partition.leadership?.continueFrom(previousLeadership)
+  }
+  // A fetch would put a corrupt replica into the ISR. It waits for its resync instead.
+  const isFollower = !isLeader && leader >= 0 && !(replica.needsRepair && replica.repairState === 'not-fetched')
+  const followedEpoch = isFollower ? leaderEpoch : -1
+  if (followedEpoch !== partition.followedEpoch) endFollowerReader(partition, 'NOT_LEADER_OR_FOLLOWER')
+  partition.followedEpoch = followedEpoch
+  if (replication === undefined) assert(replica.isSoleReplica, 'replicas on other brokers need replication')
+  else if (isLeader) partition.leadership?.update(roles, replication)
+  else if (isFollower) replication.follow(replica, leader, leaderEpoch)
+}
+
+/** Another replica has deleted the records below `offset`, so they were committed. */
+function catchUpLogStart(replica: Replica, offset: number): void {
+  if (offset > replica.log.logEndOffset) return
+  mark('a new leader applies a log start that it had missed')
+  replica.updateHighWatermark(offset)
+  try {
+    replica.moveLogStart(offset)
+  } catch (error) {
+    // Serving deleted records again is better than failing the metadata update for every other partition.
+    if (!(error instanceof DiskError)) throw error
+  }
+}
+
+/**
+ * A leader that has lost records or diverged, by an unclean election or with its disk, continues after the remote
+ * segments, because they hold only committed records.
+ */
+function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
+  const { remote, log } = replica
+  const { logEndOffset } = log
+  if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
+  mark('a new leader continues after the remote segments')
+  // The records are saved in two parts, so that a retry after the truncation does not overwrite the first part.
+  saveDiscarded(replica, remote.endOffset, host)
+  // Truncate first, or a crash during the log reset could keep diverged records after the remote end offset.
+  replica.truncateTo(remote.endOffset)
+  saveDiscarded(replica, commonEndOffset(replica, remote), host)
+  replica.truncateFullyAndStartAt(remote.endOffset)
+  host.onRemoteRestart?.(replica, logEndOffset)
+}
+
+/** Saves the records from `offset` on if an unclean election may have discarded them. Throws DiskError. */
+function saveDiscarded(replica: Replica, offset: number, host: RoleHost): void {
+  const { log, uncleanEpoch } = replica
+  const fromOffset = Math.max(offset, log.logStartOffset)
+  if (fromOffset >= log.logEndOffset || log.epochOf(log.logEndOffset - 1) >= uncleanEpoch) return
+  const quarantineCopy = replica.discardFrom(fromOffset)
+  if (quarantineCopy === null) return
+  try {
+    for (let isDone = false; !isDone; ) isDone = quarantineCopy.step()
+    host.onDivergedSaved?.(replica, fromOffset, quarantineCopy.path)
+  } catch (error) {
+    // A corrupt log is saved only up to the corruption, because no retry would get further.
+    if (error instanceof DiskError || !isUnreadable(error)) throw error
+  }
+}
+
+/** The offset up to which a common leader epoch proves that the log equals the remote one. */
+function commonEndOffset({ log }: Replica, remote: RemoteLog): number {
+  for (const { lastEpoch, endOffset } of remote.segments.toReversed()) {
+    const offset = Math.min(endOffset, log.endOffsetForEpoch(lastEpoch).endOffset)
+    if (offset > log.logStartOffset && log.epochOf(offset - 1) === lastEpoch) return offset
+  }
+  return log.logStartOffset
+}
+
+/** Moves the local log start past lost records that the remote segments have, because local reads would skip them. */
+function dropUploadedLoss(replica: Replica): void {
+  const { remote, log } = replica
+  if (remote === null || remote.segments.length === 0) return
+  const lostRange = log.lostRanges.findLast(({ fromOffset }) => fromOffset < remote.endOffset)
+  if (lostRange === undefined) return
+  const offset = Math.min(lostRange.untilOffset, remote.endOffset)
+  replica.updateHighWatermark(offset)
+  replica.moveLogStart(offset)
+}
+
+/** Two logs that have an offset in the same leader epoch are equal up to it. */
+function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean {
+  const lastSegment = remote.segments.at(-1)
+  const { logStartOffset, logEndOffset } = log
+  if (lastSegment === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch))
+    return false
+  // The leader that wrote this record has already made the comparison.
+  if (log.epochOf(logEndOffset - 1) >= uncleanEpoch) return false
+  if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < lastSegment.lastEpoch
+  return log.epochOf(remote.endOffset - 1) !== lastSegment.lastEpoch
+}
+
+export function endFollowerReader(partition: HostedPartition, error: NotLeaderError): void {
+  partition.followerReader?.end(error)
+  partition.followerReader = null
+}
+
+/** This broker's replicas of one topic. */
+export interface TopicEntry {
+  readonly id: string
+  readonly name: string
+  /** The image that was applied last. */
+  image: TopicImage
+  readonly probe: TopicProbe
+  /**
+   * The replicas by partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on
+   * this broker.
+   */
+  readonly partitions: (HostedPartition | null | undefined)[]
+  /** The number of partitions of the topic in the whole cluster. */
+  partitionCount: number
+}

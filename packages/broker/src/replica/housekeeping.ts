@@ -1,0 +1,203 @@
+// Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
+import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
+import { BackgroundTasks, runSliced } from '@streambus/base/scheduling'
+import { isResourceExhausted, type LogDirectory } from '@streambus/storage-log'
+import type { Replica } from './replica.ts'
+import type { ReplicaManager } from './replica-manager.ts'
+import { type RetentionClock, writeTrustedTime } from './retention-clock.ts'
+
+/** The resolution of acks=all timeouts. */
+const TIMEOUT_CHECK_MS = 250
+/** The resolution of `flush.ms` on an idle log. */
+const FLUSH_CHECK_MS = 250
+/** How soon a jump of the wall clock is detected. */
+const CLOCK_CHECK_MS = 10_000
+/** The retry interval for a partition that could not be opened for lack of disk space. */
+const RETRY_MS = 5_000
+/** The interval of producer snapshots, which bounds how much of a log a restart reads to rebuild producer state. */
+const SNAPSHOT_INTERVAL_MS = 600_000
+
+export interface HousekeepingOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly partitions: ReplicaManager
+  readonly directories: readonly LogDirectory[]
+  /** The clock that retention uses to compute the age of records. */
+  readonly retentionClock: RetentionClock
+  readonly retentionCheckMs: () => number
+  readonly checkpointMs: () => number
+  /** An fsync on a stalled disk would block the event loop, so its directory is skipped until the next round. */
+  readonly isStalled: (directory: LogDirectory) => boolean
+  /** Background work failed for lack of disk space, and is retried in the next round. */
+  readonly onShortage: (error: DiskError) => void
+  /** Called for a disk error other than a lack of space or file descriptors. */
+  readonly onFatal: (error: DiskError) => void
+}
+
+/** Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced. */
+export class Housekeeping {
+  readonly #options: HousekeepingOptions
+  readonly #timers = new Map<string, Timer>()
+  readonly #backgroundTasks: BackgroundTasks
+  /** Replicas that have segments to delete before the next retention check. */
+  readonly #retentionQueue = new Set<Replica>()
+
+  constructor(options: HousekeepingOptions) {
+    this.#options = options
+    this.#backgroundTasks = new BackgroundTasks({ clock: options.clock, onError: error => this.#handleError(error) })
+  }
+
+  start(): void {
+    const { clock, partitions, retentionClock, retentionCheckMs, checkpointMs } = this.#options
+    this.#repeat(TIMEOUT_CHECK_MS, 'waits', () => partitions.expireWaits(clock.monotonicMs()))
+    this.#repeat(FLUSH_CHECK_MS, 'flush', () => partitions.flushIfDue())
+    this.#repeat(CLOCK_CHECK_MS, 'clock', () => void retentionClock.nowMs())
+    this.#repeat(RETRY_MS, 'offline', () => partitions.retryOffline())
+    this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#applyRetention(directory))
+    this.#scheduleSliced(SNAPSHOT_INTERVAL_MS, 'snapshot', directory =>
+      this.#forEachReplica(directory, ({ log }) => log.snapshotProducers())
+    )
+    this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
+  }
+
+  /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
+  checkpointRecovered(): void {
+    for (const directory of this.#options.directories) {
+      if (!directory.cleanStart) this.#backgroundTasks.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
+    }
+  }
+
+  /**
+   * Applies retention to `replica` as soon as possible: an operator who shortens retention or deletes records on a full
+   * disk needs the space now.
+   */
+  retainSoon(replica: Replica): void {
+    this.#retentionQueue.add(replica)
+    this.#backgroundTasks.add('deletable', this.#drainRetentionQueue())
+  }
+
+  /** Applies retention to every replica now. The testkit calls this after it has advanced the clock. */
+  async catchUp(): Promise<void> {
+    const { clock, directories } = this.#options
+    // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
+    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#applyRetention(directory))
+  }
+
+  stop(): void {
+    for (const timer of this.#timers.values()) timer.cancel()
+    this.#timers.clear()
+    this.#backgroundTasks.stop()
+  }
+
+  /** Writes the checkpoints synchronously, for shutdown. They bound how much of each log recovery must check. */
+  saveCheckpoints(): void {
+    const { directories, partitions } = this.#options
+    for (const directory of directories) {
+      for (const { log } of partitions.in(directory)) log.saveCaches()
+      this.#writeCheckpoints(directory)
+    }
+  }
+
+  #applyRetention(directory: LogDirectory): Generator<void, void> {
+    return this.#forEachReplica(directory, replica => replica.applyRetention(this.#options.retentionClock.nowMs()))
+  }
+
+  *#checkpoint(directory: LogDirectory): Generator<void, void> {
+    if (!this.#options.isStalled(directory)) directory.journal.rotate()
+    yield* this.#forEachReplica(directory, ({ log }) => log.saveCaches())
+    if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
+  }
+
+  /**
+   * Not time-sliced: a log that was truncated between reading and writing its offsets would get too high a checkpoint.
+   */
+  #writeCheckpoints(directory: LogDirectory): void {
+    const { disk, partitions, retentionClock } = this.#options
+    directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
+    directory.ballast.withReserve(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
+    this.#saveSoleReplicas(directory)
+  }
+
+  /**
+   * Saves the list of unreplicated partitions. Offline partitions stay listed, or the next start would recreate a
+   * missing partition as an empty log.
+   */
+  #saveSoleReplicas(directory: LogDirectory): void {
+    const { partitions } = this.#options
+    const { soleReplicas, ballast } = directory
+    const openReplicas = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
+    const offlineReplicas = soleReplicas
+      .all()
+      .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
+    ballast.withReserve(() => soleReplicas.save([...openReplicas, ...offlineReplicas]))
+  }
+
+  /** Applies retention to the replicas in `#retentionQueue`, including those that are added during the iteration. */
+  *#drainRetentionQueue(): Generator<void, void> {
+    for (const replica of this.#retentionQueue) {
+      this.#retentionQueue.delete(replica)
+      yield* this.#run(() => replica.applyRetention(this.#options.retentionClock.nowMs()))
+    }
+  }
+
+  /** Iterates over a directory's current replicas, and stops if its disk stalls. */
+  *#forEachReplica(
+    directory: LogDirectory,
+    work: (replica: Replica) => Generator<void, void> | void
+  ): Generator<void, void> {
+    const { partitions, isStalled } = this.#options
+    for (const replica of partitions.in(directory)) {
+      if (isStalled(directory)) return
+      yield* this.#run(() => work(replica))
+    }
+  }
+
+  *#run(work: () => Generator<void, void> | void): Generator<void, void> {
+    try {
+      const steps = work()
+      if (steps !== undefined) yield* steps
+    } catch (error) {
+      if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
+      // Continue, because work on the next replica may free space.
+      this.#options.onShortage(error)
+    }
+    yield
+  }
+
+  /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
+  #handleError(error: unknown): void {
+    if (!(error instanceof DiskError)) throw error
+    if (isResourceExhausted(error)) this.#options.onShortage(error)
+    else this.#options.onFatal(error)
+  }
+
+  #scheduleSliced(
+    periodMs: number | (() => number),
+    name: string,
+    work: (directory: LogDirectory) => Generator<void, void>
+  ): void {
+    this.#repeat(periodMs, name, () => {
+      for (const directory of this.#options.directories) {
+        this.#backgroundTasks.add(`${name} ${directory.path}`, work(directory))
+      }
+    })
+  }
+
+  #repeat(periodMs: number | (() => number), name: string, run: () => void): void {
+    const schedule = (): void => {
+      const delayMs = typeof periodMs === 'number' ? periodMs : periodMs()
+      this.#timers.set(
+        name,
+        this.#options.clock.after(delayMs, () => {
+          try {
+            run()
+          } catch (error) {
+            this.#handleError(error)
+          }
+          schedule()
+        })
+      )
+    }
+    schedule()
+  }
+}

@@ -1,0 +1,462 @@
+// Tracks a partition's ISR on its leader, and the offset up to which all its members have fsynced.
+
+import { assert, type Clock, mark } from '@streambus/base'
+import type { PartitionImage } from '../metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
+import type { ReplicationProbe } from './replication-probe.ts'
+
+/** A partition's replica assignment and ISR. Nothing is committed until the controller has cleared `eligible`. */
+export type ReplicaRoles = Omit<PartitionImage, 'index'>
+
+/** A follower broker as the leader sees it. All partitions that it follows share one object. */
+export interface FollowerContact {
+  readonly brokerId: number
+  /** Distinguishes a restarted broker from its previous process. */
+  readonly brokerEpoch: number
+  /** The monotonic time of the follower's last request. */
+  readonly lastContactMs: number
+}
+
+/** An ISR change that a leader requests (AlterPartition). */
+export interface IsrProposal {
+  readonly topicId: string
+  readonly index: number
+  readonly leaderEpoch: number
+  /** The epoch of the state that the proposal is based on. */
+  readonly partitionEpoch: number
+  /** The proposed ISR. A `brokerEpoch` of −1 means that the leader does not know that broker's epoch. */
+  readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
+  /** The options below are ignored by controllers of earlier releases. See IsrChangeRequest. */
+  readonly isRetry?: boolean
+  readonly isYielding?: boolean
+  readonly minInSync?: number
+}
+
+/**
+ * The controller's response. `accepted`: the new state. `refused`: the proposal was not and will not be applied.
+ * `superseded`: the partition has changed otherwise, and the metadata will show how.
+ */
+export type IsrResponse =
+  | {
+      readonly kind: 'accepted'
+      readonly partitionEpoch: number
+      readonly isr: readonly number[]
+      readonly eligible?: readonly number[]
+    }
+  | { readonly kind: 'refused' }
+  | { readonly kind: 'superseded' }
+
+/** The cluster services and settings that a partition leader needs to maintain its ISR. */
+export interface IsrHost {
+  readonly nodeId: number
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly probe: Pick<ReplicationProbe, 'isrShrunk' | 'isrExpanded' | 'isrUpdateFailed'>
+  /** A follower that lags for longer is removed from the ISR [replica.lag.time.max.ms]. */
+  readonly lagMsMax: (brokerId: number) => number
+  /** A follower that has not fetched for this long is removed from the ISR, even if it is caught up. */
+  readonly sessionTimeoutMs: () => number
+  /** Compaction stops waiting for a follower that has not fetched for this long. Default: it waits forever. */
+  readonly purgeWaitMsMax?: () => number
+  /** The end of this process's last pause. Missed fetches before it do not count. */
+  readonly lastPauseEndMs: () => number
+  /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
+  readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
+  /** Sends an AlterPartition request. Rejects if the outcome is unknown: the proposal may have been applied. */
+  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
+  /** Resolves when this broker has all metadata committed before the call; false: no controller confirms it. */
+  readonly isUpToDate: () => Promise<boolean>
+}
+
+export interface IsrTrackerOptions {
+  readonly host: IsrHost
+  readonly topicId: string
+  readonly index: number
+  /** The leader's log end offset when it was elected. */
+  readonly startOffset: number
+  /** Called when the high watermark may be able to advance. */
+  readonly onChange: () => void
+}
+
+/** The leader's offsets. */
+export interface LeaderOffsets {
+  /** The leader's log start offset. Default: 0. */
+  readonly logStartOffset?: number
+  readonly logEndOffset: number
+  readonly highWatermark: number
+  /** The leader's log is corrupt. Default: false. */
+  readonly needsRepair?: boolean
+}
+
+/** The log start that a follower reports when its log is about to be reset, so that it does not join the ISR. */
+export const WITHDRAWN_LOG_START = -1
+
+/** The backoff after a failed or rejected proposal. */
+const RETRY_MS = 200
+/** How long the high watermark waits for a follower outside the ISR that has almost caught up. */
+const JOIN_WAIT_MS = 1_000
+
+class Follower {
+  readonly brokerId: number
+  /** The follower's fetch session, or null if it has not fetched from this leader yet. */
+  contact: FollowerContact | null = null
+  /** The follower's fsynced log end offset; −1: unknown. */
+  endOffset = -1
+  /** The follower's durable log start, as it last reported it. */
+  logStartOffset = 0
+  /** The monotonic time at which the follower was last caught up. */
+  caughtUpMs: number
+  /** The leader's log end offset at the last fetch. A follower that reaches it was caught up as of `lastFetchMs`. */
+  lastFetchLeaderEndOffset = Number.POSITIVE_INFINITY
+  lastFetchMs = 0
+  /** The follower is about to join the ISR. The high watermark already waits for it, or it might never catch up. */
+  isJoining = false
+  /** Since when the follower has been unable to append, although its broker still fetches. */
+  stuckSinceMs = Number.POSITIVE_INFINITY
+  /** Until this time the follower counts as almost caught up: one more fetch should reach the log end. */
+  almostCaughtUpUntilMs = Number.NEGATIVE_INFINITY
+  /**
+   * At its last fetch the follower may have been below the purged offset (see Replica), where it would not notice that
+   * compaction removes further tombstones.
+   */
+  isCopying = false
+  /** The follower has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
+  isPurgeWaitOver = false
+
+  constructor(brokerId: number, nowMs: number) {
+    this.brokerId = brokerId
+    this.caughtUpMs = nowMs
+  }
+}
+
+/** A follower also needs the leader's log start, or it would serve records that DeleteRecords has deleted. */
+function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderOffsets): boolean {
+  return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
+}
+
+/**
+ * A partition's followers, as its leader sees them in one epoch. While an ISR change is pending, both the old and the
+ * proposed ISR count, so that whichever the controller elects from has all acknowledged records (KIP-497).
+ */
+export class IsrTracker {
+  readonly #options: IsrTrackerOptions
+  readonly #host: IsrHost
+  readonly #leaderSinceMs: number
+  #followers: readonly Follower[] = []
+  #roles: ReplicaRoles
+  #proposed: IsrProposal | null = null
+  /** The ELR, plus the ISR members that an accepted proposal removed, until the metadata shows the new ELR. */
+  #maybeEligible: readonly number[]
+  /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
+  #nextProposalMs = 0
+
+  constructor(roles: ReplicaRoles, options: IsrTrackerOptions) {
+    this.#options = options
+    this.#host = options.host
+    this.#leaderSinceMs = options.host.clock.monotonicMs()
+    this.#roles = roles
+    this.#maybeEligible = roles.eligible ?? []
+    this.#applyRoles(roles)
+  }
+
+  /** The size of the committed ISR. */
+  get size(): number {
+    return this.#roles.isr.length
+  }
+
+  get members(): readonly number[] {
+    return this.#roles.isr
+  }
+
+  isUpToDate(): Promise<boolean> {
+    return this.#host.isUpToDate()
+  }
+
+  minInSync(setting: MinInSyncSetting): number {
+    return effectiveMinInSync(setting, this.#roles)
+  }
+
+  /** Adopts the state from the metadata, if it is newer. */
+  update(roles: ReplicaRoles): void {
+    if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#maybeEligible = roles.eligible ?? []
+    if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
+    this.#applyRoles(roles)
+  }
+
+  /**
+   * The offset that all members of the maximal ISR have reached, given the leader's `ownOffset`. −1: it is unknown, the
+   * ISR is smaller than `minInsync`, or a replica outside the ISR is still eligible.
+   */
+  ackedOffset(ownOffset: number, minInsync: MinInSyncSetting): number {
+    if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1
+    let ackedOffset = ownOffset
+    for (const follower of this.#followers) {
+      if (follower.endOffset < ackedOffset && this.#isInMaximalIsr(follower)) ackedOffset = follower.endOffset
+    }
+    return ackedOffset
+  }
+
+  /** The offset up to which every follower that compaction waits for is known to have the committed records. */
+  replicatedOffset(highWatermark: number): number {
+    let offset = highWatermark
+    for (const each of this.#followers) if (each.endOffset < offset && this.#holdsPurge(each)) offset = each.endOffset
+    return Math.max(0, offset)
+  }
+
+  /** The followers that keep `replicatedOffset` below the high watermark, and how long each has been behind. */
+  purgeHolds(highWatermark: number): { readonly brokerId: number; readonly ms: number }[] {
+    const nowMs = this.#host.clock.monotonicMs()
+    const laggingFollowers = this.#followers.filter(
+      each => Math.max(0, each.endOffset) < highWatermark && this.#holdsPurge(each)
+    )
+    return laggingFollowers.map(({ brokerId, caughtUpMs }) => ({ brokerId, ms: nowMs - caughtUpMs }))
+  }
+
+  #holdsPurge(follower: Follower): boolean {
+    return !follower.isPurgeWaitOver || this.#isElectable(follower)
+  }
+
+  #isElectable(follower: Follower): boolean {
+    return this.#isInMaximalIsr(follower) || this.#maybeEligible.includes(follower.brokerId)
+  }
+
+  /** The highest log end offset of all followers, or Infinity while any follower has not fetched from this leader. */
+  get furthestFollowerEnd(): number {
+    return Math.max(
+      0,
+      ...this.#followers.map(({ endOffset }) => (endOffset < 0 ? Number.POSITIVE_INFINITY : endOffset))
+    )
+  }
+
+  /** The lowest log start offset of the electable followers, or Infinity if no follower is electable. */
+  get lowWatermark(): number {
+    const electableFollowers = this.#followers.filter(each => this.#isElectable(each))
+    return Math.min(...electableFollowers.map(({ logStartOffset }) => logStartOffset))
+  }
+
+  /** Proposes the unchanged ISR once it meets min.insync.replicas, so that the controller clears the ELR. */
+  releaseEligible(minInsync: MinInSyncSetting): void {
+    if (!this.#hasEligible || this.size < this.minInSync(minInsync)) return
+    if (this.#proposed !== null || this.#host.clock.monotonicMs() < this.#nextProposalMs) return
+    this.#proposeIsr(this.#roles.isr, { minInSync: this.minInSync(minInsync) })
+  }
+
+  /** Asks the controller to elect another replica. The caller repeats this while it is still the leader. */
+  yieldLeadership(): void {
+    this.#host.alterIsr({ ...this.#proposalOf(this.#roles.isr), isYielding: true }).catch(() => {})
+  }
+
+  /** The other replicas, without those that a reassignment is adding. */
+  get followerIds(): readonly number[] {
+    return this.#followers.map(({ brokerId }) => brokerId).filter(id => !this.isAdding(id))
+  }
+
+  /** The other members of the ISR and the ELR. */
+  get electableFollowers(): readonly number[] {
+    const { isr, eligible = [] } = this.#roles
+    return [...isr, ...eligible].filter(id => id !== this.#host.nodeId)
+  }
+
+  get #hasEligible(): boolean {
+    return (this.#roles.eligible?.length ?? 0) > 0
+  }
+
+  /** Records a fetch from `offset`, which confirms all records below it. False: the broker is not a replica. */
+  updateFollowerFetchState(
+    contact: FollowerContact,
+    offset: number,
+    leader: LeaderOffsets,
+    logStartOffset = 0
+  ): boolean {
+    const follower = this.#followers.find(({ brokerId }) => brokerId === contact.brokerId)
+    if (follower === undefined) return false
+    // Ignore a request that the follower sent before its restart.
+    if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
+    const nowMs = this.#host.clock.monotonicMs()
+    const isAlmostCaughtUp = offset >= follower.lastFetchLeaderEndOffset && nowMs - follower.lastFetchMs <= JOIN_WAIT_MS
+    follower.almostCaughtUpUntilMs =
+      isAlmostCaughtUp || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
+    if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
+    else if (offset >= follower.lastFetchLeaderEndOffset)
+      follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
+    if (offset !== follower.endOffset || offset >= leader.logEndOffset) follower.stuckSinceMs = Number.POSITIVE_INFINITY
+    follower.contact = contact
+    follower.endOffset = offset
+    follower.logStartOffset = logStartOffset
+    follower.lastFetchLeaderEndOffset = leader.logEndOffset
+    follower.lastFetchMs = nowMs
+    follower.isCopying = offset < Math.max(leader.highWatermark, this.#options.startOffset)
+    follower.isPurgeWaitOver = false
+    this.#updateJoining(follower, leader, nowMs)
+    this.#propose(leader, nowMs)
+    return true
+  }
+
+  /** The follower has not appended the records that it was sent, or has stopped fetching this partition. */
+  markStuck(brokerId: number): void {
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
+  }
+
+  /** Called a few times a second. Removes followers that lag or have stopped fetching from the ISR. */
+  tick(leader: LeaderOffsets): void {
+    const nowMs = this.#host.clock.monotonicMs()
+    for (const follower of this.#followers) {
+      // A caught-up follower does not name the partition in its fetches until there are new records.
+      if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
+        follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
+      }
+      this.#updateJoining(follower, leader, nowMs)
+      // A corrupt leader may need the follower's log, which a resync would discard.
+      follower.isPurgeWaitOver = leader.needsRepair !== true && this.#hasPurgeWaitExpired(follower, nowMs)
+    }
+    if (this.#proposed !== null && nowMs >= this.#nextProposalMs) this.#send(this.#proposed, true)
+    this.#propose(leader, nowMs)
+    this.#options.onChange()
+  }
+
+  /** Each follower's lag, for metrics. */
+  *lags(leader: LeaderOffsets): Generator<{ brokerId: number; messages: number; ms: number }> {
+    const nowMs = this.#host.clock.monotonicMs()
+    for (const { brokerId, endOffset, caughtUpMs } of this.#followers) {
+      const messages = leader.logEndOffset - Math.max(0, endOffset)
+      yield { brokerId, messages, ms: messages === 0 ? 0 : nowMs - caughtUpMs }
+    }
+  }
+
+  /** Whether a reassignment is adding that broker. */
+  isAdding(brokerId: number): boolean {
+    return this.#roles.adding?.includes(brokerId) === true
+  }
+
+  /**
+   * True if nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the
+   * follower restarts. Membership in the ISR or ELR is no proof if the follower fetches below the high watermark or is
+   * unverified, because its disk may have been rolled back.
+   */
+  isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
+    const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)
+    if (isElectable && !isBelowHighWatermark && !this.#roles.unverified?.includes(brokerId)) return false
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    return follower !== undefined && (follower.contact === null || follower.contact.brokerEpoch < brokerEpoch)
+  }
+
+  /** False while the metadata may lack the follower's latest restart. */
+  isRegistered({ brokerId, brokerEpoch }: FollowerContact): boolean {
+    return this.#host.isEligible(brokerId, brokerEpoch)
+  }
+
+  /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */
+  followerEndOffset(brokerId: number): number {
+    if (!this.#roles.isr.includes(brokerId)) return -1
+    return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
+  }
+
+  #applyRoles(roles: ReplicaRoles): void {
+    assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its ISR')
+    const nowMs = this.#host.clock.monotonicMs()
+    const followerIds = roles.replicas.filter(brokerId => brokerId !== this.#host.nodeId)
+    this.#followers = followerIds.map(
+      brokerId => this.#followers.find(follower => follower.brokerId === brokerId) ?? new Follower(brokerId, nowMs)
+    )
+    for (const follower of this.#followers) {
+      const wasInSync = this.#roles.isr.includes(follower.brokerId)
+      const isInSync = roles.isr.includes(follower.brokerId)
+      if (isInSync) follower.isJoining = false
+      if (wasInSync && !isInSync) this.#host.probe.isrShrunk()
+      else if (isInSync && !wasInSync) this.#host.probe.isrExpanded()
+    }
+    this.#roles = roles
+    this.#proposed = null
+    this.#nextProposalMs = 0
+  }
+
+  #isInMaximalIsr(follower: Follower): boolean {
+    const { brokerId, isJoining } = follower
+    if (isJoining || this.#roles.isr.includes(brokerId)) return true
+    return this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false
+  }
+
+  #updateJoining(follower: Follower, leader: LeaderOffsets, nowMs: number): void {
+    const { brokerId, contact } = follower
+    follower.isJoining =
+      contact !== null &&
+      !this.#roles.isr.includes(brokerId) &&
+      follower.endOffset >= this.#options.startOffset &&
+      follower.logStartOffset !== WITHDRAWN_LOG_START &&
+      (hasCommitted(follower, leader) || nowMs < follower.almostCaughtUpUntilMs) &&
+      !this.#isOutOfSync(follower, nowMs) &&
+      this.#host.isEligible(brokerId, contact.brokerEpoch)
+  }
+
+  #isOutOfSync({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
+    const activeMs = Math.min(contact?.lastContactMs ?? this.#leaderSinceMs, stuckSinceMs)
+    const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
+    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
+  }
+
+  #hasPurgeWaitExpired(follower: Follower, nowMs: number): boolean {
+    if (follower.isCopying || this.#isElectable(follower)) return false
+    const sinceFetchMs = nowMs - Math.max(follower.caughtUpMs, follower.lastFetchMs)
+    return sinceFetchMs > (this.#host.purgeWaitMsMax?.() ?? Number.POSITIVE_INFINITY)
+  }
+
+  #propose(leader: LeaderOffsets, nowMs: number): void {
+    if (this.#proposed !== null || nowMs < this.#nextProposalMs) return
+    const { highWatermark } = leader
+    const { isr } = this.#roles
+    // A member below the high watermark has lost committed records and must not be elected.
+    const shouldRemove = (follower: Follower): boolean =>
+      this.#isOutOfSync(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
+    const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && shouldRemove(follower))
+    const joining = this.#followers.filter(follower => follower.isJoining && hasCommitted(follower, leader))
+    if (leaving.length === 0 && joining.length === 0) return
+    this.#proposeIsr([
+      ...isr.filter(brokerId => !leaving.some(follower => follower.brokerId === brokerId)),
+      ...joining.map(({ brokerId }) => brokerId)
+    ])
+  }
+
+  #proposeIsr(members: readonly number[], extraFields?: Pick<IsrProposal, 'minInSync'>): void {
+    this.#proposed = { ...this.#proposalOf(members), ...extraFields }
+    this.#send(this.#proposed, false)
+  }
+
+  #proposalOf(members: readonly number[]): IsrProposal {
+    const { leaderEpoch, partitionEpoch } = this.#roles
+    const { topicId, index } = this.#options
+    const epochOf = (id: number): number =>
+      this.#followers.find(({ brokerId }) => brokerId === id)?.contact?.brokerEpoch ?? -1
+    const isr = members.map(brokerId => ({ brokerId, brokerEpoch: epochOf(brokerId) }))
+    return { topicId, index, leaderEpoch, partitionEpoch, isr }
+  }
+
+  #send(proposal: IsrProposal, isRetry: boolean): void {
+    this.#nextProposalMs = Number.POSITIVE_INFINITY
+    this.#host.alterIsr(isRetry ? { ...proposal, isRetry } : proposal).then(
+      response => this.#onResponse(proposal, response),
+      () => {
+        this.#host.probe.isrUpdateFailed()
+        mark('the outcome of an ISR proposal is unknown')
+        // The proposal may have been applied, so both ISRs count until the outcome is known.
+        if (this.#proposed === proposal) this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
+      }
+    )
+  }
+
+  #onResponse(proposal: IsrProposal, response: IsrResponse): void {
+    if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
+    // The metadata update arrived first.
+    if (this.#proposed !== proposal || response.kind === 'superseded') return
+    // An older controller leaves the epoch unchanged if, by its own settings, the ISR is too small to clear the ELR.
+    if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
+      mark('an ISR proposal is rejected')
+      this.#proposed = null
+      this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
+    } else {
+      const { partitionEpoch, isr, eligible = [] } = response
+      this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
+      this.#applyRoles({ ...this.#roles, partitionEpoch, isr, eligible })
+    }
+    this.#options.onChange()
+  }
+}

@@ -1,0 +1,479 @@
+// One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
+
+import { timeSlicer } from '@streambus/base/scheduling'
+import {
+  type BatchRules,
+  type BatchSummary,
+  buildEndMarker,
+  checkLargeBatch,
+  type EndMarker,
+  recompressBatch,
+  summaryOfBuilt,
+  validateBatch
+} from '@streambus/protocol/records'
+import {
+  AppendError,
+  type AppendResult,
+  isDiskFull,
+  OffsetOutOfRange,
+  type ReadOptions,
+  type ReadResult
+} from '@streambus/storage-log'
+import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
+import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
+import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
+import type { Isolation, Replica } from './replica.ts'
+
+/** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
+const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
+/** The length of a time slice for validating larger batches. */
+const VALIDATION_SLICE_MS = 5
+/** A batch that is recompressed for `compression.type` must fit in memory. */
+const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
+
+/**
+ * The transaction verification token of a producer that its coordinator has not verified. No marker has this offset.
+ */
+const NOT_VERIFIED = -2
+
+export interface AppendedBatch {
+  readonly isDuplicate: boolean
+  readonly baseOffset: number
+  readonly lastOffset: number
+  /** The append timestamp, or −1 unless the topic uses LogAppendTime. */
+  readonly logAppendTimeMs: number
+}
+
+/** Observes the log end for followers. Consumers see only committed records. */
+export interface LogEndWatcher {
+  /** The log has grown. */
+  appended(): void
+  /** The high watermark or the log start has risen. */
+  committed(): void
+  /** Called a few times a second. */
+  tick(): void
+  ended(): void
+}
+
+/**
+ * This broker's leadership of a partition in one epoch, with the requests that wait for its high watermark. It handles
+ * batches, not requests. Appends are synchronous from validation to offset assignment, so they need no lock.
+ */
+export class Leadership {
+  readonly replica: Replica
+  readonly epoch: number
+  readonly #commits = new CommitQueue()
+  /** DeleteRecords requests, by the last offset that they deleted. */
+  readonly #deletions = new CommitQueue()
+  readonly #watchers = new FetchWatchers()
+  readonly #onLatency: (latencyMs: number) => void
+  /** The log end offset when this epoch began. */
+  readonly #startOffset: number
+  /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
+  #takeoverOffset: number
+  /** The ISR tracker, or null as long as the partition has no other replica. */
+  #isr: IsrTracker | null = null
+  #logEndWatchers: readonly LogEndWatcher[] = []
+  #endedBy: NotLeaderError | null = null
+  #isAppendFailing = false
+  readonly #leadershipsWithWaiters: Set<Leadership>
+
+  /**
+   * This leadership adds itself to `withWaiters` when it has waiters, so that timeouts need not scan all partitions.
+   */
+  constructor(replica: Replica, epoch: number, withWaiters = new Set<Leadership>()) {
+    this.#leadershipsWithWaiters = withWaiters
+    this.replica = replica
+    this.epoch = epoch
+    this.#startOffset = replica.log.logEndOffset
+    this.#takeoverOffset = this.#startOffset
+    this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
+    // No CRC covers a batch's epoch. A corrupt epoch stays cached after its records are deleted, and would be
+    // attributed to new records.
+    if (replica.log.latestEpoch > epoch) replica.log.removeEmptyEpochs()
+    replica.log.assignEpochStartOffset(epoch)
+    const onLogStart = (): void => {
+      this.#watchers.wakeAll()
+      // A follower joins the ISR only once it has reported this log start.
+      for (const watcher of this.#logEndWatchers) watcher.committed()
+    }
+    replica.attachLeader(() => this.#advanceHighWatermark(), onLogStart)
+  }
+
+  /** The error for all further requests; null while this broker leads. */
+  get endedBy(): NotLeaderError | null {
+    return this.#endedBy
+  }
+
+  /**
+   * Confirms the leadership before a client is told that data does not exist, because a newer leader may have that
+   * data. Resolves with null if this broker was still the leader at the time of the call.
+   */
+  async confirmLeadership(): Promise<NotLeaderError | null> {
+    const isConfirmed = this.#isr === null || (await this.#isr.isUpToDate())
+    return this.#endedBy ?? (isConfirmed ? null : 'NOT_LEADER_OR_FOLLOWER')
+  }
+
+  /** The last append has failed for a disk error. A full disk does not count: it is reported for the whole broker. */
+  get isAppendFailing(): boolean {
+    return this.#isAppendFailing
+  }
+
+  /** The ISR size, including the leader. */
+  get inSyncCount(): number {
+    return this.#isr === null ? 1 : this.#isr.size
+  }
+
+  /** The effective min.insync.replicas. */
+  get minInSync(): number {
+    return this.#isr?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
+  }
+
+  /** The ISR tracker, or null if the partition has no other replica. */
+  get inSync(): IsrTracker | null {
+    return this.#isr
+  }
+
+  /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
+  get isHighWatermarkCurrent(): boolean {
+    return this.replica.highWatermark >= this.#takeoverOffset
+  }
+
+  /** All records from before this epoch are committed, including unacknowledged ones. */
+  get isStartCommitted(): boolean {
+    return this.replica.highWatermark >= this.#startOffset
+  }
+
+  /** The ISR is below its minimum, so nothing more is committed, and the high watermark is final until it expands. */
+  get isUnderMinIsr(): boolean {
+    return this.inSyncCount < this.minInSync && this.isHighWatermarkCurrent
+  }
+
+  /** `previous` is this broker's last leadership. If no epoch lies between the two, no other broker has led. */
+  continueFrom(previous: Leadership): void {
+    if (previous.epoch === this.epoch - 1) this.#takeoverOffset = previous.#takeoverOffset
+  }
+
+  /** Called for each change of the partition's metadata, in order. */
+  update(roles: ReplicaRoles, host: IsrHost): void {
+    if (this.#isr !== null) this.#isr.update(roles)
+    else if (roles.replicas.length > 1) {
+      const { topicId, index, log } = this.replica
+      const onChange = (): void => this.#onIsrChanged()
+      this.#isr = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
+      // An earlier leader wrote the tail, so no request would trigger its fsync.
+      log.requestSync()
+      this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
+    } else if (this.isStartCommitted) return
+    // A follower that has become the only replica commits the records that it had not seen committed.
+    else this.replica.log.requestSync()
+    this.#onIsrChanged()
+  }
+
+  /** Records that the follower has fsynced everything below `offset`, and its log start. False: it is not a replica. */
+  onFollowerFetch(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
+    if (this.#isr?.updateFollowerFetchState(contact, offset, this.#offsets, logStartOffset) !== true) return false
+    this.#advanceHighWatermark()
+    return true
+  }
+
+  /** Called a few times a second to detect lagging followers. */
+  checkFollowers(): void {
+    this.#isr?.tick(this.#offsets)
+    if (this.replica.needsRepair && this.#isr?.size === 1) this.replica.abandonLostRanges(this.#isr.furthestFollowerEnd)
+    for (const watcher of this.#logEndWatchers) watcher.tick()
+  }
+
+  /** How far behind each follower is. */
+  followerLags(): ReturnType<IsrTracker['lags']> | readonly [] {
+    return this.#isr?.lags(this.#offsets) ?? []
+  }
+
+  get #offsets(): LeaderOffsets {
+    const { log, highWatermark, sharedLogStart: logStartOffset, needsRepair } = this.replica
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, needsRepair }
+  }
+
+  /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
+  #onIsrChanged(): void {
+    if (this.#endedBy !== null) return
+    this.#isr?.releaseEligible(this.replica.settings.minInsyncReplicas)
+    this.#advanceHighWatermark()
+    if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
+  }
+
+  /**
+   * Kafka's DeleteRecords; −1 means the high watermark. Returns the new log start. Throws OffsetOutOfRange or
+   * DiskError, the latter also while the disk is stalled, because the new start must be fsynced before the response.
+   */
+  deleteRecordsBefore(offset: number): number {
+    const { log, highWatermark } = this.replica
+    const target = offset === -1 ? highWatermark : offset
+    if (target < 0 || target > highWatermark) throw new OffsetOutOfRange(target, log.logStartOffset, highWatermark)
+    this.replica.moveLogStart(target)
+    return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
+  }
+
+  /** Notifies `waiter` when every electable replica has reached the leader's current log start offset. */
+  whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const { logStartOffset } = this.replica.log
+    if (this.#isr === null || this.#isr.lowWatermark >= logStartOffset) return waiter.committed()
+    this.#leadershipsWithWaiters.add(this)
+    this.#deletions.pushWaiter(logStartOffset - 1, deadlineMs, waiter)
+  }
+
+  /**
+   * Validates `batch` as exactly one batch from a producer and appends it, stamping its header in place.
+   * Throws InvalidRecordError or AppendError; then nothing has changed. `admission`: see Log.transactionOf.
+   */
+  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): AppendedBatch {
+    return this.#validateAndAppend(batch, this.#batchRules(apiVersion), admission)
+  }
+
+  /**
+   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced,
+   * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
+   */
+  async appendLarge(
+    batch: Buffer,
+    apiVersion: number,
+    admission = NOT_VERIFIED
+  ): Promise<AppendedBatch | NotLeaderError> {
+    const rules = { ...this.#batchRules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
+    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, VALIDATION_SLICE_MS))
+    if (this.#endedBy !== null) return this.#endedBy
+    const decompressedBytesMax = Math.min(rules.decompressedBytesMax, RECOMPRESSED_BYTES_MAX)
+    return this.#validateAndAppend(
+      batch,
+      { ...this.#batchRules(apiVersion), checkedMaxTimestamp, decompressedBytesMax },
+      admission
+    )
+  }
+
+  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number): AppendedBatch {
+    const { settings, probe } = this.replica
+    const { flushPolicy, compressionType } = settings
+    let bytes = batch
+    let summary = validateBatch(bytes, 0, bytes.length, rules)
+    const { codec } = summary
+    if (compressionType !== 'producer' && compressionType !== codec) {
+      bytes = recompressBatch(bytes, compressionType, rules.decompressedBytesMax)
+      summary = validateBatch(bytes, 0, bytes.length, rules)
+    }
+    const result = this.#append(bytes, summary, admission)
+    const isDuplicate = result.kind === 'duplicate'
+    if (isDuplicate) probe.duplicated()
+    else {
+      this.#notifyFollowers()
+      probe.produced(summary.recordCount, batch.length, codec)
+      if (bytes !== batch) probe.recompressed()
+      this.replica.recordProduce(result.lastOffset + 1, rules.nowMs)
+    }
+    if (flushPolicy === 'os') this.#onWritten(isDuplicate)
+    const { baseOffset, lastOffset, logAppendTimeMs } = result
+    return { isDuplicate, baseOffset, lastOffset, logAppendTimeMs }
+  }
+
+  #append(bytes: Buffer, summary: BatchSummary, admission: number): AppendResult {
+    const { log, directory } = this.replica
+    try {
+      const result = log.append(bytes, 0, bytes.length, summary, {
+        leaderEpoch: this.epoch,
+        origin: 'client',
+        admission
+      })
+      this.#isAppendFailing = false
+      return result
+    } catch (error) {
+      if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()
+      else if (error instanceof AppendError && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
+      throw error
+    }
+  }
+
+  /** Appends a transaction marker. A duplicate marker is harmless. Throws AppendError or DiskError. */
+  appendMarker(marker: EndMarker): AppendedBatch {
+    const { log, watermark } = this.replica
+    const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
+    if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
+      // The marker is a late duplicate: the open transaction is a newer transaction, which began with this epoch.
+      throw new AppendError('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
+    }
+    const appended = this.appendInternal(buildEndMarker(marker))
+    if (firstOffset >= 0) watermark.markerAppended(firstOffset, appended.lastOffset)
+    return appended
+  }
+
+  /** Appends a batch that this broker has built. Throws AppendError, DiskError. */
+  appendInternal(batch: Buffer, admission?: number): AppendedBatch {
+    const { log, settings } = this.replica
+    const options = {
+      leaderEpoch: this.epoch,
+      origin: 'coordinator' as const,
+      ...(admission !== undefined && { admission })
+    }
+    const result = log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
+    this.#notifyFollowers()
+    if (settings.flushPolicy === 'os') this.#onWritten(false)
+    const { baseOffset, lastOffset, logAppendTimeMs } = result
+    return { isDuplicate: false, baseOffset, lastOffset, logAppendTimeMs }
+  }
+
+  /** Notifies `waiter` when `appended` is committed, possibly synchronously. */
+  whenCommitted(appended: AppendedBatch, timeoutMs: number, waiter: CommitWaiter): void {
+    const { log, highWatermark, clock } = this.replica
+    if (appended.lastOffset < highWatermark) return waiter.committed()
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const nowMs = clock.monotonicMs()
+    this.#leadershipsWithWaiters.add(this)
+    this.#commits.push(appended.lastOffset, nowMs, nowMs + timeoutMs, waiter)
+    log.requestSync()
+  }
+
+  /** Starts the fsync of a batch that no request waits for, because consumers see only durable records. */
+  commitLater(appended: AppendedBatch): void {
+    const { log, highWatermark, clock } = this.replica
+    if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
+    const nowMs = clock.monotonicMs()
+    this.#leadershipsWithWaiters.add(this)
+    this.#commits.push(appended.lastOffset, nowMs, nowMs, null)
+    log.requestSync()
+  }
+
+  /** Whether the high watermark has reached the log end. */
+  get isAllCommitted(): boolean {
+    return this.replica.log.logEndOffset <= this.replica.highWatermark
+  }
+
+  /** Notifies `waiter` when the current log end is committed. Must not be called if `isAllCommitted`. */
+  whenAllCommitted(timeoutMs: number, waiter: CommitWaiter): void {
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const { log, clock } = this.replica
+    this.#leadershipsWithWaiters.add(this)
+    this.#commits.pushWaiter(log.logEndOffset - 1, clock.monotonicMs() + timeoutMs, waiter)
+    log.requestSync()
+  }
+
+  /** Reads whole committed batches, starting with the batch that contains `fromOffset`. Throws OffsetOutOfRange. */
+  read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
+    return this.replica.read({ ...options, untilOffset: this.replica.readableEndOffset(isolation) })
+  }
+
+  watch(watcher: FetchWatcher): void {
+    this.#watchers.add(watcher)
+  }
+
+  unwatch(watcher: FetchWatcher): void {
+    this.#watchers.delete(watcher)
+  }
+
+  watchLogEnd(watcher: LogEndWatcher): void {
+    this.#logEndWatchers = [...this.#logEndWatchers, watcher]
+  }
+
+  unwatchLogEnd(watcher: LogEndWatcher): void {
+    this.#logEndWatchers = this.#logEndWatchers.filter(each => each !== watcher)
+  }
+
+  expireWaits(nowMs: number): void {
+    if (!this.#commits.isEmpty) this.#commits.expire(nowMs)
+    if (!this.#deletions.isEmpty) this.#deletions.expire(nowMs)
+  }
+
+  /** A batch or deletion is still waiting to be committed. */
+  get hasWaiters(): boolean {
+    return !this.#commits.isEmpty || !this.#deletions.isEmpty
+  }
+
+  /** The numbers of waiting fetches and produce batches. */
+  get waitCounts(): { readonly fetch: number; readonly produce: number } {
+    return { fetch: this.#watchers.size, produce: this.#commits.waiterCount }
+  }
+
+  /** Fails all current and future waiters with `error`. */
+  end(error: NotLeaderError): void {
+    this.#endedBy = error
+    this.replica.detachLeader()
+    this.#commits.end(error)
+    this.#deletions.end(error)
+    this.#watchers.wakeAll()
+    for (const watcher of this.#logEndWatchers) watcher.ended()
+  }
+
+  /** Advances the high watermark to the offset that all in-sync replicas have reached. */
+  #advanceHighWatermark(): void {
+    const { log, settings, watermark, clock } = this.replica
+    const localOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
+    const ackedOffset =
+      this.#isr === null ? localOffset : this.#isr.ackedOffset(localOffset, settings.minInsyncReplicas)
+    const hasAdvanced = watermark.advance(ackedOffset, log.logEndOffset)
+    if (this.#isr !== null) this.#onFollowerProgress(this.#isr)
+    if (!hasAdvanced) return
+    this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
+    this.#watchers.wakeAll()
+    for (const watcher of this.#logEndWatchers) watcher.committed()
+  }
+
+  #onFollowerProgress(isr: IsrTracker): void {
+    const { replica } = this
+    replica.recordReplicatedOffset(isr.replicatedOffset(replica.highWatermark))
+    if (!this.#deletions.isEmpty) this.#deletions.advance(isr.lowWatermark, 0, this.#onLatency)
+  }
+
+  #notifyFollowers(): void {
+    for (const watcher of this.#logEndWatchers) watcher.appended()
+  }
+
+  /** With `flush.policy=os`, a write can advance the high watermark without an fsync. */
+  #onWritten(isDuplicate: boolean): void {
+    this.#advanceHighWatermark()
+    if (!isDuplicate) this.replica.probe.committed(0)
+  }
+
+  #batchRules(apiVersion: number): BatchRules {
+    const { settings, clock } = this.replica
+    return {
+      maxMessageBytes: settings.maxMessageBytes,
+      isCompacted: settings.isCompacted,
+      timestampType: settings.messageTimestampType,
+      nowMs: clock.wallMs(),
+      timestampBeforeMaxMs: settings.messageTimestampBeforeMaxMs,
+      timestampAfterMaxMs: settings.messageTimestampAfterMaxMs,
+      apiVersion,
+      checkRecords: true,
+      targetCodec: settings.compressionType,
+      decompressedBytesMax: Math.min(settings.unpackedBytesMax, INLINE_VALIDATION_BYTES_MAX)
+    }
+  }
+}
+
+const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
+
+/**
+ * Waits until everything written so far to some partitions is committed, before their end offsets are reported. A
+ * producer with acks=1 gets its response before the fsync, and expects to find its batch afterwards. Null: there is
+ * nothing to wait for. Resolves with the partitions that timed out or lost their leadership.
+ */
+export function untilAllCommitted(
+  partitions: Iterable<Leadership>,
+  timeoutMs: number
+): Promise<ReadonlySet<Leadership>> | null {
+  const pendingPartitions = [...new Set(partitions)].filter(partition => !partition.isAllCommitted)
+  if (pendingPartitions.length === 0) return null
+  return new Promise(resolve => {
+    const failedPartitions = new Set<Leadership>()
+    let pendingCount = pendingPartitions.length
+    const onSettled = (): void => {
+      pendingCount--
+      if (pendingCount === 0) resolve(failedPartitions.size === 0 ? NO_PARTITIONS : failedPartitions)
+    }
+    for (const partition of pendingPartitions) {
+      const failed = (): void => {
+        failedPartitions.add(partition)
+        onSettled()
+      }
+      partition.whenAllCommitted(timeoutMs, { committed: onSettled, failed })
+    }
+  })
+}

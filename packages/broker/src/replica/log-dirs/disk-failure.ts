@@ -1,0 +1,52 @@
+// Disk errors in log directories: tolerates those of optional work, and explains fatal ones to the operator.
+
+import { resolve, sep } from 'node:path'
+import { DiskError } from '@streambus/base'
+import { isResourceExhausted, isUnreadable } from '@streambus/storage-log'
+
+export interface DiskFailure {
+  /** The absolute path of the entry of `log.dirs`. */
+  readonly logDir: string
+  readonly message: string
+}
+
+/** Describes a disk error in one of `logDirs`. Returns null for any other error. */
+export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFailure | null {
+  if (!(error instanceof DiskError)) return null
+  const parentLogDirs = logDirs
+    .map(path => resolve(path))
+    .filter(path => (resolve(error.path) + sep).startsWith(path + sep))
+  const [logDir] = parentLogDirs.toSorted((a, b) => b.length - a.length)
+  if (logDir === undefined) return null
+  const exitMessage = `the broker is exiting because log directory ${logDir} has failed (${error.code})`
+  if (isResourceExhausted(error)) {
+    return { logDir, message: `${exitMessage}: free space on its disk or raise the file descriptor limit, and restart` }
+  }
+  const otherDirsHint =
+    '. Unless it has the metadata, the restarted broker serves the other log directories; if it exits again, ' +
+    'remove this one from log.dirs'
+  return {
+    logDir,
+    message: `${exitMessage}: check its disk (dmesg) and restart${logDirs.length > 1 ? otherDirsHint : ''}`
+  }
+}
+
+/** Returns the result of `work`, or null if it throws DiskError. */
+export function tryDisk<T>(work: () => T): T | null {
+  try {
+    return work()
+  } catch (error) {
+    if (error instanceof DiskError) return null
+    throw error
+  }
+}
+
+/** Runs `read`, and returns null if it fails with corruption or a disk error. */
+export function tryRead<T>(read: () => T): T | null {
+  try {
+    return read()
+  } catch (error) {
+    if (isUnreadable(error)) return null
+    throw error
+  }
+}

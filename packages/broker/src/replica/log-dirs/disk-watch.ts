@@ -1,0 +1,143 @@
+// Checks every log directory at least once a second for stalled fsyncs and low disk space.
+
+import { assert, type DiskError, type Timer } from '@streambus/base'
+import type { LogDirectory } from '@streambus/storage-log'
+import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
+import { DirectoryState, type MonitorContext } from './directory-state.ts'
+import { type SpaceProbe, SpaceWatch } from './space-watch.ts'
+import { type StallProbe, StallWatch } from './stall-watch.ts'
+
+const CHECK_INTERVAL_MS = 1_000
+/** A small disk can fill within a second, so the check interval shrinks with the free space. */
+const SPACE_CHECK_MS_MIN = 50
+/** The assumed maximum write rate, from which the check interval is computed. */
+const WRITE_BYTES_PER_MS = 100_000
+
+export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
+
+export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
+  readonly directories: readonly LogDirectory[]
+  /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
+  readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number
+  /**
+   * Called once, after which monitoring stops. The process must exit, because the directory's fsyncs never complete.
+   */
+  readonly onStuck: (error: DiskError) => void
+}
+
+export class DiskWatch {
+  readonly #options: DiskWatchOptions
+  readonly #states: ReadonlyMap<LogDirectory, DirectoryState>
+  readonly #watches: readonly { readonly stalls: StallWatch; readonly space: SpaceWatch; state: DirectoryState }[]
+  readonly #ballastWatch: BallastWatch
+  #stallTimer: Timer | null = null
+  #spaceTimer: Timer | null = null
+  #lastCheckMs: number
+
+  constructor(options: DiskWatchOptions) {
+    const { clock, syncRunningMs } = options
+    this.#options = options
+    this.#lastCheckMs = clock.monotonicMs()
+    this.#states = new Map(
+      options.directories.map(directory => [directory, new DirectoryState(directory.path, directory.ballast)])
+    )
+    this.#watches = [...this.#states].map(([directory, state]) => {
+      const onStuck = (error: DiskError): void => this.#onStuck(error)
+      const runningMs = (nowMs: number): number => syncRunningMs(directory, nowMs)
+      return {
+        state,
+        stalls: new StallWatch({ ...options, state, syncRunningMs: runningMs, onStuck }),
+        space: new SpaceWatch({ ...options, state })
+      }
+    })
+    this.#ballastWatch = new BallastWatch(options, this.#states)
+  }
+
+  /** The state of a directory; always the same object. */
+  stateOf(directory: LogDirectory): DirectoryState {
+    const state = this.#states.get(directory)
+    assert(state !== undefined, 'every log directory is watched')
+    return state
+  }
+
+  /** Releases the reserve file of the log directory that contains `path`, because its disk is full. */
+  releaseBallastIn(path: string): boolean {
+    for (const state of this.#states.values()) if (path.startsWith(`${state.path}/`)) return state.releaseBallast()
+    return false
+  }
+
+  /**
+   * Why no partitions may be created: the reserved disk space is in use in the directory of `path`, which holds the
+   * metadata, or in all log directories. Null if they may.
+   */
+  diskFullReason(path: string): string | null {
+    const fullDirs = [...this.#states.values()].filter(({ isFull }) => isFull)
+    const metadataDir = fullDirs.find(state => path.startsWith(`${state.path}/`))
+    const blockingDir = metadataDir ?? (fullDirs.length === this.#states.size ? fullDirs[0] : undefined)
+    return blockingDir?.rejection ?? null
+  }
+
+  /** Called after startup. Allocates the reserve files as soon as there is space, and rejects producers until then. */
+  reserveBallast(): void {
+    this.#ballastWatch.start()
+  }
+
+  start(): void {
+    this.#lastCheckMs = this.#options.clock.monotonicMs()
+    this.#scheduleStallCheck()
+    // Check immediately, so that a broker that starts on a full disk does not accept writes for a second.
+    this.#checkSpace()
+  }
+
+  /** Checks the free space without waiting for the next interval. */
+  checkSpaceNow(): void {
+    if (this.#spaceTimer === null) return
+    this.#spaceTimer.cancel()
+    this.#checkSpace()
+  }
+
+  stop(): void {
+    this.#stallTimer?.cancel()
+    this.#stallTimer = null
+    this.#spaceTimer?.cancel()
+    this.#spaceTimer = null
+    this.#ballastWatch.stop()
+  }
+
+  #scheduleStallCheck(): void {
+    this.#stallTimer = this.#options.clock.after(CHECK_INTERVAL_MS, () => {
+      this.#scheduleStallCheck()
+      this.#checkStalls()
+    })
+  }
+
+  #checkSpace(): void {
+    this.#ballastWatch.check()
+    let headroomBytes = Number.POSITIVE_INFINITY
+    for (const { space, state } of this.#watches) {
+      // statfs on an unresponsive device may block indefinitely.
+      if (!state.isStalled) headroomBytes = Math.min(headroomBytes, space.check())
+    }
+    const delayMs = Math.min(CHECK_INTERVAL_MS, Math.max(SPACE_CHECK_MS_MIN, headroomBytes / WRITE_BYTES_PER_MS))
+    this.#spaceTimer = this.#options.clock.after(delayMs, () => this.#checkSpace())
+  }
+
+  #checkStalls(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    const gapMs = nowMs - this.#lastCheckMs
+    this.#lastCheckMs = nowMs
+    const pausedMs = gapMs > 2 * CHECK_INTERVAL_MS ? gapMs - CHECK_INTERVAL_MS : 0
+    for (const { stalls, space, state } of this.#watches) {
+      const wasStalled = state.isStalled
+      stalls.check(nowMs, pausedMs)
+      // The free space was not checked during the stall.
+      if (wasStalled && !state.isStalled) space.check()
+    }
+  }
+
+  #onStuck(error: DiskError): void {
+    if (this.#stallTimer === null) return
+    this.stop()
+    this.#options.onStuck(error)
+  }
+}

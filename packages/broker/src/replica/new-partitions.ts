@@ -1,0 +1,76 @@
+// Creates the directories of new partitions, many at a time, before the partitions are opened.
+
+import { type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
+import { runInLockstep } from '@streambus/base/scheduling'
+import { beginLog, type LogDirectory } from '@streambus/storage-log'
+import type { MetadataImage } from '../metadata/image.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
+import { deletionPath, topicIdFile } from './partition-files.ts'
+import type { ReplicaOpenerOptions } from './replica-opener.ts'
+
+interface NewPartition {
+  readonly logDir: LogDirectory
+  readonly topic: string
+  readonly partition: number
+  readonly topicId: string
+}
+
+/**
+ * Creating a partition while opening it would block the event loop on several fsyncs. A directory is built under a
+ * temporary name, which the next start deletes, and renamed when its files are durable. If that fails, opening the
+ * partition creates it. Returns null if no directory is missing. `isOpen`: this broker has the partition.
+ */
+export function createPartitionDirectories(
+  options: ReplicaOpenerOptions,
+  image: MetadataImage,
+  topics: Iterable<string>,
+  isOpen: (topic: string, index: number) => boolean
+): Promise<void> | null {
+  const { directories, idOf, nodeId } = options
+  const newPartitions: NewPartition[] = []
+  for (const name of topics) {
+    const topic = image.topicByName(name)
+    for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
+      if (isOpen(name, index)) continue
+      const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
+      if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
+    }
+  }
+  return newPartitions.length === 0 ? null : createAll(options, newPartitions)
+}
+
+async function createAll({ disk, clock }: ReplicaOpenerOptions, newPartitions: readonly NewPartition[]): Promise<void> {
+  for (const logDir of new Set(newPartitions.map(partition => partition.logDir))) {
+    const partitions = newPartitions.filter(partition => partition.logDir === logDir)
+    const createdPaths: string[] = []
+    try {
+      logDir.forgetCheckpoints(partitions)
+      const tasks = partitions.map(partition => createDirectory(disk, partition, createdPaths))
+      await runInLockstep(clock, tasks)
+      if (createdPaths.length > 0) await syncedDirectory(disk, logDir.path)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      for (const path of createdPaths) tryDisk(() => disk.removeDirectory(path))
+    }
+  }
+}
+
+/** Adds the partition's path to `createdPaths`, unless it exists already or cannot be created. */
+function* createDirectory(
+  disk: Disk,
+  { logDir, topic, partition, topicId }: NewPartition,
+  createdPaths: string[]
+): DiskWork {
+  const path = logDir.partitionPath(topic, partition)
+  if (disk.exists(path)) return
+  const temporaryPath = deletionPath(path, topicId)
+  try {
+    if (disk.exists(temporaryPath)) disk.removeDirectory(temporaryPath)
+    yield* beginLog(disk, temporaryPath, topicIdFile(topicId))
+    disk.rename(temporaryPath, path)
+    createdPaths.push(path)
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    tryDisk(() => disk.removeDirectory(temporaryPath))
+  }
+}

@@ -1,0 +1,137 @@
+// Names and renames the directories of deleted, stray and moving partitions.
+import { type Disk, mayBeInUse, parentOf } from '@streambus/base'
+
+export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
+
+const DELETED_SUFFIX = '-delete'
+const STRAY_SUFFIX = '-stray'
+/** The limit of a file name on common file systems. The longest topic name and partition index use all of it. */
+const NAME_BYTES_MAX = 255
+
+/** The path to rename a directory to for deletion. The next start deletes any directory with such a name. */
+export function deletionPath(directory: string, topicId: string): string {
+  return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
+}
+
+/** `future`: the copy of a replica that is moving here. `moved`: an empty directory in the replica's old place. */
+export type MarkerKind = 'future' | 'moved'
+
+export interface Marker {
+  readonly path: string
+  readonly kind: MarkerKind
+  readonly topicId: string
+  readonly index: number
+}
+
+export function markerPath(directory: string, topicId: string, kind: MarkerKind): string {
+  return withSuffix(directory, `.${topicId}-${kind}`)
+}
+
+/** The directories of interrupted moves. */
+export function findMarkers(disk: Disk, logDirectory: string): Marker[] {
+  return disk.list(logDirectory).flatMap(({ name, isDirectory }) => {
+    const [, index, topicId, kind] = /-(\d+)\.([^.]+)-(future|moved)$/.exec(name) ?? []
+    if (!isDirectory || topicId === undefined) return []
+    return [{ path: `${logDirectory}/${name}`, kind: kind as MarkerKind, topicId, index: Number(index) }]
+  })
+}
+
+/** Shortens the topic name where the suffix would not fit, as Kafka does; topic id and partition keep it unique. */
+function withSuffix(directory: string, suffix: string): string {
+  const excessLength = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - NAME_BYTES_MAX
+  if (excessLength <= 0) return directory + suffix
+  const topicEnd = directory.lastIndexOf('-')
+  return directory.slice(0, topicEnd - excessLength) + directory.slice(topicEnd) + suffix
+}
+
+/** The quarantine name for the records from `offset` on that the unclean election of `leaderEpoch` has discarded. */
+export function discardedPath(directory: string, topicId: string, leaderEpoch: number, offset: number): string {
+  return withSuffix(directory, `.${topicId}.epoch-${leaderEpoch}.offset-${offset}${STRAY_SUFFIX}`)
+}
+
+/** Returns the first unused path for a stray partition directory. */
+function strayPath(disk: Disk, directory: string, topicId: string): string {
+  for (let count = 1; ; count++) {
+    const path = withSuffix(directory, `.${topicId}${count === 1 ? '' : `.${count}`}${STRAY_SUFFIX}`)
+    if (!disk.exists(path)) return path
+  }
+}
+
+/**
+ * Renames a directory so that it is no longer a partition. A 'stray' is kept for the operator, because data that the
+ * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
+ */
+export function setAside(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
+  const newPath = reason === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
+  if (reason === 'deleted') disk.removeDirectory(newPath)
+  // An operator may have removed the directory while the broker was running.
+  if (!disk.exists(directory)) return newPath
+  try {
+    disk.rename(directory, newPath)
+  } catch (error) {
+    if (!mayBeInUse(error)) throw error
+    // A slow consumer, a running fsync or the log cleaner still has a file of the closed log open.
+    moveOpenDirectory(disk, {
+      from: directory,
+      to: newPath,
+      trash: deletionPath(directory, `empty.${topicId}`),
+      reason
+    })
+  }
+  return newPath
+}
+
+/** Like `setAside`, and fsyncs the log directory. */
+export function setAsideDurably(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
+  const newPath = setAside(disk, directory, topicId, reason)
+  disk.syncDirectory(parentOf(directory))
+  return newPath
+}
+
+/** The directories of interrupted deletions. */
+export function findDeleted(disk: Disk, logDirectory: string): { readonly path: string; readonly topicId: string }[] {
+  const entries = disk.list(logDirectory).filter(entry => entry.isDirectory && entry.name.endsWith(DELETED_SUFFIX))
+  return entries.map(({ name }) => ({
+    path: `${logDirectory}/${name}`,
+    topicId: name.slice(name.lastIndexOf('.') + 1, -DELETED_SUFFIX.length)
+  }))
+}
+
+type RemovalReason = 'deleted' | 'stray'
+
+interface DirectoryMove {
+  readonly from: string
+  readonly to: string
+  /** An unused name that the next start deletes. */
+  readonly trash: string
+  readonly reason: RemovalReason
+}
+
+const REMOVAL_REASONS: readonly RemovalReason[] = ['deleted', 'stray']
+const markerOf = (reason: RemovalReason): string => `.set-aside-${reason}`
+
+/**
+ * Moves a partition directory file by file, because Windows cannot rename a directory that contains an open file. A
+ * durable marker in `from` is the commit point, so a crash never leaves a partial log that passes for a complete one.
+ * The marker and the name `from` disappear in one rename. Throws DiskError.
+ */
+function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMove): void {
+  const parent = parentOf(from)
+  const marker = markerOf(reason)
+  disk.open(`${from}/${marker}`, { create: true }).close()
+  disk.syncDirectory(from)
+  disk.makeDirectory(to)
+  disk.syncDirectory(parent)
+  // In name order the topic id follows the segments, so the next start can still identify the directory.
+  for (const { name } of disk.list(from)) if (name !== marker) disk.rename(`${from}/${name}`, `${to}/${name}`)
+  disk.syncDirectory(to)
+  disk.removeDirectory(trash)
+  disk.rename(from, trash)
+  disk.syncDirectory(parent)
+  disk.removeDirectory(trash)
+}
+
+/** Why a directory was being moved when the broker crashed; null for any other directory. */
+export function interruptedMove(disk: Disk, directory: string): RemovalReason | null {
+  return REMOVAL_REASONS.find(reason => disk.exists(`${directory}/${markerOf(reason)}`)) ?? null
+}

@@ -1,0 +1,173 @@
+// Finds a partition's log directory from the metadata. A missing log is never replaced by an empty one.
+
+import { type Disk, DiskError, parentOf } from '@streambus/base'
+import type { LogDirectory } from '@streambus/storage-log'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { interruptedMove, markerPath, readTopicId, setAsideDurably } from './partition-files.ts'
+
+/** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
+export class PartitionMissing extends Error {
+  override readonly name = 'PartitionMissing'
+}
+
+/** The partition's directory is missing from a log directory that is present. It is resynced from another replica. */
+export class ReplicaLost extends PartitionMissing {}
+
+/**
+ * Called when a partition directory does not exist. An empty log is harmless, unless the controller could elect it: a
+ * replica that was in the ISR before a restart is eligible afterwards, never in the ISR. Throws ReplicaLost.
+ */
+export function throwIfLost(path: string, partition: PartitionImage, nodeId: number): void {
+  const { replicas, eligible = [], directories = [] } = partition
+  const wasCreated = (directories[replicas.indexOf(nodeId)] ?? '') !== ''
+  if (replicas.length === 1 || !eligible.includes(nodeId) || !wasCreated) return
+  throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
+}
+
+/** Throws PartitionMissing if the partition was moved to another log directory, which the metadata may not show yet. */
+export function throwIfMoved(disk: Disk, path: string, topicId: string): void {
+  const marker = markerPath(path, topicId, 'moved')
+  if (!disk.exists(marker)) return
+  const remedy = `mount it again and restart, or delete ${marker} to recreate the partition empty`
+  throw new PartitionMissing(`${path} was moved to a log directory that is missing: ${remedy}`)
+}
+
+/** Topic ids are random, so ids that differ in at most this many of 22 characters are the same id, corrupted. */
+const CORRUPT_CHARACTERS_MAX = 4
+
+export function isSameTopic(storedId: string, topicId: string): boolean {
+  return Array.from(topicId).filter((each, at) => each !== storedId[at]).length <= CORRUPT_CHARACTERS_MAX
+}
+
+export interface PartitionLocation {
+  readonly directory: LogDirectory
+  /** False: the partition has to be created there. */
+  readonly exists: boolean
+  /** The partition directory has the correct topic id file. */
+  readonly hasTopicId: boolean
+}
+
+export interface PartitionLocatorOptions {
+  readonly disk: Disk
+  readonly directories: readonly LogDirectory[]
+  /** Returns the `directory.id` in a log directory's meta.properties. */
+  readonly idOf: (directory: LogDirectory) => string
+  /** Ids of directories whose loss the operator has accepted (`log.dirs.lost`). */
+  readonly lostIds: ReadonlySet<string>
+  readonly onStray: (directory: string) => void
+}
+
+/** Handles the leftover directory of a deleted topic with the same name. */
+export interface Deletions {
+  wasDeleted(topicId: string): boolean
+  /** The directory has been renamed to `path`, and is to be removed. */
+  onDeleted(path: string, topicId: string): void
+}
+
+/** The metadata's directory assignment takes precedence (KIP-858). */
+export class PartitionLocator {
+  readonly #options: PartitionLocatorOptions
+  readonly #deletions: Deletions | null
+
+  constructor(options: PartitionLocatorOptions, deletions: Deletions | null = null) {
+    this.#deletions = deletions
+    this.#options = options
+  }
+
+  /**
+   * `directoryId`: the assigned directory; '' if there is none yet, undefined in metadata from before assignments.
+   * Null: the partition may be created in any directory. Throws PartitionMissing or DiskError.
+   */
+  find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
+    const { directories, idOf, lostIds } = this.#options
+    const copies = this.#findCopies(topic, index)
+    const assignedDir = directories.find(directory => idOf(directory) === directoryId)
+    const location = copies.find(({ directory }) => directory === assignedDir)
+    if (location !== undefined) {
+      for (const { directory } of copies) {
+        if (directory !== assignedDir) this.#quarantine(directory.partitionPath(topic.name, index), topic.id)
+      }
+      return location
+    }
+    const isUnassigned = directoryId === undefined || directoryId === '' || lostIds.has(directoryId)
+    if (assignedDir === undefined && !isUnassigned) throw this.#missingLogDirError(topic, index, directoryId)
+    const [copy, secondCopy] = copies
+    if (copy !== undefined && secondCopy !== undefined) {
+      const paths = copies.map(({ directory }) => directory.path).join(' and ')
+      const problem = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
+      throw new PartitionMissing(`${problem}: move one of them out of log.dirs and restart`)
+    }
+    // An operator has moved the partition while the broker was down.
+    if (copy !== undefined) return copy
+    if (directoryId === undefined) {
+      const problem = `no log directory holds ${topic.name}-${index}`
+      throw new PartitionMissing(`${problem}: restore that log directory and restart, or delete the topic`)
+    }
+    if (assignedDir !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, assignedDir)
+    // The partition is new, or the broker crashed before creating it.
+    return assignedDir === undefined ? null : { directory: assignedDir, exists: false, hasTopicId: false }
+  }
+
+  /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
+  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, assignedDir?: LogDirectory): void {
+    if (partitions[index]?.replicas.length !== 1) return
+    const candidateDirs = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
+    const logDir = candidateDirs.find(directory => directory === assignedDir) ?? candidateDirs[0]
+    if (logDir === undefined) return
+    const path = logDir.partitionPath(name, index)
+    // A move between log directories has its own message and remedy.
+    if (this.#options.disk.exists(markerPath(path, topicId, 'moved'))) return
+    const remedy = "to accept the loss of its records, create it as an empty directory of the broker's user and restart"
+    throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)
+  }
+
+  #findCopies(topic: TopicImage, index: number): PartitionLocation[] {
+    const { disk, directories } = this.#options
+    return directories.flatMap(directory => {
+      const path = directory.partitionPath(topic.name, index)
+      if (!disk.exists(path)) return []
+      const id = readTopicId(disk, path)
+      const removalReason = interruptedMove(disk, path)
+      if (removalReason === 'deleted') return this.#delete(path, id ?? topic.id)
+      if (removalReason === 'stray') return this.#quarantine(path, id ?? topic.id)
+      if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
+      if (id !== topic.id) throwIfCaseDiffers(disk, path)
+      if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
+      // The id is corrupt or belongs to an unknown topic, so the directory is quarantined.
+      return this.#quarantine(path, id)
+    })
+  }
+
+  #delete(path: string, topicId: string): [] {
+    const deletedPath = setAsideDurably(this.#options.disk, path, topicId, 'deleted')
+    this.#deletions?.onDeleted(deletedPath, topicId)
+    return []
+  }
+
+  #quarantine(path: string, topicId: string): [] {
+    const { disk, onStray } = this.#options
+    onStray(setAsideDurably(disk, path, topicId, 'stray'))
+    return []
+  }
+
+  #missingLogDirError(topic: TopicImage, index: number, directoryId: string): PartitionMissing {
+    const { directories, idOf } = this.#options
+    const logDirsText = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
+    const problem = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${logDirsText}`
+    const remedy = `if it is permanently lost, set log.dirs.lost=${directoryId} to recreate its partitions empty`
+    return new PartitionMissing(`${problem}: mount it again or add it to log.dirs, and restart; ${remedy}`)
+  }
+}
+
+/**
+ * On a case-insensitive file system, `path` may lead to the directory of a topic whose name differs only in case.
+ * Throws DiskError, so that the partition is opened once the other topic is gone.
+ */
+function throwIfCaseDiffers(disk: Disk, path: string): void {
+  const name = path.slice(path.lastIndexOf('/') + 1)
+  const names = disk.list(parentOf(path)).map(entry => entry.name)
+  if (names.includes(name)) return
+  const actualName = names.find(each => each.toLowerCase() === name.toLowerCase())
+  const message = `${path} is the directory ${actualName}, because the file system ignores case: delete one of the two topics`
+  throw new DiskError({ code: 'EEXIST', operation: 'mkdir', path, message })
+}

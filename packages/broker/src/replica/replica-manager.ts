@@ -1,0 +1,526 @@
+// All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
+
+import { DiskError, mark } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
+import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
+import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
+import type { LogReport } from '../rpc/log-report.ts'
+import type { NotLeaderError } from './commit-queue.ts'
+import { nextRepairStep, type RepairStep } from './corruption.ts'
+import { predatesUncleanElection } from './discarded-records.ts'
+import { FollowerReader } from './follower-reader.ts'
+import {
+  applyRole,
+  endFollowerReader,
+  type HostedPartition,
+  type ReplicationHost,
+  type RoleHost,
+  type TopicEntry
+} from './hosted-partition.ts'
+import type { Leadership } from './leadership.ts'
+import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
+import { createPartitionDirectories } from './new-partitions.ts'
+import { type Deletions, PartitionMissing, ReplicaLost } from './partition-locator.ts'
+import type { PartitionProbe } from './partition-probe.ts'
+import type { Replica } from './replica.ts'
+import { type RecoverySyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
+import { ReplicaRemover } from './replica-remover.ts'
+import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
+
+export type { ReplicationHost }
+
+export interface ReplicaManagerOptions
+  extends ReplicaOpenerOptions,
+    Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
+  readonly probe: PartitionProbe
+  /** A topic's effective settings. */
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+  readonly onOffline: (topic: string, partition: number, error: Error) => void
+  /** Undefined if this broker has no inter-broker listener. */
+  readonly replication?: ReplicationHost
+}
+
+/** A partition whose local log is corrupt, with its next repair step. */
+export interface CorruptPartition {
+  readonly topicId: string
+  readonly image: PartitionImage
+  /** The open replica, or null if its log cannot be opened. */
+  readonly replica: Replica | null
+  readonly step: RepairStep
+}
+
+interface CorruptLog {
+  readonly topicId: string
+  readonly index: number
+  /** The leader epoch in which the log could not be opened. */
+  readonly unreadableEpoch?: number
+  report?: LogReport
+}
+
+export class ReplicaManager {
+  /** The fsyncs of logs that were recovered after a crash. */
+  readonly recoverySyncs: RecoverySyncs
+  /** Called when partitions may have come online without a metadata change. */
+  onReopened: (() => void) | null = null
+  readonly #options: ReplicaManagerOptions
+  readonly #topicsByName = new Map<string, TopicEntry>()
+  readonly #topicsById = new Map<string, TopicEntry>()
+  /** Ids of topics with partitions that could not be opened for lack of disk space. */
+  readonly #topicsToRetry = new Set<string>()
+  /** Partitions with corrupt logs, by topic id and index. */
+  readonly #corruptLogs = new Map<string, CorruptLog>()
+  /** Leaderships that have, or recently had, waiters. */
+  readonly #withWaiters = new Set<Leadership>()
+  /** Topics that set `flush.ms`. */
+  readonly #topicsWithFlushMs = new Set<TopicEntry>()
+  readonly #opener: ReplicaOpener
+  readonly #remover: ReplicaRemover
+  #image: MetadataImage | null = null
+  #isClosed = false
+
+  constructor(options: ReplicaManagerOptions) {
+    this.#options = options
+    this.#remover = new ReplicaRemover(options)
+    const deletions: Deletions = {
+      wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
+      onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
+    }
+    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
+    this.recoverySyncs = this.#opener.recoverySyncs
+  }
+
+  find(topic: string, index: number): Replica | undefined {
+    return this.#topicsByName.get(topic)?.partitions[index]?.replica
+  }
+
+  /**
+   * The partition's leadership, or the error if this broker is not its leader. `epoch`: the leader epoch that the
+   * client knows (KIP-320); −1 skips the check.
+   */
+  leader(topic: string, index: number, epoch = -1): Leadership | NotLeaderError {
+    const entry = this.#topicsByName.get(topic)
+    return entry === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : leaderIn(entry, index, epoch)
+  }
+
+  leaderById(topicId: string, index: number, epoch = -1): Leadership | NotLeaderError {
+    const entry = this.#topicsById.get(topicId)
+    return entry === undefined ? 'UNKNOWN_TOPIC_ID' : leaderIn(entry, index, epoch)
+  }
+
+  nameOf(topicId: string): string | undefined {
+    return this.#topicsById.get(topicId)?.name
+  }
+
+  /** The local follower of a partition, for consumers that fetch from the nearest replica. */
+  followerReader(topic: string, index: number, epoch = -1): FollowerReader | NotLeaderError {
+    const hosted = this.#topicsByName.get(topic)?.partitions[index]
+    if (hosted == null || hosted.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
+    if (epoch >= 0 && epoch < hosted.followedEpoch) return 'FENCED_LEADER_EPOCH'
+    if (epoch > hosted.followedEpoch) return 'UNKNOWN_LEADER_EPOCH'
+    hosted.followerReader ??= new FollowerReader(hosted.replica)
+    return hosted.followerReader
+  }
+
+  /** The partition exists and its log cannot be used. */
+  isOffline(topic: string, index: number): boolean {
+    return this.#topicsByName.get(topic)?.partitions[index] === null
+  }
+
+  *all(): IterableIterator<Replica> {
+    for (const { partitions } of this.#topicsByName.values()) {
+      for (const hosted of partitions) if (hosted != null) yield hosted.replica
+    }
+  }
+
+  *leaderships(): IterableIterator<Leadership> {
+    for (const { partitions } of this.#topicsByName.values()) {
+      for (const hosted of partitions) if (hosted != null && hosted.leadership !== null) yield hosted.leadership
+    }
+  }
+
+  /** Called a few times a second. Fails the waiters that have timed out. */
+  expireWaits(nowMs: number): void {
+    for (const leadership of this.#withWaiters) {
+      leadership.expireWaits(nowMs)
+      if (!leadership.hasWaiters) this.#withWaiters.delete(leadership)
+    }
+  }
+
+  /** Called a few times a second. Fsyncs the logs whose `flush.ms` has passed. */
+  flushIfDue(): void {
+    for (const { partitions } of this.#topicsWithFlushMs) {
+      for (const hosted of partitions) if (hosted != null) hosted.replica.log.flushIfDue()
+    }
+  }
+
+  /** Partitions that exist and whose log cannot be used. */
+  *offline(): IterableIterator<{ topic: string; index: number }> {
+    for (const { name, partitions } of this.#topicsByName.values()) {
+      for (const [index, partition] of partitions.entries()) if (partition === null) yield { topic: name, index }
+    }
+  }
+
+  /** Replicated partitions whose local log is corrupt. */
+  *corruptPartitions(): IterableIterator<CorruptPartition> {
+    for (const [key, { topicId, index }] of this.#corruptLogs) {
+      const entry = this.#topicsById.get(topicId)
+      const hosted = entry?.partitions[index]
+      const image = entry?.image.partitions[index]
+      const isRepaired = hosted === undefined || hosted?.replica.needsResync === false
+      if (entry === undefined || image === undefined || isRepaired) this.#corruptLogs.delete(key)
+      else if (image.replicas.length > 1) {
+        yield {
+          topicId,
+          image,
+          replica: hosted?.replica ?? null,
+          step: this.#repairStepFor(entry.image, image, hosted)
+        }
+      }
+    }
+  }
+
+  /**
+   * Reports a log for an election. Null unless the partition is leaderless, because only then the log does not change.
+   */
+  describeLog(topicId: string, index: number): LogReport | null {
+    const entry = this.#topicsById.get(topicId)
+    const hosted = entry?.partitions[index]
+    if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
+    if (hosted !== null)
+      return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
+    const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
+    if (corruptLog === undefined) return OFFLINE_REPORT
+    try {
+      const [path] = this.#remover.pathsOf(entry, index)
+      return (corruptLog.report ??= reportUnreadable(
+        path === undefined ? null : findLastBatch(this.#options.disk, path)
+      ))
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return OFFLINE_REPORT
+    }
+  }
+
+  /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
+  resetCorruptReplicas(): void {
+    for (const { topicId, image, step } of this.corruptPartitions()) {
+      if (step === 'replace') this.#resetReplica(this.#topicsById.get(topicId) as TopicEntry, image)
+    }
+  }
+
+  in(directory: LogDirectory): Iterable<Replica> {
+    return this.#opener.in(directory)
+  }
+
+  /** The log directory that holds `replica`; undefined if the replica is closed. */
+  logDirOf(replica: Replica): LogDirectory | undefined {
+    return this.#opener.logDirOf(replica)
+  }
+
+  switchDirectory(move: DirectorySwitch): ReturnType<typeof switchDirectory> {
+    const onOffline = (error: Error): void => this.#takeOffline(move.replica.topic, move.replica.index, error)
+    return switchDirectory(move, { onOffline, disk: this.#options.disk, opener: this.#opener, remover: this.#remover })
+  }
+
+  /** Deletes an already renamed directory in the background. */
+  deleteLater(path: string, topicId: string): void {
+    this.#remover.deleteLater(path, topicId)
+  }
+
+  /** A log directory rejects writes for lack of disk space. */
+  get isOutOfSpace(): boolean {
+    const { directories, stateOf } = this.#options
+    return directories.some(directory => stateOf(directory).isOutOfSpace)
+  }
+
+  /** Deleted topics and replicas that still have files on this broker. */
+  get pendingDeletion(): { readonly topics: number; readonly replicas: number } {
+    return this.#remover.pending
+  }
+
+  /** The duration of the oldest pending fsync in `directory`; 0 if there is none. */
+  syncRunningMs(directory: LogDirectory, nowMs: number): number {
+    let longestMs = 0
+    for (const { log } of this.in(directory)) longestMs = Math.max(longestMs, log.syncRunningMs(nowMs))
+    return longestMs
+  }
+
+  /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
+  applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
+    const creation = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
+    const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
+    return creation === null ? apply() : creation.then(apply).then(() => {})
+  }
+
+  /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
+  apply(image: MetadataImage, topics: Iterable<string>): void {
+    const steps = this.applySteps(image, topics)
+    while (steps.next().done !== true);
+  }
+
+  /**
+   * `apply`, one partition per step. Calls must not overlap, and `close` ends the steps. `find` does not return
+   * partitions that are not open yet.
+   */
+  *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
+    this.#image = image
+    for (const name of topics) {
+      const topic = image.topicByName(name)
+      const entry = this.#topicsByName.get(name)
+      if (entry !== undefined && entry.id !== topic?.id) yield* this.#deleteTopic(entry)
+      if (topic !== undefined) yield* this.#update(topic)
+    }
+  }
+
+  takeAssignments(): readonly DirectoryAssignment[] {
+    return this.#opener.takeAssignments()
+  }
+
+  placement(): Placement {
+    return this.#opener.placement()
+  }
+
+  /** Reopens the partitions that failed for lack of disk space. Corrupt ones stay offline. */
+  retryOffline(): void {
+    const topicIds = [...this.#topicsToRetry]
+    this.#topicsToRetry.clear()
+    for (const entry of topicIds.map(id => this.#topicsById.get(id))) {
+      if (entry === undefined) continue
+      // Use the latest image, because another broker may have been elected since.
+      const { image: topic } = entry
+      const settings = this.#options.settingsOf(topic)
+      for (const partition of topic.partitions) {
+        if (entry.partitions[partition.index] !== null) continue
+        entry.partitions[partition.index] = this.#opener.syncingNow(() => this.#open(entry, partition, settings))
+      }
+    }
+    if (topicIds.length > 0) this.onReopened?.()
+  }
+
+  /**
+   * Deletes or quarantines directories that belong to no topic, and resumes interrupted deletions. Called once at
+   * startup, after `apply`. Each step handles one partition.
+   */
+  cleanUpDirectories(image: MetadataImage): Generator<void, void> {
+    return this.#remover.cleanUpDirectories(image, (topic, index) => this.#isAssigned(topic, index))
+  }
+
+  /** Closes all logs and returns the first error. A `clean` close fsyncs each log and saves its state for a restart. */
+  close(clean: boolean): unknown {
+    this.#isClosed = true
+    this.#remover.stop()
+    let failure: unknown = null
+    for (const { log } of Array.from(this.all())) {
+      try {
+        if (clean) log.closeClean()
+        else log.closeUnclean()
+      } catch (error) {
+        failure ??= error
+        log.closeUnclean()
+      }
+    }
+    return failure
+  }
+
+  *#update(topic: TopicImage): Generator<void, void> {
+    const settings = this.#options.settingsOf(topic)
+    let entry = this.#topicsByName.get(topic.name)
+    if (entry === undefined) {
+      const { id, name } = topic
+      entry = { id, name, image: topic, probe: this.#options.probe.forTopic(name), partitions: [], partitionCount: 0 }
+      this.#topicsByName.set(topic.name, entry)
+      this.#topicsById.set(topic.id, entry)
+    }
+    const before = entry.image
+    entry.image = topic
+    entry.partitionCount = topic.partitions.length
+    if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#topicsWithFlushMs.add(entry)
+    else this.#topicsWithFlushMs.delete(entry)
+    for (const partition of topic.partitions) {
+      if (this.#isClosed) return
+      const { index } = partition
+      const existing = entry.partitions[index]
+      if (!partition.replicas.includes(this.#options.nodeId)) {
+        if (existing !== undefined) yield* this.#remove(entry, partition, existing)
+      } else if (existing === undefined) {
+        entry.partitions[index] = this.#open(entry, partition, settings)
+      } else if (this.#isCorrupt(topic, partition) && this.#repairStepFor(topic, partition, existing) === 'replace') {
+        this.#resetReplica(entry, partition)
+      } else if (existing === null) {
+        entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
+      } else {
+        const isUnrecorded = partition.directories?.[partition.replicas.indexOf(this.#options.nodeId)] === ''
+        if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
+          this.#opener.reportLogDir(existing.replica)
+        existing.replica.updateSettings(settings)
+        existing.replica.updateRemote(this.#remoteOf(entry.id, index))
+        entry.partitions[index] = this.#tryApplyRole(entry, existing, partition)
+      }
+      yield
+    }
+  }
+
+  /** Deletes a replica that was reassigned, or quarantines it if the other replicas may lack its records. */
+  *#remove(
+    entry: TopicEntry,
+    { index, uncleanEpoch }: PartitionImage,
+    hosted: HostedPartition | null
+  ): Generator<void, void> {
+    const logs = hosted === null ? this.#remover.removablePathsOf(entry, index) : [hosted.replica.log]
+    const mustQuarantine = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
+    const paths = this.#detach(entry, index, undefined)
+    if (mustQuarantine) this.#remover.quarantine(entry, index, paths)
+    else yield* this.#remover.deleteReplica(entry, index, paths)
+  }
+
+  /**
+   * The last complete replica stays offline without its log directory, which may come back. Once another replica leads
+   * and this one has left the ISR and the ELR, it resyncs into a directory that is present. The replicas of an
+   * unmounted disk stay offline, because their copies could fill the other disks.
+   */
+  #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): HostedPartition | null {
+    const { leader, replicas, isr, eligible = [] } = partition
+    const isReplaceable = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
+    if (!isReplaceable || !this.#opener.isLogDirLost(partition)) return null
+    return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
+  }
+
+  #remoteOf(topicId: string, index: number): Replica['remote'] {
+    return this.#image?.remote.logOf(topicId, index) ?? null
+  }
+
+  #isAssigned(topic: string, index: number): boolean {
+    return this.#topicsByName.get(topic)?.partitions[index] !== undefined
+  }
+
+  /** Opens a replica and applies its role. Returns null if the replica is offline. */
+  #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): HostedPartition | null {
+    const { index } = image
+    const onCorruption = (): void =>
+      void this.#corruptLogs.set(partitionKey(entry, image), { topicId: entry.id, index })
+    try {
+      const remote = this.#remoteOf(entry.id, index)
+      const replica = this.#opener.open(entry, image, settings, { remote, onCorruption })
+      const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
+      return this.#tryApplyRole(entry, hosted, image)
+    } catch (error) {
+      // Corruption, a missing disk or a full one takes only this partition offline.
+      if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
+      if (error instanceof DiskError) this.#topicsToRetry.add(entry.id)
+      if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#markUnreadable(entry, image)
+      mark('a replica cannot be opened')
+      this.#options.onOffline(entry.name, index, error)
+      return null
+    }
+  }
+
+  /** Makes the replica leader or follower. Returns null if that takes it offline. */
+  #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
+    try {
+      applyRole(hosted, image, this.#options, this.#withWaiters)
+      return hosted
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
+      if (error instanceof LogCorrupt) this.#markUnreadable(entry, image)
+      // A failed truncation may have closed the replica already.
+      if (!hosted.replica.isClosed) this.#closeForRecovery(entry, hosted, error)
+      return null
+    }
+  }
+
+  #markUnreadable(entry: TopicEntry, { index, leaderEpoch }: PartitionImage): void {
+    this.#corruptLogs.set(partitionKey(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
+  }
+
+  #takeOffline(topic: string, index: number, error: Error): void {
+    const entry = this.#topicsByName.get(topic)
+    const hosted = entry?.partitions[index]
+    // `#tryApplyRole` handles a replica that is still being opened.
+    if (entry === undefined || hosted == null) return
+    entry.partitions[index] = null
+    this.#closeForRecovery(entry, hosted, error)
+  }
+
+  /** The replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
+  #closeForRecovery(entry: TopicEntry, hosted: HostedPartition, error: Error): void {
+    this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
+    this.#opener.requireRecovery(hosted.replica)
+    this.#topicsToRetry.add(entry.id)
+    this.#options.onOffline(entry.name, hosted.replica.index, error)
+  }
+
+  /** The first step closes all replicas of the topic. */
+  *#deleteTopic(entry: TopicEntry): Generator<void, void> {
+    this.#topicsByName.delete(entry.name)
+    this.#topicsById.delete(entry.id)
+    this.#topicsWithFlushMs.delete(entry)
+    entry.probe.gone()
+    for (const hosted of entry.partitions) if (hosted != null) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION')
+    yield* this.#remover.deleteTopic(entry)
+  }
+
+  #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
+    return this.#options.replication !== undefined && this.#corruptLogs.has(partitionKey(topic, partition))
+  }
+
+  #repairStepFor(topic: TopicImage, partition: PartitionImage, hosted: HostedPartition | null): RepairStep {
+    const { nodeId, settingsOf } = this.#options
+    const repairState = hosted?.replica.repairState ?? 'not-fetched'
+    return nextRepairStep(partition, {
+      nodeId,
+      repairState,
+      isUnreadable: hosted === null,
+      unreadableEpoch: this.#corruptLogs.get(partitionKey(topic, partition))?.unreadableEpoch,
+      minInSync: settingsOf(topic).minInsyncReplicas
+    })
+  }
+
+  /** Quarantines a corrupt log and opens an empty one, which resyncs from the leader. */
+  #resetReplica(entry: TopicEntry, partition: PartitionImage): void {
+    const { index } = partition
+    mark('a corrupt replica is reset')
+    this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
+    this.#corruptLogs.delete(partitionKey(entry, partition))
+    entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))
+  }
+
+  /** Closes a replica, marks it offline (null) or unassigned (undefined), and returns its directories. */
+  #detach(entry: TopicEntry, index: number, state: null | undefined): readonly string[] {
+    const hosted = entry.partitions[index]
+    const paths = this.#remover.removablePathsOf(entry, index)
+    entry.partitions[index] = state
+    if (hosted != null) this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
+    return paths
+  }
+
+  #close(hosted: HostedPartition, error: NotLeaderError): void {
+    const { replica, leadership } = hosted
+    endFollowerReader(hosted, error)
+    this.#opener.forget(replica)
+    replica.markClosed()
+    leadership?.end(error)
+    this.#options.replication?.unfollow(replica)
+    replica.log.closeUnclean()
+  }
+}
+
+/** `epoch`: the leader epoch that the client knows (KIP-320); −1 skips the check. */
+function leaderIn(
+  { partitions, partitionCount }: TopicEntry,
+  index: number,
+  epoch: number
+): Leadership | NotLeaderError {
+  const hosted = partitions[index]
+  if (hosted === undefined)
+    return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  if (hosted === null) return 'KAFKA_STORAGE_ERROR'
+  const { leadership } = hosted
+  if (leadership === null) return 'NOT_LEADER_OR_FOLLOWER'
+  if (epoch < 0 || epoch === leadership.epoch) return leadership
+  return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
+}
+
+function partitionKey({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
+  return `${id}/${index}`
+}

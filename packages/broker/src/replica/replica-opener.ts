@@ -1,0 +1,309 @@
+// Opens replicas in their log directories, and chooses the directory for new ones.
+
+import type { Clock, DiskError } from '@streambus/base'
+import { afterTurn, sleep } from '@streambus/base/scheduling'
+import {
+  type CheckedLog,
+  Log,
+  type LogDirectory,
+  type LogOptions,
+  type LogProbe,
+  type OpenFiles,
+  type ReadBufferPool
+} from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
+import type { DirectoryAssignment, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
+import type { TopicEntry } from './hosted-partition.ts'
+import type { DirectoryState } from './log-dirs/directory-state.ts'
+import { writeTopicId } from './partition-files.ts'
+import {
+  type Deletions,
+  type PartitionLocation,
+  PartitionLocator,
+  type PartitionLocatorOptions,
+  PartitionMissing,
+  throwIfLost,
+  throwIfMoved
+} from './partition-locator.ts'
+import type { RemoteTier } from './remote-tier.ts'
+import { Replica, type ReplicaOptions } from './replica.ts'
+
+export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
+  readonly clock: Clock
+  readonly nodeId: number
+  /** The ids of log directories whose disks are not mounted. Default: none. */
+  readonly unmountedIds?: ReadonlySet<string>
+  /** The disk monitors' state of a directory; always the same object. */
+  readonly stateOf: (directory: LogDirectory) => DirectoryState
+  /** Read buffers. A fetch returns its buffer once it is written to the socket. */
+  readonly buffers: ReadBufferPool
+  /** The segment files of all partitions. */
+  readonly openFiles: OpenFiles
+  readonly logProbe: LogProbe
+  /** A disk error after which the process must exit without another acknowledgement. */
+  readonly onFatal: (error: DiskError) => void
+  /** A random number from 0 to 1, drawn per log, that spreads time-based segment rolls. */
+  readonly jitterShare: () => number
+  /** The caller awaits `recoverySyncs`. Default: a log is fsynced before it is open. */
+  readonly syncsLater?: boolean
+  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  readonly onDeletable?: (replica: Replica) => void
+  /** Returns the reader for remote segments; undefined if this broker has no object store. */
+  readonly remoteTier?: () => RemoteTier | undefined
+  /** The result of the startup check of the log in a directory, or null. Rethrows the check's error. */
+  readonly checkedLog?: (directory: string) => CheckedLog | null
+}
+
+/** See `onTruncationFailed` in LogOptions. */
+type TruncationListener = (topic: string, index: number, error: Error) => void
+
+export class ReplicaOpener {
+  /** The fsyncs of logs that were recovered after a crash. */
+  readonly recoverySyncs: RecoverySyncs
+  readonly #options: ReplicaOpenerOptions
+  readonly #locator: PartitionLocator
+  readonly #onTruncationFailed: TruncationListener
+  readonly #replicasByDir: ReadonlyMap<LogDirectory, Set<Replica>>
+  readonly #assignments: DirectoryAssignment[] = []
+  /** The directories of logs that this process has closed uncleanly, and opens again. */
+  readonly #uncleanLogPaths = new Set<string>()
+  #isSyncingNow = false
+
+  constructor(options: ReplicaOpenerOptions, deletions: Deletions, onTruncationFailed: TruncationListener) {
+    const { directories, openFiles } = options
+    this.#options = options
+    this.#onTruncationFailed = onTruncationFailed
+    this.recoverySyncs = new RecoverySyncs(options.clock)
+    this.#locator = new PartitionLocator(options, deletions)
+    this.#replicasByDir = new Map(directories.map(directory => [directory, new Set()]))
+    for (const { journal } of directories) {
+      journal.limitTo(openFiles.max / 2 / directories.length)
+      journal.batchWith(write => afterTurn(options.clock, write))
+    }
+  }
+
+  /** Throws LogCorrupt, PartitionMissing or DiskError. */
+  open(
+    { image: topic, probe }: TopicEntry,
+    image: PartitionImage,
+    settings: TopicSettings,
+    options: Pick<ReplicaOptions, 'remote' | 'onCorruption'>
+  ): Replica {
+    const { disk, clock } = this.#options
+    const { index } = image
+    const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
+    const directory = logDir.partitionPath(topic.name, index)
+    if (!exists) throwIfLost(directory, image, this.#options.nodeId)
+    if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
+    if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
+    const checkedLog = this.#options.checkedLog?.(directory)
+    const log = Log.open({
+      ...this.#logOptions(logDir, topic.name, index, settings),
+      ...logDir.checkpointOf(topic.name, index),
+      ...(checkedLog == null
+        ? { cleanStart: logDir.cleanStart && !this.#uncleanLogPaths.has(directory) }
+        : { ...checkedLog, cleanStart: true })
+    })
+    this.#uncleanLogPaths.delete(directory)
+    this.recoverySyncs.add(log)
+    dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
+    if (!hasTopicId) writeTopicId(disk, directory, topic.id)
+    if (image.replicas.length === 1) logDir.soleReplicas.add({ topicId: topic.id, index })
+    const replica: Replica = new Replica({
+      topic: topic.name,
+      topicId: topic.id,
+      index,
+      log,
+      settings,
+      disk,
+      clock,
+      probe,
+      directory: this.#options.stateOf(logDir),
+      ...(image.replicas.length > 1 && { committedOffset: logDir.highWatermarkOf(topic.name, index) }),
+      onDeletable: () => this.#options.onDeletable?.(replica),
+      ...options,
+      tier: this.#options.remoteTier?.()
+    })
+    this.#replicasByDir.get(logDir)?.add(replica)
+    return replica
+  }
+
+  /**
+   * Makes `open` fsync the log synchronously. After startup no caller awaits `recoverySyncs`, and a sole replica serves
+   * all that it has recovered.
+   */
+  syncingNow<T>(open: () => T): T {
+    this.#isSyncingNow = true
+    try {
+      return open()
+    } finally {
+      this.#isSyncingNow = false
+    }
+  }
+
+  /** The next `open` of this closed replica recovers its log as after a crash. */
+  requireRecovery({ log }: Replica): void {
+    this.#uncleanLogPaths.add(log.directory)
+  }
+
+  /** Opens the files of the replica's closed log in `logDir`. Throws LogCorrupt or DiskError. */
+  reopen({ topic, index, log, settings }: Replica, logDir: LogDirectory, cleanStart: boolean): Log {
+    return log.reopen({
+      ...this.#logOptions(logDir, topic, index, settings),
+      ...logDir.checkpointOf(topic, index),
+      cleanStart
+    })
+  }
+
+  /** Switches the replica to `log`, which `reopen` has opened in `logDir`. */
+  completeMove(replica: Replica, logDir: LogDirectory, log: Log): void {
+    this.forget(replica)
+    this.#replicasByDir.get(logDir)?.add(replica)
+    replica.replaceLog(log, this.#options.stateOf(logDir))
+  }
+
+  /** The log directory that holds `replica`; undefined if the replica is closed. */
+  logDirOf(replica: Replica): LogDirectory | undefined {
+    return this.#options.directories.find(directory => this.#replicasByDir.get(directory)?.has(replica))
+  }
+
+  /** Called when a replica is closed. */
+  forget(replica: Replica): void {
+    for (const replicas of this.#replicasByDir.values()) replicas.delete(replica)
+  }
+
+  in(directory: LogDirectory): Iterable<Replica> {
+    return this.#replicasByDir.get(directory) ?? []
+  }
+
+  /** Reports the directory of an open replica again. The metadata forgets it when the replica is removed and added. */
+  reportLogDir(replica: Replica): void {
+    const logDir = this.logDirOf(replica)
+    const { topicId, index } = replica
+    if (logDir !== undefined) this.#assignments.push({ topicId, index, directoryId: this.#options.idOf(logDir) })
+  }
+
+  /** The metadata places the replica in a log directory that is missing, and not merely unmounted. */
+  isLogDirLost({ replicas, directories }: PartitionImage): boolean {
+    const { nodeId, idOf } = this.#options
+    const assignedId = directories?.[replicas.indexOf(nodeId)] ?? ''
+    if (assignedId === '' || this.#options.unmountedIds?.has(assignedId) === true) return false
+    return !this.#options.directories.some(directory => idOf(directory) === assignedId)
+  }
+
+  /** Returns and clears the directory assignments that differ from the metadata, to be sent to the controller. */
+  takeAssignments(): readonly DirectoryAssignment[] {
+    return this.#assignments.splice(0)
+  }
+
+  /** Places each new partition in the writable directory with the fewest replicas. */
+  placement(): Placement {
+    const { directories, idOf, nodeId, stateOf } = this.#options
+    const counts = new Map(directories.map(directory => [directory, this.#replicasByDir.get(directory)?.size ?? 0]))
+    return node => {
+      if (node !== nodeId) return ''
+      const writableDirs = directories.filter(directory => stateOf(directory).rejection === null)
+      const candidates = writableDirs.length > 0 ? writableDirs : directories
+      const count = (directory: LogDirectory): number => counts.get(directory) ?? 0
+      const emptiestDir = candidates.reduce((least, next) => (count(next) < count(least) ? next : least))
+      counts.set(emptiestDir, count(emptiestDir) + 1)
+      return idOf(emptiestDir)
+    }
+  }
+
+  #logOptions(
+    logDir: LogDirectory,
+    topic: string,
+    index: number,
+    settings: TopicSettings
+  ): Omit<LogOptions, 'cleanStart'> {
+    const { disk, clock, buffers, logProbe, openFiles, onFatal } = this.#options
+    return {
+      disk,
+      directory: logDir.partitionPath(topic, index),
+      config: settings.log,
+      clock,
+      probe: logProbe,
+      buffers,
+      jitterShare: this.#options.jitterShare(),
+      syncsLater: this.#options.syncsLater === true && !this.#isSyncingNow,
+      openFiles,
+      journal: logDir.journal,
+      lowerRecoveryPoint: offset => logDir.lowerCheckpoints(topic, index, offset),
+      makeRoom: () => this.#options.stateOf(logDir).releaseBallast(),
+      onTruncationFailed: error => this.#onTruncationFailed(topic, index, error),
+      onFatal
+    }
+  }
+
+  /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
+  #locate(topic: TopicImage, partition: PartitionImage): PartitionLocation {
+    const { index, replicas, directories } = partition
+    const { nodeId, idOf } = this.#options
+    const assignedId = directories?.[replicas.indexOf(nodeId)]
+    const existingLocation = this.#locator.find(topic, index, assignedId)
+    if (existingLocation === null && assignedId === '') this.#throwIfUnmounted(topic, partition)
+    const location = existingLocation ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
+    const directoryId = idOf(location.directory)
+    if (directoryId !== assignedId) this.#assignments.push({ topicId: topic.id, index, directoryId })
+    return location
+  }
+
+  /**
+   * When a broker registers without a log directory, the controller removes that directory's replicas from the ISR and
+   * clears their directory ids. New replicas have no id either, but they are in the ISR or ELR, or are being added.
+   */
+  #throwIfUnmounted({ name }: TopicImage, { index, isr, eligible = [], adding = [] }: PartitionImage): void {
+    const { nodeId, unmountedIds = [] } = this.#options
+    const ids = [...unmountedIds].join(',')
+    if (ids === '' || [...isr, ...eligible, ...adding].includes(nodeId)) return
+    const remedy = `if it is permanently lost, set log.dirs.lost=${ids} to resync its replicas`
+    throw new PartitionMissing(`${name}-${index} may be on a disk that is not mounted: mount it and restart; ${remedy}`)
+  }
+
+  #directoryForNew(): LogDirectory {
+    const id = this.placement()(this.#options.nodeId)
+    return this.#options.directories.find(directory => this.#options.idOf(directory) === id) as LogDirectory
+  }
+}
+
+/**
+ * The cleaner never compacts the active segment, so a checkpoint above its base offset describes files that were lost
+ * or replaced. A segment that an operator has restored may not be compacted either. With the checkpoint, the cleaner
+ * would drop tombstones and keep the values that they delete. Throws DiskError.
+ */
+function dropStaleCleanerCheckpoint(logDir: LogDirectory, topic: string, index: number, log: Log): void {
+  const compactedOffsetMax = log.mayHaveRestoredSegments ? 0 : log.activeSegment.baseOffset
+  if (logDir.firstDirtyOffsetOf(topic, index) <= compactedOffsetMax) return
+  logDir.saveFirstDirtyOffset(topic, index, null)
+}
+
+const POLL_MS = 2
+
+type SyncedLog = Pick<Log, 'durableEndOffset' | 'logEndOffset' | 'requestSync'>
+
+/** Runs the fsyncs of crash recovery concurrently instead of one log at a time. */
+export class RecoverySyncs {
+  readonly #clock: Pick<Clock, 'after'>
+  readonly #logs = new Set<SyncedLog>()
+
+  constructor(clock: Pick<Clock, 'after'>) {
+    this.#clock = clock
+  }
+
+  /** Starts the log's fsync, if it needs one. */
+  add(log: SyncedLog): void {
+    if (log.durableEndOffset >= log.logEndOffset) return
+    log.requestSync()
+    this.#logs.add(log)
+  }
+
+  /** Resolves when all logs are durable. A failed fsync is fatal. */
+  async whenDurable(): Promise<void> {
+    for (;;) {
+      for (const log of this.#logs) if (log.durableEndOffset >= log.logEndOffset) this.#logs.delete(log)
+      if (this.#logs.size === 0) return
+      await sleep(this.#clock, POLL_MS)
+    }
+  }
+}

@@ -1,0 +1,209 @@
+// Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
+
+import type { Timer } from '@streambus/base'
+import { BackgroundTasks } from '@streambus/base/scheduling'
+import type { LogDirectory } from '@streambus/storage-log'
+import type { MetadataImage } from '../metadata/image.ts'
+import { predatesUncleanElection } from './discarded-records.ts'
+import type { TopicEntry } from './hosted-partition.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
+import { findDeleted, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
+import { isSameTopic } from './partition-locator.ts'
+import type { ReplicaOpenerOptions } from './replica-opener.ts'
+
+/** Whether a partition was opened. If the metadata has dropped it since, applying that change removes it. */
+type IsHosted = (topic: string, index: number) => boolean
+
+export class ReplicaRemover {
+  readonly #options: ReplicaOpenerOptions
+  readonly #deletedPartitions: DeletedPartitions
+  /** The number of replica directories that still have to be renamed, for each deleted topic id. */
+  readonly #pendingRenames = new Map<string, number>()
+  #isStopped = false
+
+  constructor(options: ReplicaOpenerOptions) {
+    this.#options = options
+    this.#deletedPartitions = new DeletedPartitions(options)
+  }
+
+  /** Deleted topics and replicas that still have files on this broker. */
+  get pending(): { readonly topics: number; readonly replicas: number } {
+    const { remaining } = this.#deletedPartitions
+    let replicas = remaining.size
+    for (const count of this.#pendingRenames.values()) replicas += count
+    return { topics: new Set([...remaining.values(), ...this.#pendingRenames.keys()]).size, replicas }
+  }
+
+  /** The directories of a replica, whether it is online or offline. */
+  pathsOf({ id, name, partitions }: TopicEntry, index: number): string[] {
+    const { disk, directories } = this.#options
+    const partition = partitions[index]
+    if (partition === undefined) return []
+    if (partition !== null) return [partition.replica.log.directory]
+    const paths = directories.map(logDir => logDir.partitionPath(name, index))
+    return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
+  }
+
+  /** `pathsOf` for a removal. A directory whose topic id cannot be read now is left to the next start. */
+  removablePathsOf(entry: TopicEntry, index: number): string[] {
+    return tryDisk(() => this.pathsOf(entry, index)) ?? []
+  }
+
+  /** Deletes an already renamed directory in the background. */
+  deleteLater(path: string, topicId: string): void {
+    this.#deletedPartitions.add(path, topicId)
+  }
+
+  /** Deletes the closed replicas of a deleted topic, one directory per step. */
+  *deleteTopic(entry: TopicEntry): Generator<void, void> {
+    const { disk, directories } = this.#options
+    this.#pendingRenames.set(entry.id, entry.partitions.filter(partition => partition !== undefined).length)
+    for (const logDir of directories) logDir.forgetFirstDirtyOffsets(entry.name)
+    const renamedPaths: string[] = []
+    for (const path of entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))) {
+      if (this.#isStopped) return
+      renamedPaths.push(setAside(disk, path, entry.id, 'deleted'))
+      yield
+    }
+    // The renames must be durable first, or a power loss could leave a half-deleted log under its old name.
+    const logDirs = directories.filter(({ path }) => renamedPaths.some(each => each.startsWith(`${path}/`)))
+    for (const { path } of logDirs) disk.syncDirectory(path)
+    this.#pendingRenames.delete(entry.id)
+    for (const path of renamedPaths) {
+      this.#deletedPartitions.add(path, entry.id)
+      yield
+    }
+  }
+
+  /** Deletes a closed replica that was reassigned to other brokers, one directory per step. */
+  *deleteReplica(entry: TopicEntry, index: number, paths: readonly string[]): Generator<void, void> {
+    this.#forgetCleanerOffset(entry, index)
+    for (const path of paths) {
+      this.#deletedPartitions.add(setAsideDurably(this.#options.disk, path, entry.id, 'deleted'), entry.id)
+      yield
+    }
+  }
+
+  /** Keeps the files of a closed replica under another name, for the operator. */
+  quarantine(entry: TopicEntry, index: number, paths: readonly string[]): void {
+    this.#forgetCleanerOffset(entry, index)
+    for (const { soleReplicas, ballast } of this.#options.directories) {
+      ballast.withReserve(() => soleReplicas.remove({ topicId: entry.id, index }))
+    }
+    for (const path of paths) this.#options.onStray(setAsideDurably(this.#options.disk, path, entry.id, 'stray'))
+  }
+
+  /** See ReplicaManager.cleanUpDirectories. */
+  *cleanUpDirectories(image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
+    const { disk, directories } = this.#options
+    for (const directory of directories) {
+      yield* this.#setAsideLeftovers(directory, image, isHosted)
+      for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deletedPartitions.add(path, topicId)
+    }
+  }
+
+  /**
+   * At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker. One
+   * directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the
+   * partition has moved to other brokers with all its records. Anything else is quarantined. `image` may change between
+   * steps. Throws DiskError.
+   */
+  *#setAsideLeftovers(logDir: LogDirectory, image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
+    const { disk, nodeId, onStray } = this.#options
+    const strays: string[] = []
+    let isChanged = false
+    for (const { topic, partition, path } of logDir.partitions()) {
+      yield
+      const topicImage = image.topicByName(topic)
+      const { replicas, uncleanEpoch } = topicImage?.partitions[partition] ?? {}
+      if (replicas?.includes(nodeId) === true || isHosted(topic, partition)) continue
+      const id = readTopicId(disk, path)
+      // Not a partition: the metadata log of data format 1, or a directory that an operator made.
+      if (id === null) continue
+      const hasMoved =
+        replicas !== undefined && id === topicImage?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
+      if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
+      else strays.push(setAside(disk, path, id, 'stray'))
+      isChanged = true
+    }
+    // Fsync the renames before any file is deleted, or a power loss could leave a partial log under its old name.
+    if (isChanged) disk.syncDirectory(logDir.path)
+    for (const stray of strays) onStray(stray)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#deletedPartitions.stop()
+  }
+
+  #forgetCleanerOffset({ name }: TopicEntry, index: number): void {
+    for (const logDir of this.#options.directories) logDir.saveFirstDirtyOffset(name, index, null)
+  }
+}
+
+/** The retry interval for a directory that could not be removed. */
+const RETRY_MS = 10_000
+/** How many files are deleted synchronously, so that a small topic is gone before the DeleteTopics response. */
+const SYNC_DELETE_FILES_MAX = 32
+
+/**
+ * Deletes the files of deleted partitions in the background, a few at a time. Network and FUSE file systems keep a
+ * deleted file under a hidden name while it is open, and with it its directory. So a failed removal is retried, also by
+ * the next start.
+ */
+class DeletedPartitions {
+  readonly #options: ReplicaOpenerOptions
+  readonly #backgroundTasks: BackgroundTasks
+  readonly #remainingDirs = new Map<string, string>()
+  #timer: Timer | null = null
+
+  constructor(options: ReplicaOpenerOptions) {
+    this.#options = options
+    this.#backgroundTasks = new BackgroundTasks({
+      clock: options.clock,
+      onError(error) {
+        throw error
+      }
+    })
+  }
+
+  /** The directories that still exist, with their topic ids. */
+  get remaining(): ReadonlyMap<string, string> {
+    return this.#remainingDirs
+  }
+
+  /** Starts deleting `directory`, which must no longer be in use. */
+  add(directory: string, topicId: string): void {
+    this.#remainingDirs.set(directory, topicId)
+    const work = this.#remove(directory)
+    for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (work.next().done === true) return
+    this.#backgroundTasks.add(directory, work)
+  }
+
+  /** The next start finds the remaining directories. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#backgroundTasks.stop()
+  }
+
+  *#remove(directory: string): Generator<void, void> {
+    const { disk, directories, stateOf } = this.#options
+    const logDir = directories.find(({ path }) => directory.startsWith(`${path}/`))
+    let isEmptied = true
+    for (const { name, isDirectory } of tryDisk(() => disk.list(directory)) ?? []) {
+      // I/O on a stalled disk would block the event loop.
+      if (logDir !== undefined && stateOf(logDir).isStalled) return this.#retryLater()
+      if (!isDirectory) isEmptied = tryDisk(() => disk.unlink(`${directory}/${name}`)) !== null && isEmptied
+      yield
+    }
+    if (isEmptied && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#remainingDirs.delete(directory)
+    else this.#retryLater()
+  }
+
+  #retryLater(): void {
+    this.#timer ??= this.#options.clock.after(RETRY_MS, () => {
+      this.#timer = null
+      for (const directory of this.#remainingDirs.keys()) this.#backgroundTasks.add(directory, this.#remove(directory))
+    })
+  }
+}

@@ -1,0 +1,580 @@
+// One partition's log on this broker, with its settings and high watermark, as leader or follower.
+
+import { type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
+import {
+  HEADER_BYTES,
+  readBaseOffset,
+  readLastOffset,
+  readProducerId,
+  readRecordCount
+} from '@streambus/protocol/records'
+import {
+  type CheckpointedLog,
+  type EpochEnd,
+  findUnread,
+  type Log,
+  LogCorrupt,
+  type LostRange,
+  type ReadOptions,
+  type ReadResult,
+  type RecordCount,
+  RecordCounts,
+  type RetentionLimits,
+  type SearchedLog,
+  type Unread
+} from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
+import type { PartitionImage } from '../metadata/image.ts'
+import type { RemoteLog } from '../metadata/remote-table.ts'
+import { DiscardedRecords } from './discarded-records.ts'
+import type { DirectoryState } from './log-dirs/directory-state.ts'
+import { tryRead } from './log-dirs/disk-failure.ts'
+import { gapEnd } from './log-gaps.ts'
+import type { TopicProbe } from './partition-probe.ts'
+import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
+import { ReplicaState } from './replica-state.ts'
+import { initialWatermark, type Watermark } from './watermark.ts'
+
+export interface ReplicaOptions {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly log: Log
+  readonly settings: TopicSettings
+  readonly clock: Clock
+  readonly probe: TopicProbe
+  /** The state of the replica's log directory. */
+  readonly directory: DirectoryState
+  /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
+  readonly committedOffset?: number
+  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  readonly onDeletable?: () => void
+  /** Called each time that corruption is found. Default: it is not repaired. */
+  readonly onCorruption?: () => void
+  /** The segments in the object store when the replica is opened. Default: none. */
+  readonly remote?: RemoteLog | null
+  /** Reads remote segments. Default: reads of them fail. */
+  readonly tier?: RemoteTier | undefined
+  /** The log's disk. Default: records that an unclean election discards are not saved. */
+  readonly disk?: Disk
+}
+
+/** The last resort for unreadable records, for error messages. */
+export function deletionRemedy(offset: number): string {
+  return `accept the loss by deleting the records before offset ${offset}, which includes all intact earlier ones, local and remote`
+}
+
+/** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
+export type Isolation = 'uncommitted' | 'committed'
+
+/** A replica exists while this broker has the partition open. A Leadership on top of it serves the clients. */
+export class Replica extends ReplicaState {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly clock: Clock
+  readonly probe: TopicProbe
+  readonly watermark: Watermark
+  /** Reads the remote segments; see across-tiers.ts. */
+  readonly tier: RemoteTier
+  readonly #disk: Disk | null
+  readonly #onDeletable: () => void
+  readonly #onCorruption: () => void
+  #log: Log
+  #directory: DirectoryState
+  #remote: RemoteLog | null
+  #corruption: Error | null = null
+  #truncationCount = 0
+  #onDurable: (() => void) | null = null
+  #onLogStart: (() => void) | null = null
+  #onCommitted: (() => void) | null = null
+  /** The corruption is gone once the log start reaches this offset. */
+  #corruptUntilOffset = -1
+  /** Lost offset ranges from this offset on cannot be repaired, because no other replica has them. */
+  #unrepairableFromOffset = Number.POSITIVE_INFINITY
+  #settings: TopicSettings
+  #sawTransactions = false
+  /** Skips the segment roll in the retention run after a remote log change, or each upload would cause another. */
+  #isRollPostponed = false
+  /** Cached record counts for consumer lag; null until the first count. */
+  #recordCounts: RecordCounts | null = null
+  #countsWithAborted: RecordCounts | null = null
+
+  constructor(options: ReplicaOptions) {
+    super()
+    this.topic = options.topic
+    this.topicId = options.topicId
+    this.index = options.index
+    this.#log = options.log
+    this.clock = options.clock
+    this.probe = options.probe
+    this.tier = options.tier ?? NO_REMOTE_TIER
+    this.#directory = options.directory
+    this.#remote = options.remote ?? null
+    this.#settings = options.settings
+    this.#disk = options.disk ?? null
+    this.#onDeletable = options.onDeletable ?? (() => {})
+    this.#onCorruption = options.onCorruption ?? (() => {})
+    this.watermark = initialWatermark(options.log, options.committedOffset)
+    options.log.onDurable(() => this.#onDurable?.())
+  }
+
+  /** `replaceLog` replaces the log and `directory`: do not keep either across turns of the event loop. */
+  get log(): Log {
+    return this.#log
+  }
+
+  get directory(): DirectoryState {
+    return this.#directory
+  }
+
+  /** The committed segments in the object store; null: the partition was never tiered. */
+  get remote(): RemoteLog | null {
+    return this.#remote
+  }
+
+  /** The last corruption that was found; see `needsRepair`. */
+  get corruption(): Error | null {
+    return this.#corruption
+  }
+
+  /** Lets a compaction round notice that the log was truncated, reset or moved. */
+  get truncationCount(): number {
+    return this.#truncationCount
+  }
+
+  get settings(): TopicSettings {
+    return this.#settings
+  }
+
+  /** The replica's row in the checkpoints of its log directory. */
+  get checkpoint(): CheckpointedLog {
+    const { topic, index: partition, log, isSoleReplica, highWatermark } = this
+    const { recoveryPoint, logStartOffset } = log
+    return { topic, partition, recoveryPoint, logStartOffset, ...(isSoleReplica ? null : { highWatermark }) }
+  }
+
+  /** Notifies a Leadership when an fsync completes and when the log start moves. */
+  attachLeader(onDurable: () => void, onLogStart: () => void): void {
+    this.#onDurable = onDurable
+    this.#onLogStart = onLogStart
+  }
+
+  detachLeader(): void {
+    this.#onDurable = null
+    this.#onLogStart = null
+  }
+
+  /** Notifies a FollowerFetchState when an fsync completes. */
+  attachFollower(onDurable: () => void): void {
+    this.#onDurable = onDurable
+  }
+
+  /** Does nothing if a leader or a later follower has been attached since. */
+  detachFollower(onDurable: () => void): void {
+    if (this.#onDurable === onDurable) this.#onDurable = null
+  }
+
+  /** Notifies a FollowerReader when the high watermark or the log start moves. */
+  attachReader(onCommitted: () => void): void {
+    this.#onCommitted = onCommitted
+  }
+
+  detachReader(): void {
+    this.#onCommitted = null
+  }
+
+  /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
+  replaceLog(log: Log, directory: DirectoryState): void {
+    mark('a replica moves to another log directory')
+    const { logStartOffset } = this.#log
+    this.#log = log
+    this.#directory = directory
+    this.#truncationCount++
+    this.#recordCounts = null
+    this.#countsWithAborted = null
+    log.onDurable(() => this.#onDurable?.())
+    if (!this.isSoleReplica) this.watchCorruption()
+    // A DeleteRecords request had already stored its log start.
+    if (log.logStartOffset > logStartOffset) this.#onRecordsDeleted()
+    // Closing the old log has fsynced it.
+    this.#onDurable?.()
+  }
+
+  get highWatermark(): number {
+    return this.watermark.highWatermark
+  }
+
+  get lastStableOffset(): number {
+    return this.watermark.lastStableOffset(this.#log.firstUndecidedOffset)
+  }
+
+  /** Compaction keeps the tombstones and transaction markers from this offset on: another replica may lack them. */
+  get purgeLimit(): number {
+    const limit = this.isSoleReplica ? Number.POSITIVE_INFINITY : this.replicatedOffset
+    return Math.min(limit, this.pin?.purgeLimit ?? limit)
+  }
+
+  /**
+   * The offset below which compaction may have removed tombstones and markers. A follower behind this offset must
+   * resync. If the stored value is corrupt, the high watermark is its upper bound. Throws DiskError.
+   */
+  get purgedOffset(): number {
+    return this.#log.purgedOffset ?? this.highWatermark
+  }
+
+  /** Whether the log ends below its purged offset, as during a resync. Also true if that offset is unreadable. */
+  get isBelowPurgedOffset(): boolean {
+    return tryRead(() => this.#log.logEndOffset < this.purgedOffset) ?? true
+  }
+
+  /**
+   * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones; a new
+   * replica can lower the limit during a round. Throws DiskError.
+   */
+  admitPurge(offset: number): boolean {
+    if (offset > this.purgeLimit) return false
+    if (offset > 0) this.#log.setPurgedOffset(Math.max(offset, this.purgedOffset))
+    return true
+  }
+
+  /** Caps a new leader's purged offset. An uncleanly elected replica may have inherited a value beyond its log end. */
+  limitPurgedOffset(offset: number): void {
+    tryRead(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
+  }
+
+  /**
+   * Where `epoch` ends. A replica that copied a compaction gap starts the next epoch where the gap begins, and a
+   * consumer whose position is inside the gap must not take that for a truncation.
+   */
+  epochEndForConsumers(epoch: number): EpochEnd {
+    const end = this.#log.endOffsetForEpoch(epoch)
+    if (end.endOffset < 0) return end
+    return { epoch: end.epoch, endOffset: tryRead(() => gapEnd(this.#log, end.endOffset)) ?? end.endOffset }
+  }
+
+  /** The retained part of the log is corrupt, or must be resynced as if it were. */
+  get needsRepair(): boolean {
+    return this.#log.logStartOffset < this.#corruptUntilOffset
+  }
+
+  get isCorrupt(): boolean {
+    return this.needsRepair && this.#corruption !== null
+  }
+
+  /** A withdrawal from the ISR is final, even if retention deletes the corrupt records afterwards. */
+  get needsResync(): boolean {
+    return this.needsRepair || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
+  }
+
+  /** Applies the partition's metadata and, if there are other replicas, starts the repair of lost ranges. */
+  override updateRoles(roles: PartitionImage, nodeId: number): void {
+    super.updateRoles(roles, nodeId)
+    if (this.isSoleReplica) return
+    this.watchCorruption()
+    const lostRange = this.#log.lostRanges.at(-1)
+    if (lostRange === undefined || this.needsRepair) return
+    const error = new Error(
+      `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`
+    )
+    // When the first segment is lost, the log start has already passed the range.
+    this.markCorrupt(error, Math.max(lostRange.untilOffset, this.#log.logStartOffset + 1))
+  }
+
+  /**
+   * From now on, records that were on the disk before the start are checked when they are first read. A corrupt batch
+   * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
+   */
+  watchCorruption(): void {
+    this.#log.onCorruption((error, endOffset) => {
+      this.markCorrupt(error, endOffset)
+      return !this.isSoleReplica
+    })
+  }
+
+  /** Records corruption below `endOffset`. */
+  markCorrupt(error: Error, endOffset: number): void {
+    this.#corruption = error
+    this.markForResync(endOffset)
+  }
+
+  /** Requests a resync as for corruption below `endOffset`, but does not report a fault of the disk. */
+  markForResync(endOffset: number): void {
+    this.#corruptUntilOffset = Math.max(this.#corruptUntilOffset, endOffset)
+    this.#onCorruption()
+  }
+
+  /**
+   * No other replica's log goes beyond `endOffset`, so nothing can repair the lost ranges from there on, and reads skip
+   * them. The replica stays corrupt, and resyncs once a follower has copied what is left.
+   */
+  abandonLostRanges(endOffset: number): void {
+    this.#unrepairableFromOffset = Math.min(this.#unrepairableFromOffset, endOffset)
+  }
+
+  /** The lost ranges that another replica may have. */
+  get #repairableRanges(): readonly LostRange[] {
+    const { lostRanges } = this.#log
+    if (lostRanges.length === 0) return lostRanges
+    return this.isSoleReplica ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#unrepairableFromOffset)
+  }
+
+  /**
+   * Reads as `Log.read` does, but never skips a lost range that another replica may have, because a reader would take
+   * it for a compaction gap: it stops before the range, and throws LogCorrupt there.
+   */
+  read(options: ReadOptions): ReadResult {
+    const { log } = this
+    const { fromOffset, untilOffset } = options
+    const lostRange = this.#repairableRanges.find(range => range.untilOffset > fromOffset)
+    if (lostRange === undefined || lostRange.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
+      return log.read(options)
+    if (fromOffset < lostRange.fromOffset && gapEnd(log, fromOffset) < lostRange.fromOffset) {
+      return log.read({ ...options, untilOffset: lostRange.fromOffset })
+    }
+    mark('a read stops at a lost range')
+    throw new LogCorrupt({
+      path: log.directory,
+      position: 0,
+      reason: `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`,
+      quarantined: null,
+      way: `Restart another replica, or ${deletionRemedy(lostRange.untilOffset + 1)}`
+    })
+  }
+
+  /**
+   * The log start offset that is reported to other replicas. It ignores the loss of the first segment, because other
+   * replicas still have those records.
+   */
+  get sharedLogStart(): number {
+    const { logStartOffset } = this.#log
+    return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
+  }
+
+  /** The log start that clients see. A gap between the tiers does not hide the remote segments. */
+  get clientLogStart(): number {
+    const { remote, sharedLogStart } = this
+    if (remote === null || (remote.segments.length === 0 && remote.endOffset < sharedLogStart)) return sharedLogStart
+    return Math.min(remote.startOffset, Math.max(this.highWatermark, sharedLogStart))
+  }
+
+  /** The offsets directly after the remote segments that are in neither tier. Only a leader's result is reliable. */
+  get remoteGap(): LostRange | null {
+    const { remote, log, sharedLogStart } = this
+    if (remote === null || remote.segments.length === 0) return null
+    const fromOffset = remote.endOffset
+    if (fromOffset < sharedLogStart) return { fromOffset, untilOffset: sharedLogStart }
+    const lostRange = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
+    if (lostRange === undefined || this.#repairableRanges.includes(lostRange)) return null
+    // The offsets of a lost tail are reused.
+    const untilOffset = Math.min(tryRead(() => gapEnd(log, fromOffset)) ?? 0, lostRange.untilOffset, this.highWatermark)
+    return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
+  }
+
+  updateRemote(remote: RemoteLog | null): void {
+    if (remote === this.#remote) return
+    const { clientLogStart } = this
+    this.#remote = remote
+    this.#isRollPostponed = true
+    if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
+    this.#onDeletable()
+  }
+
+  /** The offset at which a consumer's read ends. */
+  readableEndOffset(isolation: Isolation): number {
+    return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
+  }
+
+  updateSettings(settings: TopicSettings): void {
+    const isShorter = isRetentionShorter(localRetention(settings), localRetention(this.#settings))
+    this.#settings = settings
+    this.#log.updateConfig(settings.log)
+    if (!isShorter) return
+    this.#isRollPostponed = false
+    this.#onDeletable()
+  }
+
+  /** Appends what the leader of `leaderEpoch` has sent. Throws AppendError; see Log. */
+  appendAsFollower(batches: Buffer, leaderEpoch: number): void {
+    this.#resetToBatchStart(batches)
+    this.#log.appendAsFollower(batches, leaderEpoch, (firstOffset, markerOffset) => {
+      if (firstOffset >= 0) this.watermark.markerAppended(firstOffset, markerOffset)
+    })
+  }
+
+  /**
+   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
+   * The log itself trims an empty batch that spans a compaction gap, and an empty log is reset.
+   */
+  truncateInsideBatch(records: Buffer): boolean {
+    const { log } = this
+    const { logEndOffset } = log
+    if (records.length < HEADER_BYTES || log.sizeBytes === 0) return false
+    const baseOffset = readBaseOffset(records, 0)
+    const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
+    const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
+    if (!isInside || isFiller || gapEnd(log, baseOffset) < logEndOffset) return false
+    this.truncateTo(baseOffset)
+    return true
+  }
+
+  /** The leader's log may start inside a batch. The whole batch is appended, and the log start is moved afterwards. */
+  #resetToBatchStart(batches: Buffer): void {
+    const { sizeBytes, logStartOffset, logEndOffset } = this.#log
+    const isNew = sizeBytes === 0 && logStartOffset === logEndOffset
+    if (!isNew || batches.length < HEADER_BYTES || readLastOffset(batches, 0) < logEndOffset) return
+    const baseOffset = readBaseOffset(batches, 0)
+    if (baseOffset < logEndOffset) this.truncateFullyAndStartAt(baseOffset)
+  }
+
+  /** Adopts the leader's high watermark, up to the local log end. */
+  updateHighWatermark(offset: number): void {
+    const { logEndOffset } = this.#log
+    if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.#onCommitted?.()
+  }
+
+  /** Prepares a quarantine copy of the records from `offset` on; null without the `disk` option. */
+  discardFrom(offset: number): DiscardedRecords | null {
+    return this.#disk === null ? null : new DiscardedRecords(this.#disk, this, offset)
+  }
+
+  /** Truncates the log. Durable when it returns. Throws DiskError. */
+  truncateTo(offset: number): void {
+    this.#truncationCount++
+    this.#log.truncateTo(offset)
+    this.watermark.truncated(this.#log.logEndOffset)
+  }
+
+  /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */
+  truncateFullyAndStartAt(offset: number): void {
+    this.#truncationCount++
+    this.#log.restartAt(offset)
+    this.watermark.truncated(offset)
+    this.watermark.advance(offset, offset)
+    this.#logStartMoved()
+  }
+
+  #logStartMoved(): void {
+    this.#onLogStart?.()
+    this.#onCommitted?.()
+  }
+
+  /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
+  *prepareLogStart(offset: number): DiskWork {
+    if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(offset)
+  }
+
+  /** Throws DiskError, also while the disk is stalled, because the new start must be fsynced. */
+  moveLogStart(offset: number): void {
+    if (offset <= this.#log.logStartOffset) return
+    this.#directory.checkSyncs()
+    this.recordDeletion(this.#log.logStartOffset, this.clock.monotonicMs())
+    this.#log.deleteRecordsBefore(offset)
+    this.#onRecordsDeleted()
+  }
+
+  #onRecordsDeleted(): void {
+    this.#logStartMoved()
+    // A replica that forgot the deletion could still be elected, and would serve the records again.
+    if (!this.isSoleReplica) this.#log.copyLogStart()
+    this.#onDeletable()
+  }
+
+  /**
+   * Deletes expired segments, one per step, and rolls the active one if it is due. Stops on a stalled disk. `nowMs` is
+   * the retention clock's time. Throws DiskError.
+   */
+  *applyRetention(nowMs: number): Generator<void, void> {
+    if (this.#remote !== null) yield* this.#followRemoteStart(this.#remote)
+    while (!this.#directory.isStalled && this.#retainStep(nowMs)) yield
+    if (this.#directory.isStalled) return
+    if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
+    this.#isRollPostponed = false
+    this.#log.expireProducers(nowMs)
+  }
+
+  #rollIfDue(nowMs: number): void {
+    const { tiering } = this.#settings
+    if (tiering !== null) tryRead(() => this.#log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
+    this.#log.maybeRoll(nowMs)
+  }
+
+  *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
+    const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
+    const offset = Math.min(startOffset, this.highWatermark, this.#log.durableEndOffset, keptOffset)
+    if (this.isClosed || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
+    this.#log.deleteRecordsBefore(offset)
+    this.#logStartMoved()
+    yield
+  }
+
+  /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
+  get #deletableEnd(): number {
+    const { remote, highWatermark } = this
+    if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
+    return remote === null ? 0 : Math.min(highWatermark, remote.endOffset)
+  }
+
+  /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
+  #retainStep(nowMs: number): boolean {
+    const { logStartOffset } = this.#log
+    try {
+      const deletableEnd = Math.min(this.#deletableEnd, this.pin?.keptOffset ?? Number.POSITIVE_INFINITY)
+      return this.#log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
+    } catch (error) {
+      if (!(error instanceof LogCorrupt)) throw error
+      if (!this.isSoleReplica) this.markCorrupt(error, this.#log.logEndOffset)
+      return false
+    } finally {
+      if (this.#log.logStartOffset !== logStartOffset) this.#logStartMoved()
+    }
+  }
+
+  /**
+   * The first record in [fromOffset, high watermark) that a consumer would receive; `earlier` if that is still valid.
+   * Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
+   */
+  findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
+    const { highWatermark: untilOffset, lastStableOffset } = this
+    const log = withAborted ? withoutAborts(this.#log) : this.#log
+    const result = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    this.#sawTransactions ||= result?.sawTransactions === true
+    return result
+  }
+
+  /** Whether the log is known to contain transactions. If not, consumer lag need not exclude markers or aborts. */
+  get hasTransactions(): boolean {
+    this.#sawTransactions ||= this.#log.hasTransactions
+    return this.#sawTransactions
+  }
+
+  /**
+   * Takes one step of counting the records in [fromOffset, untilOffset) that a consumer would receive. `untilOffset` is
+   * a current or earlier high watermark. Null if they cannot be read now.
+   */
+  countRecords(fromOffset: number, untilOffset: number, withAborted = false): RecordCount | null {
+    const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
+    const counts = withAborted
+      ? (this.#countsWithAborted ??= new RecordCounts())
+      : (this.#recordCounts ??= new RecordCounts())
+    const log = withAborted ? withoutAborts(this.#log) : this.#log
+    return tryRead(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
+  }
+}
+
+/** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
+function withoutAborts(log: Log): SearchedLog {
+  return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
+}
+
+function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
+  return tiering?.local ?? log
+}
+
+/** Whether either retention limit is lower than before. −1 means no limit. */
+function isRetentionShorter(settings: RetentionLimits, oldSettings: RetentionLimits): boolean {
+  const isLess = (limit: number, oldLimit: number): boolean => limit >= 0 && (oldLimit < 0 || limit < oldLimit)
+  return (
+    isLess(settings.retentionMs, oldSettings.retentionMs) || isLess(settings.retentionBytes, oldSettings.retentionBytes)
+  )
+}

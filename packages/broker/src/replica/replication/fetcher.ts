@@ -1,0 +1,333 @@
+// Fetches from one leader broker for all partitions that follow it.
+import { type Clock, mark, microtask, type Timer } from '@streambus/base'
+import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
+import { isUnreadable } from '@streambus/storage-log'
+import type { FollowerFetchState, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
+import { PartitionMap } from './partition-map.ts'
+import { CatchUpLimit, type ReassignmentThrottle } from './reassignment-throttle.ts'
+
+/** How long the leader may delay a response when it has no new records. */
+const WAIT_MS_MAX = 500
+/** One request waits at the leader, and a second one reports what was fsynced meanwhile. */
+const IN_FLIGHT_MAX = 2
+/** A throttled partition notices a higher rate within this time. */
+const THROTTLE_CHECK_MS = 1_000
+/** How long the next fetch waits for pending fsyncs, so that a slow fsync does not delay other partitions. */
+const FSYNC_WAIT_MS = 5
+/** A leader that has not responded this long after WAIT_MS_MAX counts as failed: its machine may be down. */
+const RESPONSE_TIMEOUT_MS = 1_500
+/** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
+const RECHECK_MS = 20
+/** The bounds of the retry backoff. */
+const BACKOFF_MS_MIN = 20
+const BACKOFF_MS_MAX = 1_000
+
+/** A connection to the leader's broker. */
+export interface LeaderLink {
+  /**
+   * Responses arrive in request order, and each one's records must be used before the next arrives. Rejects if the
+   * connection fails; the next call reconnects.
+   */
+  fetch(request: Input<FetchRequest>): Promise<FetchResponse>
+  /** Changes whenever a part of a response arrives. Default: only whole responses count as contact. */
+  readonly receivedBytes?: number
+  close(): void
+}
+
+export interface FetcherOptions {
+  readonly clock: Clock
+  /** Creates a link; called again after a timeout. */
+  readonly link: () => LeaderLink
+  readonly nodeId: number
+  readonly brokerEpoch: () => number
+  /** The size limits of a response (replica.fetch.response.max.bytes) and a partition (replica.fetch.max.bytes). */
+  readonly bytesMax: () => number
+  readonly partitionBytesMax: () => number
+  /** The reassignment throttle, which all fetchers of this broker share. */
+  readonly throttle: ReassignmentThrottle
+  /** Called with a Kafka error name, DISCONNECTED or TIMED_OUT. */
+  readonly onFailed: (error: string) => void
+  readonly onRecords: (fetchState: FollowerFetchState, byteCount: number) => void
+}
+
+/**
+ * Uses an incremental fetch session (KIP-227): a request lists only partitions whose fetch offset has changed, and a
+ * response only those with changes. So idle partitions cost nothing, and a slow disk delays only its own partitions.
+ */
+export class Fetcher {
+  readonly #options: FetcherOptions
+  #link: LeaderLink
+  readonly #followed = new PartitionMap<FollowerFetchState>()
+  /** Partitions to include in the next request. */
+  readonly #duePartitions = new Set<FollowerFetchState>()
+  /** Partitions that are waiting for their fsync. */
+  readonly #awaitingFsync = new Set<FollowerFetchState>()
+  readonly #catchUpLimit = new CatchUpLimit()
+  #forgottenPartitions: FollowerFetchState[] = []
+  #sessionId = 0
+  #sessionEpoch = 0
+  /** Counts sessions, so that responses of an earlier one are ignored. */
+  #sessionGeneration = 0
+  #requestCount = 0
+  #inFlight = 0
+  #backoffMs = 0
+  #timer: Timer | null = null
+  #watchdog: Timer | null = null
+  #lastContactMs = 0
+  #receivedBytes: number | undefined
+  #isSendScheduled = false
+  #isPaused = false
+  #isClosed = false
+
+  constructor(options: FetcherOptions) {
+    this.#options = options
+    this.#link = options.link()
+  }
+
+  get size(): number {
+    return this.#followed.size
+  }
+
+  add(fetchState: FollowerFetchState): void {
+    const { topicId, index } = fetchState.replica
+    this.#followed.set(topicId, index, fetchState)
+    this.#requestWhenDurable(fetchState)
+  }
+
+  remove(fetchState: FollowerFetchState): void {
+    const { topicId, index } = fetchState.replica
+    if (this.#followed.get(topicId, index) !== fetchState) return
+    this.#followed.delete(topicId, index)
+    this.#duePartitions.delete(fetchState)
+    this.#awaitingFsync.delete(fetchState)
+    this.#forgottenPartitions.push(fetchState)
+    this.#maybeSend()
+  }
+
+  /** Called when the fetched records of `fetchState` are fsynced. One request reports all partitions of that fsync. */
+  durable(fetchState: FollowerFetchState): void {
+    if (!fetchState.isDurable || !this.#awaitingFsync.delete(fetchState)) return
+    this.#enqueue(fetchState)
+    if (this.#isSendScheduled) return
+    this.#isSendScheduled = true
+    microtask(() => {
+      this.#isSendScheduled = false
+      this.#maybeSend()
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#watchdog?.cancel()
+    this.#link.close()
+  }
+
+  #requestWhenDurable(fetchState: FollowerFetchState): void {
+    if (fetchState.isDurable) this.#enqueue(fetchState)
+    else this.#awaitingFsync.add(fetchState)
+    this.#maybeSend()
+  }
+
+  /** Includes the partition in the next request, or later if its reassignment is throttled. */
+  #enqueue(fetchState: FollowerFetchState): void {
+    const waitMs = isBeingAdded(fetchState) ? this.#options.throttle.waitMs : 0
+    if (waitMs <= 0) return void this.#duePartitions.add(fetchState)
+    mark('a reassignment is throttled')
+    this.#requestAfter(fetchState, Math.min(waitMs, THROTTLE_CHECK_MS))
+  }
+
+  #maybeSend(): void {
+    if (this.#isClosed || this.#isPaused || this.#followed.size === 0) return
+    const hasUpdates = this.#duePartitions.size > 0 || this.#forgottenPartitions.length > 0
+    // The session id is not known before the first response.
+    const mayOverlap = this.#sessionId !== 0 && this.#inFlight < IN_FLIGHT_MAX
+    if (hasUpdates ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#awaitingFsync.size === 0)
+      this.#send()
+    else if (this.#inFlight === 0) this.#setTimer(FSYNC_WAIT_MS, () => this.#poll())
+  }
+
+  #poll(): void {
+    if (this.#inFlight === 0 && this.#followed.size > this.#awaitingFsync.size) this.#send()
+  }
+
+  #send(): void {
+    const generation = this.#sessionGeneration
+    const requestNumber = ++this.#requestCount
+    if (this.#inFlight === 0) this.#recordContact()
+    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#checkTimeout())
+    const request = this.#buildRequest(requestNumber)
+    const sentMs = this.#options.clock.monotonicMs()
+    this.#inFlight++
+    this.#link.fetch(request).then(
+      response => {
+        if (generation === this.#sessionGeneration) this.#onResponse(response, requestNumber, sentMs)
+      },
+      () => {
+        if (generation === this.#sessionGeneration) this.#resetSession('DISCONNECTED')
+      }
+    )
+  }
+
+  #recordContact(): void {
+    this.#lastContactMs = this.#options.clock.monotonicMs()
+    this.#receivedBytes = this.#link.receivedBytes
+  }
+
+  /** Reconnects if the leader has not responded in time. All requests share this one timer. */
+  #checkTimeout(hasRechecked = false): void {
+    this.#watchdog = null
+    if (this.#inFlight === 0) return
+    const { clock, link } = this.#options
+    // A large response on a slow link is still arriving.
+    if (this.#link.receivedBytes !== this.#receivedBytes) this.#recordContact()
+    const remainingMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    if (remainingMs > 0 || !hasRechecked) {
+      this.#watchdog = clock.after(Math.max(remainingMs, RECHECK_MS), () => this.#checkTimeout(remainingMs <= 0))
+      return
+    }
+    mark('a fetch times out')
+    this.#link.close()
+    this.#link = link()
+    this.#resetSession('TIMED_OUT')
+  }
+
+  #buildRequest(requestNumber: number): Input<FetchRequest> {
+    const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
+    const topics = new Map<string, ReturnType<FollowerFetchState['request']>[]>()
+    let catchUpBytes: number | undefined
+    for (const fetchState of this.#duePartitions) {
+      // The topic had `flush.policy=os` when the partition was queued.
+      if (!fetchState.isDurable) {
+        this.#awaitingFsync.add(fetchState)
+        fetchState.replica.log.requestSync()
+        continue
+      }
+      const { topicId } = fetchState.replica
+      const partitions = topics.get(topicId) ?? []
+      topics.set(topicId, partitions)
+      partitions.push(
+        fetchState.request(isBeingAdded(fetchState) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
+      )
+      fetchState.lastRequestNumber = requestNumber
+    }
+    this.#duePartitions.clear()
+    const forgottenPartitions = this.#forgottenPartitions.filter(
+      ({ replica }) => this.#followed.get(replica.topicId, replica.index) === undefined
+    )
+    this.#forgottenPartitions = []
+    const isFullFetch = this.#sessionId === 0
+    return {
+      replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
+      // No other request can be sent before this response, so the leader must not delay it.
+      maxWaitMs: isFullFetch ? 0 : WAIT_MS_MAX,
+      minBytes: 1,
+      maxBytes: bytesMax(),
+      sessionId: this.#sessionId,
+      sessionEpoch: isFullFetch ? 0 : ++this.#sessionEpoch,
+      topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
+      forgottenTopicsData: isFullFetch
+        ? []
+        : forgottenPartitions.map(({ replica }) => ({ topicId: replica.topicId, partitions: [replica.index] }))
+    }
+  }
+
+  /** The fetch size of a replica that is being added. It is reduced only if writes depend on this connection. */
+  #catchUpBytes(): number {
+    const bytesMax = this.#options.partitionBytesMax()
+    for (const { replica } of this.#followed.values()) {
+      if (replica.isInIsr) return Math.min(bytesMax, this.#catchUpLimit.partitionBytes)
+    }
+    return bytesMax
+  }
+
+  #onResponse(response: FetchResponse, requestNumber: number, sentMs: number): void {
+    if (response.errorCode !== Errors.NONE.code) return this.#resetSession(errorByCode(response.errorCode).name)
+    this.#inFlight--
+    this.#recordContact()
+    this.#sessionId = response.sessionId
+    this.#backoffMs = 0
+    for (const { topicId, partitions } of response.responses) {
+      for (const partition of partitions) {
+        const fetchState = this.#followed.get(topicId, partition.partitionIndex)
+        // The response is for a partition that was removed, or for an earlier leader epoch.
+        if (fetchState === undefined || fetchState.lastRequestNumber > requestNumber) continue
+        // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
+        this.#duePartitions.delete(fetchState)
+        const byteCount = partition.records?.length ?? 0
+        if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)
+        if (fetchState.replica.isAdding) this.#options.throttle.spend(byteCount)
+        const step = applyResponse(fetchState, partition)
+        const { log } = fetchState.replica
+        this.#catchUpLimit.count(byteCount, isBeingAdded(fetchState) && log.logEndOffset < partition.highWatermark)
+        if (step === 'fetch') this.#enqueue(fetchState)
+        else if (step === 'sync') this.#awaitingFsync.add(fetchState)
+        if (step === 'later') this.#requestAfterBackoff(fetchState)
+        else fetchState.backoffMs = 0
+      }
+    }
+    this.#catchUpLimit.adjust(sentMs, this.#lastContactMs)
+    this.#maybeSend()
+  }
+
+  #requestAfterBackoff(fetchState: FollowerFetchState): void {
+    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs)
+    this.#requestAfter(fetchState, fetchState.backoffMs)
+  }
+
+  #requestAfter(fetchState: FollowerFetchState, delayMs: number): void {
+    this.#options.clock.after(delayMs, () => {
+      const { topicId, index } = fetchState.replica
+      if (!this.#isClosed && this.#followed.get(topicId, index) === fetchState) this.#requestWhenDurable(fetchState)
+    })
+  }
+
+  /** The leader is unreachable or has lost the session. After a backoff, a new session lists all partitions. */
+  #resetSession(error: string): void {
+    this.#sessionGeneration++
+    this.#sessionId = 0
+    this.#sessionEpoch = 0
+    this.#inFlight = 0
+    this.#forgottenPartitions = []
+    for (const fetchState of this.#followed.values()) {
+      fetchState.onSessionLost()
+      if (fetchState.isDurable) this.#duePartitions.add(fetchState)
+      else this.#awaitingFsync.add(fetchState)
+    }
+    this.#options.onFailed(error)
+    const backoffMs = this.#backoffMs
+    this.#backoffMs = nextBackoffMs(backoffMs)
+    this.#isPaused = true
+    this.#setTimer(backoffMs, () => {
+      this.#isPaused = false
+      this.#maybeSend()
+    })
+  }
+
+  #setTimer(delayMs: number, run: () => void): void {
+    this.#timer?.cancel()
+    this.#timer = this.#options.clock.after(delayMs, () => {
+      this.#timer = null
+      if (!this.#isClosed) run()
+    })
+  }
+}
+
+/** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
+function isBeingAdded({ replica }: FollowerFetchState): boolean {
+  return replica.isAdding && !replica.isInIsr
+}
+
+/** Applies a partition's response. A read error during truncation may be transient, so the fetch is retried. */
+function applyResponse(fetchState: FollowerFetchState, partition: LeaderResponse): FollowStep {
+  try {
+    return fetchState.accept(partition)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return 'later'
+  }
+}
+
+function nextBackoffMs(backoffMs: number): number {
+  return Math.min(Math.max(BACKOFF_MS_MIN, backoffMs * 2), BACKOFF_MS_MAX)
+}

@@ -1,0 +1,90 @@
+// The last step of a move between log directories: the copy replaces the log, in an order that is safe in a crash.
+import { type Disk, DiskError } from '@streambus/base'
+import { isResourceExhausted, isUnreadable, type Log, type LogCopy, type LogDirectory } from '@streambus/storage-log'
+import { markerPath, setAside } from './partition-files.ts'
+import type { Replica } from './replica.ts'
+import type { ReplicaOpener } from './replica-opener.ts'
+import type { ReplicaRemover } from './replica-remover.ts'
+
+export interface DirectorySwitch {
+  readonly replica: Replica
+  readonly source: LogDirectory
+  readonly target: LogDirectory
+  readonly copy: LogCopy
+}
+
+export interface SwitchHost {
+  readonly disk: Disk
+  readonly opener: ReplicaOpener
+  readonly remover: ReplicaRemover
+  /** The log stays in its old directory, and cannot be opened there either. */
+  readonly onOffline: (error: Error) => void
+}
+
+/**
+ * Synchronous, so no record is appended while both directories have the log, and after a crash either one is complete.
+ * Returns the error if the replica stays in its old directory. After a throw it has no open log.
+ */
+export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error | null {
+  const { replica, source, target } = move
+  const { disk, opener, remover } = host
+  const oldPath = replica.log.directory
+  const isClean = closeDurably(replica.log, source)
+  const newLog = openCopy(move, host, isClean)
+  if (newLog instanceof Error) {
+    try {
+      opener.completeMove(replica, source, opener.reopen(replica, source, isClean))
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      host.onOffline(error)
+    }
+    return newLog
+  }
+  const deletedPath = source.ballast.withReserve(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
+  disk.syncDirectory(source.path)
+  opener.completeMove(replica, target, newLog)
+  if (replica.isSoleReplica) target.soleReplicas.add(replica)
+  remover.deleteLater(deletedPath, replica.topicId)
+  return null
+}
+
+/**
+ * Closes the log. Returns false if the records are durable, but a full disk had no space for the files that speed up
+ * the next open.
+ */
+function closeDurably(log: Log, { ballast }: LogDirectory): boolean {
+  try {
+    ballast.withReserve(() => log.closeClean())
+    return true
+  } catch (error) {
+    log.closeUnclean()
+    if (error instanceof DiskError && isResourceExhausted(error) && log.durableEndOffset === log.logEndOffset)
+      return false
+    throw error
+  }
+}
+
+function openCopy({ replica, source, target, copy }: DirectorySwitch, host: SwitchHost, isClean: boolean): Log | Error {
+  const { disk, opener, remover } = host
+  const { topic, topicId, index, log } = replica
+  const path = target.partitionPath(topic, index)
+  let isRenamed = false
+  try {
+    copy.finish()
+    target.adoptCheckpoints(replica.checkpoint, source.firstDirtyOffsetOf(topic, index))
+    source.ballast.withReserve(() => disk.makeDirectory(markerPath(log.directory, topicId, 'moved')))
+    disk.syncDirectory(source.path)
+    disk.rename(copy.directory, path)
+    isRenamed = true
+    disk.syncDirectory(target.path)
+    return opener.reopen(replica, target, isClean)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    if (!isRenamed) return error
+    // The copy must be durably removed before another record is appended to the old log.
+    const deletedPath = setAside(disk, path, topicId, 'deleted')
+    disk.syncDirectory(target.path)
+    remover.deleteLater(deletedPath, topicId)
+    return error
+  }
+}

@@ -1,0 +1,55 @@
+// The state of a share partition, as its leader and the group's coordinator exchange it.
+
+/** One partition as one share group consumes it. */
+export interface SharePartitionId {
+  readonly groupId: string
+  readonly topicId: string
+  readonly partition: number
+}
+
+export interface ShareProgress {
+  /** The lowest unfinished offset, or `nextOffset`. −1: the leader applies share.auto.offset.reset. */
+  readonly startOffset: number
+  /** The first offset that was never delivered. Earlier records are finished unless a SharePage lists them. */
+  readonly nextOffset: number
+  /** The number of unfinished records in the pages. */
+  readonly unfinishedCount: number
+  /** The epoch of the leader that wrote this, by which a later leader detects a truncation. −1: none. */
+  readonly leaderEpoch: number
+}
+
+/**
+ * The state of unfinished records, in a format that only the leader reads. Slots are reused, which bounds the number of
+ * keys.
+ */
+export interface SharePage {
+  readonly slot: number
+  /** The encoded page, or null to delete the page. */
+  readonly bytes: Uint8Array | null
+}
+
+/** Makes `ownerId` the only writer of the state, and reads it. A repeated request changes nothing. */
+export interface ShareLoad extends SharePartitionId {
+  /** A random id that is new for each load. */
+  readonly ownerId: string
+  readonly leaderEpoch: number
+  /** The first page slot to read. A value above 0 continues a load and does not change the owner. */
+  readonly fromSlot: number
+}
+
+export interface ShareLoadResponse {
+  readonly progress: ShareProgress
+  /** The pages, by ascending slot. */
+  readonly pages: readonly SharePage[]
+  /** The `fromSlot` of the next request; null: these are the last pages. */
+  readonly nextSlot: number | null
+}
+
+/** An update of a share partition's state, which is applied atomically. */
+export interface ShareWrite extends SharePartitionId {
+  readonly ownerId: string
+  /** Counts the owner's writes from 1. A repeated write has no effect; a write after a gap is fenced. */
+  readonly sequence: number
+  readonly progress: ShareProgress
+  readonly pages: readonly SharePage[]
+}

@@ -1,0 +1,467 @@
+// The inter-broker protocol: every metadata record and RPC, with its wire name, its shape and its first version.
+// Released entries never change. README.md in this folder says how to add one.
+import * as backup from './backup-shapes.ts'
+import {
+  array,
+  boolean,
+  bytes,
+  dictionary,
+  ignored,
+  map,
+  nullable,
+  number,
+  optional,
+  type Shape,
+  ShapeMismatch,
+  set,
+  since,
+  string,
+  stringOrNumber,
+  struct,
+  tuple,
+  type ValueOf
+} from './shape.ts'
+import * as view from './view-shapes.ts'
+
+/** Version 1: after a restart, the controller compares the replicas' logs before it elects a leader. */
+export const LOG_COMPARISON_VERSION = 1
+/** Version 1: ACLs on schema subjects, which an older broker would neither enforce nor describe. */
+export const SUBJECT_ACL_VERSION = 1
+/** Version 2: share groups, whose records in `__consumer_offsets` an older broker cannot load. */
+export const SHARE_GROUP_VERSION = 2
+/** Version 2: every follower resyncs if it is behind its leader's purged offset. */
+export const PURGED_OFFSET_VERSION = 2
+/** Version 3: remote segments, the object store's id, and the RPCs of the continuous backup. */
+export const REMOTE_STORAGE_VERSION = 3
+/** The highest version that this release supports. Version 0 is what releases without a version send. */
+export const LATEST_VERSION = 3
+
+/** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
+export function metadataLevelOf(version: number): number {
+  return 25 + version
+}
+
+const ids = array(number)
+const strings = array(string)
+const endpoint = { host: string, port: number }
+const broker = {
+  nodeId: number,
+  ...endpoint,
+  rack: nullable(string),
+  endpoints: optional(dictionary(struct(endpoint))),
+  isClean: boolean,
+  maxVersion: optional(number),
+  hasEpochMarker: optional(boolean)
+}
+const brokerState = { nodeId: number, isFenced: boolean, isStopping: boolean, isFull: optional(boolean) }
+const partition = {
+  index: number,
+  leader: number,
+  leaderEpoch: number,
+  partitionEpoch: number,
+  replicas: ids,
+  isr: ids,
+  eligible: optional(ids),
+  unverified: since(1, ids),
+  uncleanEpoch: optional(number),
+  uncleanEnd: optional(struct({ leaderEpoch: number, lastEpoch: number, endOffset: number })),
+  logStart: optional(struct({ leaderEpoch: number, offset: number })),
+  adding: optional(ids),
+  removing: optional(ids),
+  directories: optional(strings)
+}
+const acl = {
+  rule: struct({
+    resourceType: string,
+    resourceName: string,
+    patternType: string,
+    principal: string,
+    host: string,
+    operation: string,
+    permission: string
+  })
+}
+const credential = struct({ salt: string, storedKey: string, serverKey: string, iterations: number })
+const quotaEntity = struct({ user: optional(nullable(string)), clientId: optional(nullable(string)) })
+const remoteSegment = struct({
+  baseOffset: number,
+  endOffset: number,
+  sequence: number,
+  nonce: number,
+  sizeBytes: number,
+  indexBytes: number,
+  maxTimestampMs: number,
+  lastEpoch: number,
+  origin: optional(string)
+})
+const remoteLog = struct({
+  topicId: string,
+  index: number,
+  startOffset: number,
+  endOffset: number,
+  sequence: number,
+  leaderEpoch: number,
+  added: array(remoteSegment),
+  copiedOffset: optional(number)
+})
+
+/** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
+export const RECORDS = {
+  cluster: { since: 0, shape: struct({ clusterId: string, deletedTopicIds: optional(array(string)) }) },
+  'protocol-version': { since: 1, shape: struct({ version: number }) },
+  broker: { since: 0, shape: struct({ ...broker, epoch: optional(number) }) },
+  'broker-state': { since: 0, shape: struct(brokerState) },
+  'broker-removed': { since: 0, shape: struct({ nodeId: number, epoch: number }) },
+  topic: { since: 0, shape: struct({ name: string, id: string }) },
+  partition: { since: 0, shape: struct({ topicId: string, ...partition }) },
+  'topic-removed': { since: 0, shape: struct({ topicId: string }) },
+  config: {
+    since: 0,
+    shape: struct({
+      resource: string,
+      name: string,
+      key: string,
+      value: nullable(string),
+      isAutomatic: optional(boolean)
+    })
+  },
+  acl: { since: 0, shape: struct(acl) },
+  'acl-removed': { since: 0, shape: struct(acl) },
+  'scram-user': { since: 0, shape: struct({ user: string, mechanism: string, credential: nullable(credential) }) },
+  quota: { since: 0, shape: struct({ entity: quotaEntity, key: string, limit: nullable(number) }) },
+  'producer-ids': { since: 0, shape: struct({ next: number }) },
+  'remote-store': {
+    since: 3,
+    shape: struct({ storeId: string, lastCutMs: optional(number), isCutExpired: optional(boolean) })
+  },
+  'remote-log': { since: 3, shape: remoteLog }
+} as const
+
+const recordHeader = struct({ type: string })
+
+/** A metadata record, by its type. */
+export const metadataRecord: Shape<{ readonly type: string }> = {
+  convert(value, direction) {
+    const { type } = recordHeader.convert(value, direction)
+    if (!isRecordType(type)) throw new ShapeMismatch(`unknown metadata record type ${type}`)
+    return RECORDS[type].shape.convert(value, direction) as unknown as { readonly type: string }
+  }
+}
+
+export function isRecordType(type: unknown): type is keyof typeof RECORDS {
+  return typeof type === 'string' && Object.hasOwn(RECORDS, type)
+}
+
+export interface Rpc<Request extends unknown[] = unknown[], Response = unknown> {
+  readonly wireName: string
+  readonly since: number
+  readonly request: Shape<Request>
+  readonly response: Shape<Response>
+  /** Executing the RPC twice has the same effect as once, so the caller may retry after a lost response. */
+  readonly isIdempotent: boolean
+}
+
+function rpc<const Request extends readonly Shape<unknown>[], Response>(
+  wireName: string,
+  request: Request,
+  response: Shape<Response>,
+  { since: sinceVersion = 0, isIdempotent = false }: Partial<Pick<Rpc, 'since' | 'isIdempotent'>> = {}
+) {
+  return { wireName, since: sinceVersion, request: tuple<Request>(...request), response, isIdempotent }
+}
+
+const IDEMPOTENT = { isIdempotent: true }
+/** A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports it as missing. */
+const OPTIONAL = { since: 1 }
+const errorFields = { errorCode: number, errorMessage: optional(string) }
+const apiError = struct(errorFields)
+const partitionName = { topicId: string, index: number }
+const assignments = nullable(array(ids))
+const newTopic = struct({
+  name: string,
+  partitionCount: number,
+  replicationFactor: number,
+  assignments,
+  configs: map(string)
+})
+const topic = struct({
+  name: string,
+  id: string,
+  partitions: array(struct(partition)),
+  configs: map(string),
+  automatic: optional(set(string))
+})
+const configAlteration = struct({
+  resource: string,
+  name: string,
+  validateOnly: boolean,
+  operations: array(struct({ name: string, do: string, value: optional(string) })),
+  isReplacement: boolean,
+  isAutomatic: optional(boolean)
+})
+const isrProposal = struct({
+  ...partitionName,
+  nodeId: number,
+  leaderEpoch: number,
+  partitionEpoch: number,
+  isr: array(struct({ brokerId: number, brokerEpoch: number })),
+  isRetry: optional(boolean),
+  isYielding: optional(boolean),
+  minInSync: optional(number)
+})
+const member = { nodeId: number, directoryId: string }
+const members = array(struct({ ...member, lastIndex: number, heardMs: number, caughtUpMs: number }))
+const quorum = struct({
+  term: number,
+  leader: nullable(struct(member)),
+  commitIndex: number,
+  voters: members,
+  learners: members
+})
+const producer = { producerId: number, producerEpoch: number }
+const transactionPartitions = map(set(number))
+const marker = struct({
+  ...producer,
+  isCommit: boolean,
+  coordinatorEpoch: number,
+  timestamp: number,
+  endsEpoch: optional(boolean)
+})
+const schemaPage = struct({
+  incarnation: string,
+  endOffset: number,
+  records: array(struct({ offset: number, key: nullable(bytes), value: nullable(bytes), timestampMs: number })),
+  nextOffset: number
+})
+const grants = array(tuple(string, strings))
+const permissions = struct({ cluster: strings, literals: grants, prefixes: grants })
+const logReport = struct({
+  condition: string,
+  lastEpoch: number,
+  deletedEpoch: optional(number),
+  logStartOffset: optional(number),
+  endOffset: number,
+  highWatermark: number,
+  epochs: array(tuple(number, number))
+})
+
+const topicPartition = { topic: string, partition: number }
+const logOffsets = { logStartOffset: number, highWatermark: number, lastStableOffset: number }
+const partitionBatches = struct({
+  ...logOffsets,
+  topicId: string,
+  leaderEpoch: number,
+  batches: bytes,
+  nextOffset: number,
+  uncommitted: array(struct({ producerId: number, firstOffset: number, abortedAt: nullable(number) }))
+})
+const SINCE_1 = { since: 1 }
+const shareOwner = { groupId: string, topicId: string, partition: number, ownerId: string }
+const shareState = {
+  progress: struct({ startOffset: number, nextOffset: number, unfinishedCount: number, leaderEpoch: number }),
+  pages: array(struct({ slot: number, bytes: nullable(bytes) }))
+}
+
+/** A value or an error, for one partition. */
+function result<T>(value: Shape<T>) {
+  return struct({
+    value: optional(value),
+    error: optional(struct({ name: string, message: string, isUncertain: boolean }))
+  })
+}
+
+/** RPCs by the name of the method that serves them. The first argument of `rpc` is the wire name. */
+export const RPCS = {
+  // Served by the active controller.
+  createTopics: rpc(
+    'createTopics',
+    [
+      array(newTopic),
+      struct({ validateOnly: boolean, before: optional(struct({ names: strings, partitions: number })) })
+    ],
+    array(struct({ ...errorFields, topic: optional(topic) }))
+  ),
+  ensureTopics: rpc('ensureTopics', [strings], map(number)),
+  deleteTopic: rpc('deleteTopic', [string], apiError),
+  createPartitions: rpc(
+    'createPartitions',
+    [struct({ name: string, partitionCount: number, assignments, validateOnly: boolean })],
+    apiError
+  ),
+  alterAllConfigs: rpc('alterAllConfigs', [array(configAlteration)], array(apiError)),
+  allocateProducerIds: rpc('allocateProducerIds', [], struct({ first: number, count: number }), IDEMPOTENT),
+  assignDirectories: rpc(
+    'assignDirectories',
+    [number, array(struct({ ...partitionName, directoryId: string }))],
+    optional(boolean),
+    IDEMPOTENT
+  ),
+  register: rpc(
+    'register',
+    [struct({ ...broker, clusterId: string, directoryIds: optional(strings) })],
+    ignored,
+    IDEMPOTENT
+  ),
+  unregister: rpc('unregister', [number], apiError),
+  changeBrokerState: rpc(
+    'changeBroker',
+    [struct({ ...brokerState, brokerEpoch: optional(number) })],
+    ignored,
+    IDEMPOTENT
+  ),
+  reportDiskFull: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
+  alterPartition: rpc('alterInSync', [array(isrProposal)], strings),
+  electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),
+  reassign: rpc('reassign', [array(struct({ ...partitionName, replicas: nullable(ids) }))], strings),
+  raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], apiError, {
+    ...IDEMPOTENT,
+    since: 1
+  }),
+  describeQuorum: rpc('describeQuorum', [], quorum, IDEMPOTENT),
+  changeVoter: rpc('changeVoter', [struct({ ...member, kind: string })], apiError),
+  join: rpc('join', [string, string], ignored),
+  catchUp: rpc('catchUp', [], number, IDEMPOTENT),
+  commitIfUnchanged: rpc('commitIfUnchanged', [string, number, array(metadataRecord)], boolean),
+
+  // Served by any broker, for the view of the cluster.
+  measureBacklogs: rpc(
+    'measureBacklogs',
+    [view.backlogQueries, struct({ withAges: boolean, budgetMs: number })],
+    array(nullable(view.backlog)),
+    OPTIONAL
+  ),
+  partitionBounds: rpc('partitionBounds', [view.partitionIds], array(nullable(view.partitionBounds)), OPTIONAL),
+  listGroupLags: rpc('listGroupLags', [nullable(string)], view.coordinatorPage(view.groupLag), OPTIONAL),
+  describeGroupLag: rpc(
+    'describeGroupLag',
+    [string],
+    view.found(struct({ ...view.groupDetails, lag: view.groupLag })),
+    OPTIONAL
+  ),
+  describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL),
+  listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL),
+  measureQueues: rpc('measureQueues', [view.queueQueries], array(nullable(view.queueMeasure)), { since: 2 }),
+  listQueues: rpc('listQueues', [nullable(string)], view.coordinatorPage(struct(view.queue)), { since: 2 }),
+  describeQueue: rpc('describeQueue', [string], view.found(view.queueDetails), { since: 2 }),
+  listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL),
+  listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL),
+  describeLeaderLogs: rpc(
+    'describeLeaderLogs',
+    [view.partitionIds],
+    nullable(array(nullable(view.leaderLog))),
+    OPTIONAL
+  ),
+  describeBroker: rpc('describeBroker', [boolean], nullable(view.brokerReport), OPTIONAL),
+
+  // Served by a partition's leader.
+  partitionOffsets: rpc(
+    'partitionOffsets',
+    [struct({ topic: string, partitions: ids, timestamp: nullable(number) })],
+    array(result(struct({ ...logOffsets, timestampOffset: nullable(number) }))),
+    SINCE_1
+  ),
+  readPartition: rpc(
+    'readPartition',
+    [struct({ ...topicPartition, fromOffset: number, isReadCommitted: boolean })],
+    partitionBatches,
+    SINCE_1
+  ),
+  appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
+  producerPositions: rpc(
+    'producerPositions',
+    [struct({ topic: string, partitions: ids, producerId: number })],
+    array(result(nullable(struct({ lastSequence: number, lastOffset: number })))),
+    SINCE_1
+  ),
+  abortHanging: rpc(
+    'abortHanging',
+    [struct({ ...topicPartition, producerId: number, firstOffset: number })],
+    boolean,
+    SINCE_1
+  ),
+
+  // Served by a coordinator.
+  committedOffsets: rpc(
+    'committedOffsets',
+    [string],
+    nullable(array(struct({ ...topicPartition, offset: number }))),
+    SINCE_1
+  ),
+  resetOffsets: rpc(
+    'resetOffsets',
+    [string, array(struct({ ...topicPartition, from: number, offset: number }))],
+    array(struct({ previous: nullable(number), error: string })),
+    SINCE_1
+  ),
+  abortTransaction: rpc('abortTransaction', [string, struct(producer)], boolean, SINCE_1),
+  loadShareState: rpc(
+    'loadShareState',
+    [struct({ ...shareOwner, leaderEpoch: number, fromSlot: number })],
+    struct({ ...shareState, nextSlot: nullable(number) }),
+    { ...IDEMPOTENT, since: 2 }
+  ),
+  writeShareStates: rpc(
+    'writeShareStates',
+    [array(struct({ ...shareOwner, sequence: number, ...shareState }))],
+    strings,
+    { ...IDEMPOTENT, since: 2 }
+  ),
+
+  // Served by any broker with an object store, to create a restore point (a cut) of the continuous backup.
+  holdForCut: rpc('holdForCut', [string], backup.hold, { since: 3 }),
+  releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
+  pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
+  startPacking: rpc(
+    'startPacking',
+    [struct({ attemptId: string, storeId: string, keys: strings }), array(backup.packRange)],
+    boolean,
+    { since: 3 }
+  ),
+  awaitPacking: rpc('awaitPacking', [string], nullable(array(backup.packedRange)), { since: 3 }),
+
+  // Served by any broker.
+  wallClock: rpc('wallClock', [], number),
+  describeLogs: rpc(
+    'describeLogs',
+    [number, array(struct(partitionName))],
+    struct({ brokerEpoch: number, reports: array(nullable(logReport)) }),
+    { since: 1 }
+  ),
+  replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
+  verify: rpc('verify', [string, struct(producer), transactionPartitions], ignored),
+  addPartitions: rpc(
+    'addPartitions',
+    [string, struct(producer), struct({ partitions: transactionPartitions, version: number })],
+    ignored
+  ),
+  verifyOffsets: rpc('verifyOffsets', [string, struct(producer), string], ignored),
+  addOffsets: rpc('addOffsets', [string, struct(producer), struct({ groupId: string, version: number })], ignored),
+  writeMarker: rpc('writeMarker', [struct({ topic: string, index: number }), marker], stringOrNumber),
+  transactionPlaces: rpc('transactionPlaces', [ids], struct({ shards: ids, places: strings })),
+  schemaRequest: rpc(
+    'schemaRequest',
+    [
+      struct({ method: string, path: string, accept: optional(string), body: string, rights: optional(permissions) }),
+      string
+    ],
+    nullable(struct({ status: number, contentType: string, text: string, route: string }))
+  ),
+  schemaPage: rpc('schemaPage', [number], nullable(schemaPage))
+} as const
+
+export type RpcName = keyof typeof RPCS
+export type RpcRequest<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['request']>
+export type RpcResponse<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['response']>
+
+/** Declared as a method, so that a handler may narrow a string to the values that it knows. */
+interface RpcMethod<Name extends RpcName> {
+  handle(...request: Extract<RpcRequest<Name>, unknown[]>): Promise<RpcResponse<Name>>
+}
+
+/** The compiler checks each handler against the table through this type. */
+export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: RpcMethod<Name>['handle'] }
+
+/** The handshake request for another broker on this machine to release its unused inter-broker port. */
+export const RELEASE_PORT_REQUEST = 'port'
+/** The response of a broker that has no peers and was not explicitly configured with that port. */
+export const PORT_RELEASED_RESPONSE = 'it is free'

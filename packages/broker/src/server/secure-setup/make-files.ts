@@ -1,0 +1,191 @@
+// Creates the files of a secured broker: a CA, a certificate, an administrator and an admin token.
+import { randomBytes, X509Certificate } from 'node:crypto'
+import fs from 'node:fs'
+import { isIP } from 'node:net'
+import path from 'node:path'
+import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
+import { saltedPassword } from '@streambus/wire-client'
+
+/** The generated files are inside the first log directory, so that they persist with the data. */
+export const SECURE_DIRECTORY = '.secure'
+
+export const ADMIN = 'admin'
+const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
+/** The mechanisms with which `admin` can log in, the best first. */
+export const PASSWORD_MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
+const ITERATIONS = 4_096
+const SALT_BYTES = 18
+const PASSWORD_BYTES = 24
+const CA_VALIDITY_DAYS = 3_650
+const SERVER_VALIDITY_DAYS = 825
+const OWNER_ONLY_MODE = 0o600
+const STRICT_TEXT = 'While this file exists, --secure uses its strict defaults: see docs/SECURITY.md.\n'
+
+/** Absolute paths. All but the first two hold secrets, and only their owner can read them. */
+export interface SecureFiles {
+  readonly directory: string
+  readonly authority: string
+  readonly authorityKey: string
+  readonly broker: string
+  readonly users: string
+  readonly password: string
+  readonly clientProperties: string
+  readonly kcat: string
+  readonly token: string
+  /** A marker file that enables the strict defaults. Setups created without it keep their original behaviour. */
+  readonly strict: string
+}
+
+/** 32 characters that need no escaping in shells or configuration files. */
+export function newPassword(): string {
+  return randomBytes(PASSWORD_BYTES).toString('base64url')
+}
+
+export function filesIn(directory: string): SecureFiles {
+  const pathOf = (name: string): string => path.join(path.resolve(directory), name)
+  return {
+    directory: path.resolve(directory),
+    authority: pathOf('ca.pem'),
+    authorityKey: pathOf('ca.key'),
+    broker: pathOf('broker.pem'),
+    users: pathOf('users'),
+    password: pathOf('admin.password'),
+    clientProperties: pathOf('admin.properties'),
+    kcat: pathOf('admin.kcat.conf'),
+    token: pathOf('admin.token'),
+    strict: pathOf('strict')
+  }
+}
+
+export interface SecureFilesOptions {
+  readonly directory: string
+  /** Host names and addresses that clients use. */
+  readonly hosts: readonly string[]
+  readonly nowMs: number
+  /** Issue a new broker certificate even if one exists, keeping its names. */
+  readonly isRenewal: boolean
+  /** The SASL mechanism for the client config files. Default: their current one, or SCRAM-SHA-512. */
+  readonly mechanism?: string | undefined
+}
+
+type WriteFile = (file: string, text: string) => void
+
+/** Existing files are kept. Returns the names of the files written. Rejects with filesystem errors. */
+export async function makeFiles(options: SecureFilesOptions): Promise<readonly string[]> {
+  const { directory, hosts, nowMs: fromMs, isRenewal } = options
+  const files = filesIn(directory)
+  const writtenFiles: string[] = []
+  fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
+  const write = (file: string, text: string, mode = OWNER_ONLY_MODE): void => {
+    // Write and rename, so that a broker never reads a partial file and the mode always applies.
+    fs.writeFileSync(`${file}.new`, text, { mode })
+    fs.renameSync(`${file}.new`, file)
+    writtenFiles.push(path.basename(file))
+  }
+  const exists = (file: string): boolean => fs.existsSync(file)
+  if (!exists(files.authority)) {
+    const ca = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: CA_VALIDITY_DAYS })
+    write(files.authorityKey, ca.key)
+    write(files.authority, ca.certificate, 0o644)
+  }
+  if (!exists(files.broker) || isRenewal) {
+    const authority = readCa(files)
+    // Keep the old names, which clients may still use.
+    const allHosts = [...new Set([...certificateHosts(files.broker), ...hosts])]
+    const commonName = allHosts[0] ?? 'broker'
+    const server = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
+    write(files.broker, server.key + server.certificate)
+  }
+  // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
+  const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))
+  if (!hasAdmin) await makeAdmin(files, write, options.mechanism ?? SCRAM_MECHANISMS[0])
+  else updateClientConfigPaths(files, write, options.mechanism)
+  if (!exists(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
+  return writtenFiles
+}
+
+/** The client config files contain absolute paths, which change after a restore. */
+function updateClientConfigPaths(files: SecureFiles, write: WriteFile, requestedMechanism: string | undefined): void {
+  const clientFiles = [files.password, files.clientProperties, files.kcat]
+  if (!clientFiles.every(file => fs.existsSync(file))) return
+  const password = fs.readFileSync(files.password, 'utf8')
+  const mechanism =
+    requestedMechanism ??
+    /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ??
+    SCRAM_MECHANISMS[0]
+  for (const [file, text] of [
+    [files.clientProperties, javaClientConfig(files, password, mechanism)],
+    [files.kcat, kcatConfig(files, password, mechanism)]
+  ] as const) {
+    if (!fs.readFileSync(file, 'utf8').includes(`=${files.authority}\n`)) write(file, text)
+  }
+}
+
+function readCa({ authority, authorityKey }: SecureFiles): KeyAndCertificate {
+  return { certificate: fs.readFileSync(authority, 'utf8'), key: fs.readFileSync(authorityKey, 'utf8') }
+}
+
+async function makeAdmin(files: SecureFiles, write: WriteFile, mechanism: string): Promise<void> {
+  const password = newPassword()
+  const lines = SCRAM_MECHANISMS.map(async scramMechanism => {
+    const salt = randomBytes(SALT_BYTES)
+    const saltedBytes = await saltedPassword(scramMechanism, { password, salt, iterations: ITERATIONS })
+    const [saltText, saltedText] = [salt, saltedBytes].map(bytes => bytes.toString('base64'))
+    return `${scramMechanism}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
+  })
+  const users = `# Each line is applied once.\n${(await Promise.all(lines)).join('')}`
+  // A new password in an existing setup does not change its defaults.
+  if (!fs.existsSync(files.token)) write(files.strict, STRICT_TEXT)
+  write(files.password, password)
+  write(files.clientProperties, javaClientConfig(files, password, mechanism))
+  write(files.kcat, kcatConfig(files, password, mechanism))
+  // Written last: its presence means that the other files exist.
+  write(files.users, users)
+}
+
+function javaClientConfig({ authority }: SecureFiles, password: string, mechanism: string): string {
+  const module = `org.apache.kafka.common.security.${mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram'}LoginModule`
+  return `security.protocol=SASL_SSL
+sasl.mechanism=${mechanism}
+sasl.jaas.config=${module} required username="${ADMIN}" password="${password}";
+ssl.truststore.type=PEM
+ssl.truststore.location=${authority}
+`
+}
+
+function kcatConfig({ authority }: SecureFiles, password: string, mechanism: string): string {
+  return `security.protocol=SASL_SSL
+sasl.mechanism=${mechanism}
+sasl.username=${ADMIN}
+sasl.password=${password}
+ssl.ca.location=${authority}
+`
+}
+
+/** The DNS names and IP addresses that a certificate covers. Empty if the file is missing or unreadable. */
+export function certificateHosts(file: string): readonly string[] {
+  const names = certificateIn(file)?.subjectAltName?.split(', ') ?? []
+  return names.flatMap(name => {
+    const [, kind, host = ''] = /^(DNS|IP Address):(.+)$/.exec(name) ?? []
+    if (kind === undefined) return []
+    // Compresses the IPv6 address, which the certificate spells out in full: 0:0:0:0:0:0:0:1.
+    return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host
+  })
+}
+
+/** The `hosts` that the certificate does not cover. */
+export function hostsWithoutCertificate(file: string, hosts: readonly string[]): readonly string[] {
+  const certificate = certificateIn(file)
+  if (certificate === null) return []
+  return hosts.filter(
+    host => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
+  )
+}
+
+function certificateIn(file: string): X509Certificate | null {
+  try {
+    return new X509Certificate(fs.readFileSync(file))
+  } catch {
+    return null
+  }
+}

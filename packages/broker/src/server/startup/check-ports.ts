@@ -1,0 +1,44 @@
+// Checks a broker's ports before it joins or creates a cluster, which a failed start must not change.
+import type { Clock } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
+import { tryBind } from '../../net/address-checks.ts'
+import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST } from '../../rpc/table.ts'
+import type { SocketError } from './start-failure.ts'
+
+/** Rejects with the system's error for the first port that the broker requires and cannot bind. */
+export async function checkPorts(config: Config, clock: Clock): Promise<void> {
+  await checkClientPorts(config, clock)
+  if (config.adminListener !== null) await tryBind(config.adminListener)
+}
+
+/** As `checkPorts`, for the ports that open last, when the broker has already registered. */
+export async function checkClientPorts({ listeners, schemaRegistryListener }: Config, clock: Clock): Promise<void> {
+  for (const listener of listeners) await listenOrReclaim(() => tryBind(listener), clock)
+  if (schemaRegistryListener?.isPreset === false) await tryBind(schemaRegistryListener)
+}
+
+const RESPONSE_TIMEOUT_MS = 500
+
+/** Calls `listen`. If a local broker holds the port as its unused inter-broker port, reclaims it and retries. */
+export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
+  try {
+    return await listen()
+  } catch (error) {
+    if (!(await requestPortRelease(error as SocketError, clock))) throw error
+    return listen()
+  }
+}
+
+async function requestPortRelease({ code, address = '', port }: SocketError, clock: Clock): Promise<boolean> {
+  if (code !== 'EADDRINUSE' || port === undefined) return false
+  const { plainSockets, identifyPeer } = await import('@streambus/raft/network')
+  const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address
+  const request = identifyPeer(`${host}:${port}`, plainSockets(), RELEASE_PORT_REQUEST).then(
+    ({ greeting }) => greeting === PORT_RELEASED_RESPONSE,
+    () => false
+  )
+  return Promise.race([
+    request,
+    new Promise<false>(resolve => void clock.after(RESPONSE_TIMEOUT_MS, () => resolve(false)))
+  ])
+}

@@ -1,0 +1,155 @@
+// The context that every wiring function receives: options, metrics, the measured disk, buffer pools and views.
+import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
+import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
+import type { Sockets } from '@streambus/raft/network'
+import { type LogDirectory, OpenFiles } from '@streambus/storage-log'
+import type { OpenStore } from '@streambus/tiered-storage'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { LocalView } from '../../cluster-view/local-view.ts'
+import type { ViewServices } from '../../cluster-view/view-services.ts'
+import type { Config } from '../../config/load.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { AnyHandler, HandlerResponse, RequestContext } from '../../handlers/handler.ts'
+import type { DiskProbe } from '../../http/disk-probe.ts'
+import type { Health } from '../../http/health.ts'
+import type { HistoryBackend } from '../../http/history/history-store.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
+import type { PipelineContext } from '../../net/pipeline/context.ts'
+import type { AuditEvents } from '../../observability/audit/audit-events.ts'
+import { AuditTrail } from '../../observability/audit/audit-trail.ts'
+import type { Instruments } from '../../observability/instruments.ts'
+import type { Log, LogControl } from '../../observability/logs/log.ts'
+import { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
+import { bindLogLines } from '../../observability/metrics/broker.ts'
+import { measuredDisk } from '../../observability/metrics/measured-disk.ts'
+import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
+import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
+import type { RunningSubsystems } from './running.ts'
+
+/** Idle buffers that each pool keeps for reuse. */
+const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+/** A response holds one buffer per partition, often for a single small batch. */
+const FETCH_BUFFER_BYTES_MIN = 2 * 1024
+
+export interface BrokerOptions {
+  readonly config: Config
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly logControl: LogControl
+  readonly version: string
+  /** The Git commit of the running code. Default: unknown. */
+  readonly revision?: string
+  /** A disk error after which nothing may be acknowledged: the process must exit without a graceful shutdown. */
+  readonly onFatal: (error: DiskError) => void
+  /** Called when the broker should stop: it was decommissioned, or it has formed a second cluster (`error`). */
+  readonly onLeft?: (error?: Error) => void
+  /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
+  readonly compaction?: CompactionRunner
+  /** Where logs are checked after an unclean shutdown. Default: on the event loop, when each log is opened. */
+  readonly logChecker?: LogChecker
+  /** Whether the schema registry parses and compares schemas in a worker thread. Default: on the event loop. */
+  readonly hasSchemaThread?: boolean
+  /** Pass the metrics if the logger already counts its lines in them. Default: the broker creates them. */
+  readonly metrics?: BrokerMetrics
+  /** The inter-broker transport. Default: TCP. */
+  readonly sockets?: Sockets
+  /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
+  readonly historyBackend?: HistoryBackend | null
+  /** Opens `remote.storage.url`. Default: S3 or the file system. */
+  readonly openStore?: OpenStore
+  /** The testkit's fault injection. A production broker has none. */
+  readonly testHooks?: TestHooks
+}
+
+/** Accessors for what changes while the broker runs. */
+export interface BrokerState {
+  /** The effective settings, dynamic ones included. */
+  readonly settings: () => ConfigValues
+  /** Null during startup and shutdown. */
+  readonly running: () => RunningSubsystems | null
+  /** The advertised `host:port` of the first listener. */
+  readonly kafkaAddress: () => string
+}
+
+/** The part of the context that exists before monitoring is set up. */
+export interface BaseContext extends BrokerOptions, BrokerState {
+  readonly nodeId: number
+  readonly metrics: BrokerMetrics
+  readonly repeated: RepeatedLines
+  readonly auditTrail: AuditTrail
+  /** Null without an audit log. */
+  readonly audit: AuditEvents | null
+  /** Buffers for incoming frames. */
+  readonly pool: BufferPool
+  /** Buffers for Fetch responses. */
+  readonly fetchPool: BufferPool
+  readonly openFiles: OpenFiles
+}
+
+/** The dependencies that all subsystems share, from the broker's construction to its shutdown. */
+export interface BrokerContext extends BaseContext {
+  readonly runtime: RuntimeMonitor
+  readonly view: LocalView
+  readonly cluster: ClusterView
+  readonly viewServices: RpcHandlers<keyof ViewServices>
+  readonly diskProbe: DiskProbe
+  readonly health: Health
+  readonly instruments: Instruments
+}
+
+/** The context once the log directories have been claimed. */
+export interface StorageContext extends BrokerContext {
+  readonly claimed: ClaimedDirectories
+  readonly directories: readonly LogDirectory[]
+  readonly schemas: SchemaService
+  readonly onLeft: () => void
+  readonly onSecondCluster: (problem: string) => void
+}
+
+/** The context, plus the named subsystems, which must have been created earlier. */
+export type ContextWith<Subsystem extends keyof RunningSubsystems> = StorageContext & Pick<RunningSubsystems, Subsystem>
+
+export function createContext(options: BrokerOptions, state: BrokerState): BaseContext {
+  const { config, clock } = options
+  const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
+  const logLineProbe = bindLogLines(metrics)
+  const repeated = new RepeatedLines(clock, () => logLineProbe.suppressed())
+  const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
+  const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
+  return {
+    ...options,
+    ...state,
+    nodeId: config.values['node.id'],
+    disk,
+    metrics,
+    repeated,
+    auditTrail,
+    audit: auditTrail.events,
+    pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
+    fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
+    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()))
+  }
+}
+
+export type HookContext = RequestContext & Pick<PipelineContext, 'exchange' | 'throttledMs'>
+
+export interface HookedHandler {
+  readonly api: AnyHandler['api']
+  handle(request: object, context: HookContext): HandlerResponse<object> | Promise<HandlerResponse<object>>
+}
+
+/** Where the testkit injects faults. Only code that constructs a Broker can pass hooks; no setting or request can. */
+export interface TestHooks {
+  /** Returns the function that is called instead of the handler. */
+  handler(handler: HookedHandler): HookedHandler['handle']
+  disk(disk: Disk): Disk
+  /** Wraps the inter-broker transport. */
+  sockets(sockets: Sockets): Sockets
+  /** Shutdown has begun. */
+  stopping(): void
+}

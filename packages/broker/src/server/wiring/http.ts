@@ -1,0 +1,35 @@
+// Creates the admin server of a running broker, with its routes and tokens.
+import type { History } from '@streambus/console/history'
+import type { OpenPort } from '../../cluster-view/broker-view.ts'
+import { isLoopback } from '../../config/listeners.ts'
+import type { HttpAddress } from '../../config/load.ts'
+import type { AdminResponse } from '../../http/route.ts'
+import { adminRoutes } from '../../http/routes/index.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import { httpSecurity, httpsOf, warnOfOpenAddress } from '../../http/security.ts'
+import { AdminServer } from '../../http/server.ts'
+import { isOpenPath } from '../../http/users.ts'
+import { WebConsole } from './console.ts'
+import type { BrokerContext } from './context.ts'
+
+interface AdminOptions extends BrokerContext {
+  readonly ports: () => readonly OpenPort[]
+  readonly history: History
+  readonly schemas: SchemaService
+}
+
+/** Rejects with a message for the operator if the token file or a certificate is unusable. */
+export async function createAdminServer(address: HttpAddress, context: AdminOptions): Promise<AdminServer> {
+  const log = context.log.named('admin')
+  const { tokens, users, accessOf } = httpSecurity('ADMIN', context)
+  if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)
+  const heapSnapshotBytesMax = (): number => context.settings()['admin.heap.snapshot.max.bytes']
+  const webConsole = new WebConsole(context)
+  const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
+  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page })
+  const mounted = [context.schemas.mounted, webConsole.mounted]
+  const isMetricsOpen = context.config.values['admin.metrics.open']
+  const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
+  const tls = address.isTls ? await httpsOf('ADMIN', { ...context, isOpen }) : null
+  return new AdminServer({ ...address, ...context, log, tokens, users, accessOf, isOpen, routes, mounted, tls })
+}

@@ -1,0 +1,119 @@
+// Creates the broker's local and cluster views, its health checks, its probes and the console's history archive.
+import { nodeDisk, nodeSystem } from '@streambus/base/node'
+import { SharedResult } from '@streambus/base/scheduling'
+import { observeHost, RuntimeMonitor } from '@streambus/metrics'
+import { HISTORY_DIRECTORY } from '@streambus/storage-log'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import { GatheringView } from '../../cluster-view/gathering-view.ts'
+import { LocalView } from '../../cluster-view/local-view.ts'
+import { viewServices } from '../../cluster-view/view-services.ts'
+import { accessControlWarnings } from '../../config/authorizer.ts'
+import { DiskProbe } from '../../http/disk-probe.ts'
+import { createHealth } from '../../http/health-checks.ts'
+import { HistoryArchive } from '../../http/history/history-archive.ts'
+import { levelBackend } from '../../http/history/level-backend.ts'
+import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
+import { countDescriptors } from '../../net/descriptor-limit.ts'
+import { connectInstruments } from '../../observability/instruments.ts'
+import { trafficOf } from '../../observability/metrics/traffic.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
+import { SHARE_GROUP_VERSION } from '../../rpc/table.ts'
+import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
+import type { BrokerListener } from './network.ts'
+import type { RunningSubsystems } from './running.ts'
+
+/** Completes the context. Unlike `running`, `parts` also returns the subsystems during startup and shutdown. */
+export function withMonitoring(
+  context: BaseContext,
+  parts: () => RunningSubsystems | null,
+  listeners: () => readonly BrokerListener[]
+): BrokerContext {
+  const { config, disk, clock, metrics, settings } = context
+  const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
+  observeHost(metrics, nodeSystem)
+  metrics.serveCompatibility(() => settings()['metrics.compat.enable'])
+  metrics.cacheFor(() => settings()['metrics.cache.ms'])
+  const view = createLocalView(context, listeners)
+  const diskProbe = new DiskProbe(disk, clock)
+  const health = createHealth({
+    view,
+    metrics,
+    clock,
+    disk: diskProbe,
+    timeLimitMs: () => settings()['admin.health.timeout.ms'],
+    uncleanablePartitions: () => parts()?.maintenance.cleaner.uncleanableCount ?? 0,
+    accessGaps() {
+      const image = parts()?.controller.image
+      return image === undefined ? [] : accessControlWarnings(config, image)
+    },
+    versionWarning() {
+      const image = parts()?.controller.image
+      return image === undefined ? null : unsafeVersionWarning(image)
+    }
+  })
+  const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
+  const clusterView = createClusterView({ view, clock, health, metrics, hasShareGroups, others: () => parts()?.peers })
+  const instruments = connectInstruments({ ...context, view, listeners })
+  return { ...context, ...clusterView, runtime, view, diskProbe, health, instruments }
+}
+
+function createLocalView(context: BaseContext, listeners: () => readonly BrokerListener[]): LocalView {
+  const { config, nodeId, version, revision = '', clock, disk } = context
+  return new LocalView({
+    brokerId: nodeId,
+    rack: config.values['broker.rack'] || null,
+    version,
+    revision,
+    environment: config.values['environment'],
+    startedWallMs: clock.wallMs(),
+    startedMonotonicMs: clock.monotonicMs(),
+    clock,
+    disk,
+    listeners: () =>
+      listeners().map(({ name, listener, connectionsMax, isInterBroker }) => {
+        const { isListening, connectionCount: connections, pendingCount } = listener
+        return { name, ...listener.advertised, isListening, isInterBroker, connections, connectionsMax, pendingCount }
+      })
+  })
+}
+
+/** Health checks write to the disk, so the consoles of all brokers share a result for this long. */
+const HEALTH_CACHE_MS = 5_000
+
+interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'> {
+  readonly view: BrokerView
+  /** Undefined until the broker has opened its log directories. */
+  readonly others: () => Pick<OtherBrokers, 'call'> | undefined
+  readonly hasShareGroups: () => boolean
+}
+
+/** Creates the view of the whole cluster, and the services through which other brokers see this one. */
+export function createClusterView(options: ClusterViewOptions): Pick<BrokerContext, 'cluster' | 'viewServices'> {
+  const { view, clock, health, metrics, others } = options
+  const checks = new SharedResult({ clock, ttlMs: HEALTH_CACHE_MS, compute: async () => (await health.run()).checks })
+  const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
+  const call: OtherBrokers['call'] = (...args) => (others() ?? NO_OTHER_BROKERS).call(...args)
+  return { cluster: new GatheringView({ ...options, local, others: { call } }), viewServices: local }
+}
+
+/** Creates the console's history archive, or null if none is stored. `options.disk` must not be a MeasuredDisk. */
+export function createHistoryArchive(options: BrokerOptions, running: RunningSubsystems): HistoryArchive | null {
+  const { config, disk, clock, log } = options
+  const { historyBackend: backend = disk === nodeDisk ? levelBackend(disk, clock) : null } = options
+  const bytesMax = config.values['console.history.max.bytes']
+  // The directory of the metadata log stays the same when log.dirs is reordered.
+  const metadataDir = running.directories.find(({ path }) => running.quorum.directory.startsWith(`${path}/`))
+  if (backend === null || bytesMax === 0 || metadataDir === undefined) return null
+  const state = running.diskWatch.stateOf(metadataDir)
+  return new HistoryArchive({
+    backend,
+    // The extra subdirectory hides LevelDB's .log files from dump-log, which would mistake them for segments.
+    directory: `${metadataDir.path}/${HISTORY_DIRECTORY}/leveldb`,
+    clock,
+    log: log.named('history'),
+    timelines: running.timelines,
+    bytesMax,
+    isStalled: () => state.isStalled,
+    diskProblem: () => (state.isStalled ? null : (state.rejection ?? state.failing))
+  })
+}

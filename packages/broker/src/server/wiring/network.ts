@@ -1,0 +1,220 @@
+// Creates the Kafka listeners, the request handlers, and the pipeline that authorizes, throttles and measures requests.
+import type { Connections } from '../../cluster/peers.ts'
+import { accessControlWarnings, authorizerOf } from '../../config/authorizer.ts'
+import { parseAddress } from '../../config/listeners.ts'
+import type { AnyHandler } from '../../handlers/handler.ts'
+import { createRegistry } from '../../handlers/index.ts'
+import { logDirViews } from '../../handlers/log-dir-views.ts'
+import { HandlerRegistry } from '../../handlers/registry.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { handoffAcceptor } from '../../net/acceptor.ts'
+import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
+import { Listener } from '../../net/listener.ts'
+import { MemoryBudget } from '../../net/memory-budget.ts'
+import type { ExecuteRequest } from '../../net/pipeline/exchange.ts'
+import { Pipeline } from '../../net/pipeline/pipeline.ts'
+import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
+import { tlsChangeProblem } from '../../net/tls-change-check.ts'
+import { ConnectionScheduler } from '../../net/turns.ts'
+import { bindConnectionLines } from '../../observability/logs/clients.ts'
+import { clientText } from '../../observability/logs/log.ts'
+import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
+import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
+import { nearestReplica } from '../../replica/follower-reader.ts'
+import { type Access, OPEN_ACCESS } from '../../security/access.ts'
+import { sessionAccessFactory } from '../../security/acl/session-access.ts'
+import { Quotas } from '../../security/quota/quotas.ts'
+import type { Session } from '../../security/session.ts'
+import type { ListenerSecurity } from '../startup/listener-security.ts'
+import { warnOfOpenListener } from '../startup/open-ports.ts'
+import type { BrokerContext, TestHooks } from './context.ts'
+import type { RunningSubsystems } from './running.ts'
+
+interface ListenersOptions extends BrokerContext {
+  readonly execute: ExecuteRequest
+  readonly security: ListenerSecurity
+  /** The inter-broker address, or empty. The last listener serves the followers that connect there. */
+  readonly clusterAddress: string
+}
+
+/** The name of the inter-broker listener, which is always the last one. */
+const INTER_BROKER_LISTENER = 'CLUSTER'
+
+export interface BrokerListener {
+  readonly name: string
+  readonly listener: Listener
+  readonly connectionsMax: number
+  readonly isEncrypted: boolean
+  readonly isInterBroker: boolean
+  /** The listener advertises a fixed host, not the address that each client connected to. */
+  readonly hasAdvertisedHost: boolean
+}
+
+export function connectionsOf(listeners: readonly BrokerListener[]): Connections {
+  return {
+    take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
+    restrictTo(brokerIds) {
+      for (const { listener } of listeners) listener.restrictTo(brokerIds)
+    },
+    disconnectClients() {
+      for (const { name, listener } of listeners) if (name !== INTER_BROKER_LISTENER) listener.closeConnections()
+    }
+  }
+}
+
+/** Creates the client listeners and the inter-broker listener, without starting them. */
+export function createListeners(context: ListenersOptions): readonly BrokerListener[] {
+  const { config, clock, log, repeated, audit, instruments, pool, execute, security } = context
+  const clusterAddress = parseAddress(context.clusterAddress)
+  const { values } = config
+  const budget = new MemoryBudget(values['queued.max.request.bytes'])
+  const responseMemory = new ResponseMemoryLimit(values['output.bytes.max'])
+  const turns = new ConnectionScheduler(clock)
+  let connectionCount = 0
+  const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
+  const clientListeners = config.listeners.map(listener => ({
+    ...listener,
+    acceptor: security.acceptorOf(listener.name)
+  }))
+  const interBrokerListeners =
+    clusterAddress === null
+      ? []
+      : [{ ...clusterAddress, name: INTER_BROKER_LISTENER, port: null, acceptor: handoffAcceptor }]
+  return [...clientListeners, ...interBrokerListeners].map(({ name, host, port, acceptor }, index) => {
+    const authenticate = port === null ? null : security.authenticateOf(name)
+    if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
+    const connectionLog = bindConnectionLines(name, log.named('net'), repeated)
+    const listener = new Listener({
+      name,
+      host,
+      port,
+      advertised: port === null ? clusterAddress : (config.advertised[index] ?? null),
+      nextConnectionId: () => ++connectionCount,
+      limits: {
+        connectionsMax,
+        connectionsPerIpMax: values['max.connections.per.ip'],
+        frameBytesMax: values['socket.request.max.bytes'],
+        inFlightMax: values['queued.max.requests'],
+        idleMs: values['connections.max.idle.ms'],
+        frameStallMs: values['request.stall.ms'],
+        authenticationTimeoutMs: values['authentication.timeout.ms']
+      },
+      execute,
+      probe: instruments.connections(name, port === null),
+      clock,
+      requestClock: instruments.requestClock,
+      pool,
+      budget,
+      responseMemory,
+      turns,
+      acceptor,
+      authenticate,
+      log: audit?.withConnectionAudit(connectionLog) ?? connectionLog
+    })
+    const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : acceptor !== null
+    const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
+    return { name, listener, connectionsMax, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
+  })
+}
+
+export interface RequestPipeline {
+  readonly execute: ExecuteRequest
+  readonly close: RequestWatch['close']
+}
+
+export async function createRequestPipeline(
+  context: BrokerContext,
+  running: RunningSubsystems,
+  schemas: SchemaService
+): Promise<RequestPipeline> {
+  const { log, metrics, instruments } = context
+  const { image } = running.controller
+  const accessOf = createAccess(context, image)
+  const registry = createHandlers({ ...context, schemas, hasAuthorizer: accessOf !== null }, running)
+  const requestWatch = await watchRequests({
+    ...context,
+    apis: registry.apis(),
+    waits: instruments.waits,
+    clusterId: image.clusterId,
+    topicNames: id => image.topicById(id)?.name
+  })
+  const pipeline = new Pipeline({
+    registry: hookedRegistry(registry, context.testHooks),
+    probe: context.auditTrail.withRequestAudit(requestWatch.probe, registry.apis(), image),
+    clock: instruments.requestClock,
+    accessOf,
+    quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
+    onBug: (api, error, { session, correlationId, clientId }) => {
+      const request = { request_id: `${session.connectionId}-${correlationId}`, api, client_id: clientText(clientId) }
+      log.error('a request handler failed', { event: 'handler_failed', ...request, err: error as Error })
+    }
+  })
+  running.connector.attach(pipeline)
+  return {
+    execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
+    close: shutdown => requestWatch.close(shutdown)
+  }
+}
+
+interface HandlerOptions extends BrokerContext {
+  readonly schemas: SchemaService
+  readonly hasAuthorizer: boolean
+}
+
+function createHandlers(context: HandlerOptions, running: RunningSubsystems): HandlerRegistry {
+  const { nodeId, clock, log, repeated, settings, view } = context
+  const { controller, cluster, configs, partitions, parked, directories, peers } = running
+  const { groups, transactions } = running.coordinators
+  const { image } = controller
+  return createRegistry({
+    hasAuthorizer: context.hasAuthorizer,
+    localProblem: change => tlsChangeProblem({ ...context, configs, image }, change),
+    nodeId,
+    configs,
+    controller,
+    cluster,
+    partitions,
+    nearest: nearestReplica(image.brokers, nodeId),
+    settled: () => peers.leadersSettled(),
+    isUpToDate: () => peers.isUpToDate(),
+    followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,
+    groups: groups.coordinator,
+    offsetsTopic: groups.topic,
+    reader: running.data.reader,
+    transactions,
+    parked,
+    shares: running.shares,
+    fetchSessions: running.fetchSessions,
+    schemas: context.schemas.checks,
+    quorumAdmin: running.quorumAdmin,
+    directories,
+    mover: running.mover,
+    logDirs: () => logDirViews(directories, view.logDirectories(), running),
+    probe: context.instruments.partitions,
+    clock,
+    settings,
+    onStorageError: ({ topic, index }, error) => {
+      const fields = { event: 'read_failed', topic, partition: index, err: error }
+      repeated.remind(`read ${topic}-${index}`, { log, level: 'error', message: 'a log cannot be read', fields })
+    }
+  })
+}
+
+function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined): HandlerRegistry {
+  if (hooks === undefined) return registry
+  const handlers = registry.apis().flatMap(({ key }) => registry.find(key) ?? [])
+  const withHook = (handler: AnyHandler): AnyHandler => ({ ...handler, handle: hooks.handler(handler) })
+  return new HandlerRegistry(handlers.map(withHook))
+}
+
+/** Returns the authorization of each session; null: all requests are allowed. */
+function createAccess(context: BrokerContext, image: MetadataImage): ((session: Session) => Access) | null {
+  const { config } = context
+  const log = context.log.named('security')
+  for (const gap of accessControlWarnings(config, image)) log.warn(gap, { event: 'access_open' })
+  const authorizer = authorizerOf(config.values, image.acls)
+  if (authorizer === null) return null
+  const accessOf = sessionAccessFactory(authorizer, accessProbe({ ...context, log, image }))
+  return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
+}

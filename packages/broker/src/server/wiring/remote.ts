@@ -1,0 +1,75 @@
+// Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
+import type { StoreRequest } from '@streambus/tiered-storage'
+import { openStore } from '@streambus/tiered-storage/open'
+import { versionProblem } from '../../cluster-view/remote-view.ts'
+import type { Transactions } from '../../coordinator/transaction/transactions.ts'
+import { RemoteMonitor } from '../../observability/metrics/remote.ts'
+import { ContinuousBackup } from '../../tiered/backup/continuous-backup.ts'
+import { RemoteReader } from '../../tiered/remote-reader.ts'
+import { StoreCheck } from '../../tiered/store-check.ts'
+import { Stores } from '../../tiered/stores.ts'
+import { uploadLagOf } from '../../tiered/upload-lag.ts'
+import { Uploader } from '../../tiered/uploader.ts'
+import type { ContextWith } from './context.ts'
+import type { MetadataParts, RemoteStorage } from './running.ts'
+
+interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'cluster'>, MetadataParts {
+  readonly clusterId: string
+  /** Returns the transaction coordinator. Not called before `start` or the first RPC. */
+  readonly transactions: () => Transactions
+  /** The current time according to the retention clock. */
+  readonly retentionNowMs: () => number
+}
+
+export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
+  const { config, clock, nodeId, settings, openStore: open = openStore } = context
+  const url = config.values['remote.storage.url']
+  const probe = new RemoteMonitor({ ...context, url })
+  const onRequest = (request: StoreRequest): void => {
+    probe.requested(request)
+    storeCheck.requested(request)
+  }
+  const stores = new Stores({
+    ...context,
+    url,
+    openStore: storeUrl => open(storeUrl, { onRequest }),
+    versionProblem: () => versionProblem(context.controller.image.protocolVersion)
+  })
+  const reader = new RemoteReader({
+    stores,
+    probe,
+    clock,
+    bytesMax: config.values['remote.fetch.cache.bytes'],
+    bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
+  })
+  const uploader = new Uploader({ ...context, stores, probe })
+  const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
+  const backup = new ContinuousBackup({ ...context, stores, probe })
+  context.peers.serve(backup.services())
+  return {
+    stores,
+    reader,
+    uploader,
+    source: {
+      store: () => ({
+        ...probe.view,
+        backupIntervalMs: settings()['remote.backup.interval.ms'],
+        cacheBytes: reader.cachedBytes
+      }),
+      uploadLagOf: replica => uploadLagOf(replica, clock.wallMs())
+    },
+    check: () => storeCheck.atStartup(),
+    start() {
+      storeCheck.start()
+      uploader.start()
+      backup.start()
+    },
+    stop() {
+      storeCheck.stop()
+      uploader.stop()
+      backup.stop()
+      reader.stop()
+      stores.close()
+    }
+  }
+}

@@ -1,0 +1,99 @@
+// Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
+import { createLag, type LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
+import { GroupTimelines } from '../../coordinator/group/timeline.ts'
+import type { Transactions } from '../../coordinator/transaction/transactions.ts'
+import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
+import { currentConfigs } from '../../handlers/config-catalogue.ts'
+import { configChanges } from '../../handlers/config-changes.ts'
+import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
+import { LocalConnector } from '../../net/pipeline/local-connection.ts'
+import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
+import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
+import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
+import { DelayedFetches } from '../../replica/fetch-watchers.ts'
+import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
+import { freeSpaceProblem } from '../../replica/log-dirs/space-watch.ts'
+import type { LogMaintenance } from '../../replica/log-maintenance.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { servicesOf } from '../../rpc/other-brokers.ts'
+import { createMetadata, createPeers } from './cluster.ts'
+import type { StorageContext } from './context.ts'
+import { createCoordinators, createDataAccess, createQueues } from './coordinators.ts'
+import type { MetadataParts, RunningSubsystems } from './running.ts'
+import {
+  createDiskWatch,
+  createLogChecks,
+  createLogMaintenance,
+  createLogProbe,
+  createPartitions,
+  createReplicaMover
+} from './storage.ts'
+
+export async function createSubsystems(context: StorageContext): Promise<RunningSubsystems> {
+  const { config, disk, log, metrics, instruments, claimed, directories } = context
+  const logProbe = createLogProbe(context)
+  const peers = await createPeers({ ...context, ...claimed })
+  const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
+  const metadata: MetadataParts = createMetadata({
+    ...context,
+    ...claimed,
+    peers,
+    onDamage: message => log.error(message, { event: 'metadata_damaged' }),
+    quorumProbe: bindQuorum(metrics, log.named('metadata')),
+    logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
+    makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
+    placement: () => partitions.placement(),
+    spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
+    configChanges: (alteration, currentValues) => configChanges(configs, alteration, currentValues)
+  })
+  const { quorum, controller, settingsOf } = metadata
+  const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
+  const diskWatch: DiskWatch = createDiskWatch({ ...context, quorum }, () => partitions)
+  const logChecks = createLogChecks(context, logProbe)
+  const partitions: ReplicaManager = createPartitions({
+    ...context,
+    peers,
+    logProbe,
+    diskWatch,
+    logChecks,
+    settingsOf,
+    remoteTier: () => remote?.reader,
+    onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
+  })
+  const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
+  const transactions = (): Transactions => coordinators.transactions
+  const remoteParts = { ...context, ...claimed, ...metadata, peers, partitions, retentionNowMs, transactions }
+  const remote = remoteModule?.createRemoteStorage(remoteParts) ?? null
+  const maintenance: LogMaintenance = createLogMaintenance({ ...context, partitions, diskWatch, peers, remote })
+  const localParts = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers }
+  const groups = (): RunningSubsystems['coordinators']['groups'] => coordinators.groups
+  const lag: LagMonitor = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })
+  const timelines = new GroupTimelines()
+  const coordinators = createCoordinators({ ...context, ...localParts, listener: lag.groups, timelines })
+  peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))
+  peers.serve(servicesOf({ ...lag.services, ...context.viewServices }))
+  const replicaSizes = new ReplicaSizeReader(localParts)
+  peers.serve(replicaSizes.services())
+  const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
+  const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
+  return {
+    ...metadata,
+    ...storage,
+    configs,
+    mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
+    parked: new DelayedFetches(),
+    fetchSessions: createFetchSessions(context),
+    connector: new LocalConnector(),
+    coordinators,
+    ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
+    lag,
+    timelines,
+    peers,
+    clusterView: context.cluster
+  }
+}
+
+function createFetchSessions({ config, clock, prng, metrics }: StorageContext): FetchSessions {
+  const slots = config.values['max.incremental.fetch.session.cache.slots']
+  return new FetchSessions({ clock, prng, slots, probe: bindFetchSessions(metrics) })
+}

@@ -1,0 +1,273 @@
+// Deletes expired cuts (restore points), then the unreferenced remote segments and packs (backup data objects).
+//
+// Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
+// active controller stays garbage, so the deletion is harmless however late it arrives.
+
+import type { Clock } from '@streambus/base'
+import { slicedResult } from '@streambus/base/scheduling'
+import {
+  isPackKey,
+  PACKS_PREFIX,
+  type PartitionId,
+  parseSegmentKey,
+  SEGMENTS_PREFIX,
+  type SegmentName,
+  StoreError,
+  segmentKey
+} from '@streambus/tiered-storage'
+import { recordCutExpiry } from '../../controller/remote-commands.ts'
+import { type RemoteLog, type RemoteSegment, segmentIndexAt } from '../../metadata/remote-table.ts'
+import type { ControllerTerm } from './controller-term.ts'
+import type { CutCatalog } from './cut-catalog.ts'
+import type { Cutter } from './cutter.ts'
+import { isInRuns } from './segment-runs.ts'
+
+/** How long a new controller that has stored no restore point yet waits for a late PUT by the previous controller. */
+export const GRACE_MS = 3 * 60_000
+const KEYS_PER_DELETE = 1_000
+const SLICE_MS = 5
+/** The delay until the next listing, per listed object. One list request returns 1,000 keys. */
+const LISTING_MS_PER_OBJECT = 30
+/** Restore points younger than this are all kept. Older ones are thinned to one per period of this length. */
+const CUT_THINNING_MS = 15 * 60_000
+
+export class Collector {
+  readonly #term: ControllerTerm
+  readonly #catalog: CutCatalog
+  readonly #cutter: Cutter
+  readonly #segments: UnlistedSegments
+  readonly #packListings: ListingSchedule
+  readonly #graceUntilMs: number
+
+  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter) {
+    this.#term = term
+    this.#catalog = catalog
+    this.#cutter = cutter
+    this.#segments = new UnlistedSegments(term)
+    this.#packListings = new ListingSchedule(term.clock)
+    this.#graceUntilMs = term.clock.monotonicMs() + GRACE_MS
+  }
+
+  /** Runs one garbage collection pass. */
+  async collect(): Promise<void> {
+    const { clock, store } = this.#term
+    const catalog = this.#catalog
+    await this.#segments.refresh()
+    if (this.#packListings.isDue) await this.#listPacks()
+    // Decide this before listing the restore points, so that the listing includes a previous controller's late PUT.
+    const mayDelete = catalog.hasOwnCut || clock.monotonicMs() >= this.#graceUntilMs
+    const lateKeys = await catalog.refresh()
+    const corruptKeys = await catalog.readAll()
+    if (!mayDelete) return
+    const expiredKeys = [...lateKeys, ...((await this.#expireAll()) ?? this.#expiredKeys(corruptKeys))]
+    await this.#delete(new Map(expiredKeys.map(key => [key, 0])), key => catalog.remove([key]))
+    const retainedCorruptKey = corruptKeys.find(key => !expiredKeys.includes(key))
+    if (retainedCorruptKey !== undefined)
+      throw new StoreError(
+        'corrupt',
+        `${retainedCorruptKey} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
+      )
+    const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
+    await this.#delete(segments, key => this.#segments.sizes.delete(key))
+    const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)
+    await this.#delete(packs, key => catalog.packDeleted(key))
+  }
+
+  /** Resolves with the keys of all restore points if backup is disabled and the newest has expired; else null. */
+  async #expireAll(): Promise<string[] | null> {
+    const { keys, newestAgeMs } = this.#catalog
+    const settings = this.#term.settings()
+    const isBackupExpired =
+      settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
+    if (!isBackupExpired || !this.#cutter.reset()) return null
+    const { controller, image, storeId } = this.#term
+    const { lastCutMs, isCutExpired = false } = image.remote.store ?? {}
+    if (lastCutMs === undefined || isCutExpired) return keys
+    const rejection = await recordCutExpiry(controller, storeId, lastCutMs)
+    if (rejection !== null) throw new Error(`the expiry of the last cut was not recorded: ${rejection.errorMessage}`)
+    return keys
+  }
+
+  #expiredKeys(corruptKeys: readonly string[]): string[] {
+    const { cuts, newestAgeMs } = this.#catalog
+    const settings = this.#term.settings()
+    const retentionMs = settings['remote.backup.retention.ms']
+    const intervalMs = settings['remote.backup.interval.ms']
+    const newestReadable = cuts.findLast(({ key }) => !corruptKeys.includes(key))
+    const expired = expiredCuts(cuts, { retentionMs, intervalMs, newestAgeMs })
+    return expired.filter(cut => cut !== newestReadable).map(({ key }) => key)
+  }
+
+  /** Lists the backup data objects, to find orphans and required objects that are missing or truncated. */
+  async #listPacks(): Promise<void> {
+    const { clock, store, probe } = this.#term
+    const missingPacks = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
+    let count = 0
+    for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
+      count++
+      if (sizeBytes >= (missingPacks.get(key)?.endPosition ?? 0)) missingPacks.delete(key)
+      if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
+    }
+    this.#packListings.listed(count)
+    for (const key of missingPacks.keys()) this.#cutter.markPackLost(key)
+    const [firstKey] = missingPacks.keys()
+    if (firstKey === undefined) return
+    const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
+    const problem = `${missingPacks.size} packs, such as ${firstKey}, are missing or truncated in ${store.url}`
+    probe.collectFailed(new StoreError('not-found', `${problem}: ${effect}. Check the bucket's lifecycle rules`))
+  }
+
+  *#garbageSegments(): Generator<void, Map<string, number>> {
+    const garbage = new Map<string, number>()
+    for (const [key, sizeBytes] of this.#segments.sizes) {
+      const segment = this.#segments.unreferenced(key)
+      const pendingSegments = this.#cutter.segments
+      const isNeeded =
+        segment === null ||
+        (!segment.isOrphan &&
+          (this.#catalog.needsSegment(segment) || (pendingSegments && isInRuns(pendingSegments, segment))))
+      if (!isNeeded) garbage.set(key, sizeBytes)
+      yield
+    }
+    return garbage
+  }
+
+  /** Checks references in the order that an object gains them: upload, next restore point, stored restore point. */
+  *#garbagePacks(): Generator<void, Map<string, number>> {
+    const garbage = new Map(this.#catalog.packSizes)
+    for (const key of this.#cutter.uploading) garbage.delete(key)
+    for (const key of (yield* this.#cutter.packUses()).keys()) garbage.delete(key)
+    for (const key of garbage.keys()) {
+      if (this.#catalog.needsPack(key)) garbage.delete(key)
+      yield
+    }
+    return garbage
+  }
+
+  async #delete(sizes: ReadonlyMap<string, number>, onDeleted: (key: string) => void): Promise<void> {
+    const { store, probe, confirm } = this.#term
+    const allKeys = [...sizes.keys()]
+    for (let at = 0; at < allKeys.length; at += KEYS_PER_DELETE) {
+      const keys = allKeys.slice(at, at + KEYS_PER_DELETE)
+      await confirm()
+      await store.delete(keys)
+      for (const key of keys) onDeleted(key)
+      const bytes = keys.reduce((sum, key) => sum + (sizes.get(key) ?? 0), 0)
+      probe.collected(keys.length, bytes)
+    }
+  }
+}
+
+type Segment = PartitionId & SegmentName
+
+/** Finds segment objects that the metadata does not list, from changes of the remote logs and from rare listings. */
+class UnlistedSegments {
+  readonly #term: ControllerTerm
+  readonly #listings: ListingSchedule
+  /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
+  readonly sizes = new Map<string, number>()
+  /** The remote logs at the last refresh. They share their segments with the image. */
+  #logs: readonly (PartitionId & { readonly log: RemoteLog })[] = []
+
+  constructor(term: ControllerTerm) {
+    this.#term = term
+    this.#listings = new ListingSchedule(term.clock)
+  }
+
+  /** Rejects with StoreError. */
+  async refresh(): Promise<void> {
+    const { clock, store } = this.#term
+    await slicedResult(clock, this.#findDropped(), SLICE_MS)
+    if (!this.#listings.isDue) return
+    let count = 0
+    for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
+      count++
+      const segment = parseSegmentKey(key)
+      if (segment !== null && this.#committedSegmentFor(segment)?.nonce !== segment.nonce)
+        this.sizes.set(key, sizeBytes)
+    }
+    this.#listings.listed(count)
+  }
+
+  /**
+   * Returns the segment if the metadata can never reference its object again, and otherwise null. `isOrphan` means that
+   * the metadata never referenced the object, because another upload was committed with the same sequence.
+   */
+  unreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
+    const { image } = this.#term
+    const segment = parseSegmentKey(key) as Segment
+    const committedSegment = this.#committedSegmentFor(segment)
+    if (committedSegment?.nonce === segment.nonce) {
+      this.sizes.delete(key)
+      return null
+    }
+    const sequence = image.remote.logOf(segment.topicId, segment.index)?.sequence ?? 0
+    const isUnreferenced = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
+    return isUnreferenced ? { ...segment, isOrphan: committedSegment !== undefined } : null
+  }
+
+  /** The segment in the metadata that has the same base offset and sequence. */
+  #committedSegmentFor({ topicId, index, baseOffset, sequence }: Segment): RemoteSegment | undefined {
+    const segments = this.#term.image.remote.logOf(topicId, index)?.segments ?? []
+    const segment = segments[segmentIndexAt(segments, baseOffset)]
+    return segment?.baseOffset === baseOffset && segment.sequence === sequence ? segment : undefined
+  }
+
+  *#findDropped(): Generator<void, void> {
+    const { remote } = this.#term.image
+    const previousLogs = this.#logs
+    this.#logs = [...remote.all()]
+    for (const { topicId, index, log } of previousLogs) {
+      if (remote.logOf(topicId, index) === log) continue
+      for (const { baseOffset, sequence, nonce, sizeBytes, indexBytes, origin } of log.segments) {
+        const segment = { topicId, index, baseOffset, sequence, nonce }
+        if (origin === undefined && this.#committedSegmentFor(segment) === undefined)
+          this.sizes.set(segmentKey(segment, segment), sizeBytes + indexBytes)
+      }
+      yield
+    }
+  }
+}
+
+/** Spaces the listings of a prefix so that they cost about two requests a minute, however many objects it has. */
+class ListingSchedule {
+  readonly #clock: Clock
+  #dueMs = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get isDue(): boolean {
+    return this.#clock.monotonicMs() >= this.#dueMs
+  }
+
+  listed(objectCount: number): void {
+    this.#dueMs = this.#clock.monotonicMs() + objectCount * LISTING_MS_PER_OBJECT
+  }
+}
+
+export interface CutRetention {
+  readonly retentionMs: number
+  readonly intervalMs: number
+  readonly newestAgeMs: number
+}
+
+/**
+ * Returns the restore points older than the retention time, and most of those older than 15 minutes. `cuts` is sorted
+ * oldest first, and the newest is always kept. Age is the sum of the gaps up to the newest restore point, and each gap
+ * is capped, so neither a wall-clock jump nor a long outage expires the whole history at once.
+ */
+export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {
+  const { retentionMs, intervalMs, newestAgeMs } = retention
+  const gapMsMax = Math.max(2 * intervalMs, Math.min(2 * CUT_THINNING_MS, retentionMs / 2))
+  const periodOf = (cut: T | undefined): number => Math.floor((cut?.atMs ?? Number.NaN) / CUT_THINNING_MS)
+  const expired: T[] = []
+  let ageMs = newestAgeMs
+  for (let at = cuts.length - 2; at >= 0; at--) {
+    const cut = cuts[at] as T
+    ageMs += Math.min(Math.max((cuts[at + 1] as T).atMs - cut.atMs, 0), gapMsMax)
+    if (ageMs > retentionMs || (ageMs > CUT_THINNING_MS && periodOf(cut) === periodOf(cuts[at - 1]))) expired.push(cut)
+  }
+  return expired.reverse()
+}

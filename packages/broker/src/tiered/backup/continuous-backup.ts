@@ -1,0 +1,158 @@
+// The continuous backup. The active controller periodically takes a cut (a consistent restore point of the cluster) and
+// garbage-collects the object store. Every broker serves the controller's backup RPCs.
+import type { Clock } from '@streambus/base'
+import { Sleeper } from '@streambus/base/scheduling'
+import { listCuts } from '@streambus/tiered-storage'
+import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
+import type { VerifiedStore } from '../stores.ts'
+import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
+import { Collector } from './collector.ts'
+import type { CallBroker, ControllerTerm } from './controller-term.ts'
+import { CutCatalog } from './cut-catalog.ts'
+import { Cutter, UploadsBehindError } from './cutter.ts'
+import { checkLeaders } from './read-ends.ts'
+
+const TICK_MS = 500
+/** The initial backoff after a failed attempt. It doubles, because each attempt pauses transaction commits. */
+const RETRY_MS = 500
+const RETRY_MS_MAX = 20_000
+/** Attempts fail during every startup and failover, so failures are reported only after this time. */
+const REPORT_AFTER_MS = 5_000
+
+export interface ContinuousBackupOptions
+  extends BackupSourceOptions,
+    Pick<ControllerTerm, 'prng' | 'probe' | 'settings' | 'settingsOf' | 'controller'> {
+  readonly nodeId: number
+  readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
+  readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
+  readonly isActiveController: () => boolean
+}
+
+export class ContinuousBackup {
+  readonly #options: ContinuousBackupOptions
+  readonly #rpcs: BackupRpcs
+  readonly #sleeper: Sleeper
+
+  constructor(options: ContinuousBackupOptions) {
+    this.#options = options
+    this.#rpcs = new BackupSource(options)
+    this.#sleeper = new Sleeper(options.clock)
+  }
+
+  services(): Services {
+    return servicesOf(this.#rpcs)
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+  }
+
+  async #run(): Promise<void> {
+    const { isActiveController, stores, probe, settings } = this.#options
+    for (let failures = 0; !this.#sleeper.isStopped; await this.#sleeper.sleep(retryMs(failures))) {
+      try {
+        if (isActiveController()) await this.#runTerm(this.#termOf(await stores.own()))
+        failures = 0
+      } catch (error) {
+        if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) continue
+        if (settings()['remote.backup.interval.ms'] > 0) probe.cutFailed(error as Error)
+        else probe.collectFailed(error as Error)
+      }
+    }
+  }
+
+  /** Starts the backup and garbage collection loops. Resolves when the controller's term ends; they may stop later. */
+  async #runTerm(term: ControllerTerm): Promise<void> {
+    const catalog = new CutCatalog(term, await listCuts(term.store))
+    const cutter = new Cutter(term, catalog)
+    void this.#takeCuts(term, cutter)
+    void this.#collect(term, new Collector(term, catalog, cutter))
+    await this.#waitUntil(term, () => false)
+  }
+
+  async #takeCuts(term: ControllerTerm, cutter: Cutter): Promise<void> {
+    const { clock, probe, settings, stores } = this.#options
+    const intervalMs = (): number => settings()['remote.backup.interval.ms']
+    let lastCutMs = Number.NEGATIVE_INFINITY
+    let failingSinceMs = Number.POSITIVE_INFINITY
+    let failures = 0
+    while (await this.#waitUntil(term, () => intervalMs() > 0 && clock.monotonicMs() >= lastCutMs + intervalMs())) {
+      let isChecked = false
+      failingSinceMs = Math.min(failingSinceMs, clock.monotonicMs())
+      try {
+        await stores.own()
+        await checkLeaders(term)
+        isChecked = true
+        lastCutMs = await cutter.take()
+        failingSinceMs = Number.POSITIVE_INFINITY
+        failures = 0
+      } catch (error) {
+        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS) probe.cutFailed(error as Error)
+        if (!(error instanceof UploadsBehindError)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
+      }
+    }
+  }
+
+  async #collect(term: ControllerTerm, collector: Collector): Promise<void> {
+    const { clock, probe, stores, settings } = this.#options
+    const timeAfterIntervals = (count: number): number =>
+      clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
+    for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
+      if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
+      try {
+        // The prefix may have been emptied, and claimed by another cluster.
+        await stores.own()
+        await collector.collect()
+      } catch (error) {
+        if (term.isCurrent()) probe.collectFailed(error as Error)
+      }
+    }
+  }
+
+  /** Polls until `isDue`. Returns false if the controller's term has ended. */
+  async #waitUntil(term: ControllerTerm, isDue: () => boolean): Promise<boolean> {
+    while (term.isCurrent() && !isDue()) await this.#sleeper.sleep(TICK_MS)
+    return term.isCurrent()
+  }
+
+  #termOf({ store, storeId }: VerifiedStore): ControllerTerm {
+    const { quorum, controller, isActiveController, peers } = this.#options
+    const { image } = controller
+    const number = quorum.status.term
+    let hasTermEnded = false
+    const isCurrent = (): boolean => {
+      hasTermEnded ||= this.#sleeper.isStopped || !isActiveController() || quorum.status.term !== number
+      hasTermEnded ||= image.remote.store?.storeId !== storeId
+      return !hasTermEnded
+    }
+    const confirm = async (): Promise<void> => {
+      if (isCurrent()) await quorum.confirm()
+      if (!isCurrent()) throw new Error('this broker is no longer the active controller')
+    }
+    const call = this.#call.bind(this) as CallBroker
+    return { ...this.#options, number, store, storeId, image, clock: peers.clock, call, isCurrent, confirm }
+  }
+
+  async #call(brokerId: number, name: keyof BackupRpcs, ...args: unknown[]): Promise<unknown> {
+    const { nodeId, peers } = this.#options
+    try {
+      if (this.#sleeper.isStopped) throw new Error('the active controller is stopping')
+      const localHandler = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
+      return await (brokerId === nodeId ? localHandler(...args) : peers.call(brokerId, name, args))
+    } catch (cause) {
+      const isUnsupported = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
+      const remedy = isUnsupported ? '. Set remote.storage.url on every broker' : ''
+      throw new Error(`broker ${brokerId}: ${(cause as Error).message}${remedy}`, { cause })
+    }
+  }
+}
+
+function retryMs(failures: number): number {
+  return Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX)
+}

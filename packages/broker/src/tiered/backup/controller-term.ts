@@ -1,0 +1,41 @@
+// The context that the continuous backup and its garbage collector share during one term of the active controller.
+
+import type { Clock, Prng } from '@streambus/base'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { TopicSettings } from '../../config/topic.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { RemoteProbe } from '../remote-probe.ts'
+import type { VerifiedStore } from '../stores.ts'
+import type { BackupRpcs } from './backup-source.ts'
+
+export type CallBroker = <Name extends keyof BackupRpcs>(
+  brokerId: number,
+  name: Name,
+  ...args: Parameters<BackupRpcs[Name]>
+) => Promise<Awaited<ReturnType<BackupRpcs[Name]>>>
+
+export interface ControllerTerm extends VerifiedStore {
+  /** Raft's term. */
+  readonly number: number
+  readonly image: MetadataImage
+  /** A clock with the cluster's wall time. */
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly probe: RemoteProbe
+  readonly settings: () => ConfigValues
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+  readonly controller: Pick<Commands, 'image' | 'execute'>
+  /** Sends a backup RPC to any broker, including this one. Error messages name the broker. */
+  readonly call: CallBroker
+  /** False once this broker knows that the term is over. */
+  readonly isCurrent: () => boolean
+  /** Rejects unless the quorum confirms that the term had not ended at the time of the call. */
+  readonly confirm: () => Promise<void>
+}
+
+/** Like Promise.all, but waits for every promise to settle before it rejects. */
+export async function allSettled<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(promises)
+  return Promise.all(promises)
+}

@@ -1,0 +1,299 @@
+// Takes the cuts (restore points) of one controller term. The next attempt reuses the uploads of a failed attempt.
+
+import { nameOf } from '@streambus/backup/cut'
+import { slicedResult } from '@streambus/base/scheduling'
+import {
+  type Cut,
+  type CutPartition,
+  cutKey,
+  encodeCutInSteps,
+  type ListedCut,
+  packKey
+} from '@streambus/tiered-storage'
+import { recordCut } from '../../controller/remote-commands.ts'
+import { RecordCodec } from '../../metadata/records.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import { allSettled, type ControllerTerm } from './controller-term.ts'
+import type { CutCatalog } from './cut-catalog.ts'
+import { PackRecycler, type PackUse } from './pack-recycler.ts'
+import type { PackedRange, PackRange } from './pack-writer.ts'
+import { type LogState, PartitionBackup } from './partition-backup.ts'
+import { PIN_MS } from './pin.ts'
+import { type CutEnds, type PartitionSnapshot, type PartitionWithEnd, readEnds } from './read-ends.ts'
+import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
+
+/** An attempt starts no upload round after this time, so its reads end while the logs are protected from cleanup. */
+const PACKING_MS = PIN_MS / 2
+/** The number of objects that a leader uploads concurrently, which bounds its memory. */
+const PACKS_PER_ROUND = 4
+const RANGES_PER_ROUND = 10_000
+const SLICE_MS = 5
+
+/** The attempt reached its upload deadline. The next attempt starts at once, with new end offsets. */
+export class UploadsBehindError extends Error {}
+
+interface PendingCut extends ListedCut {
+  readonly parts: readonly Uint8Array[]
+  readonly beganMs: number
+}
+
+export class Cutter {
+  readonly #term: ControllerTerm
+  readonly #catalog: CutCatalog
+  readonly #recycler: PackRecycler
+  /** The backup state by topic id and partition index. Null until the previous restore point is read. */
+  #backups: Map<string, PartitionBackup[]> | null = null
+  /** A failed PUT may still take effect, so the same object is written until one succeeds. */
+  #pendingCut: PendingCut | null = null
+  #segments: SegmentRuns | null = null
+  /** The keys of the data objects that are being uploaded. */
+  readonly uploading = new Set<string>()
+  readonly #lostPacks = new Set<string>()
+  #uploadedBytes = 0
+  #isAttemptRunning = false
+
+  constructor(term: ControllerTerm, catalog: CutCatalog) {
+    this.#term = term
+    this.#catalog = catalog
+    this.#recycler = new PackRecycler(term, catalog)
+  }
+
+  /** The remote segments that the restore point in progress references. */
+  get segments(): SegmentRuns | null {
+    return this.#segments
+  }
+
+  /** Computes how much of each stored data object the next restore point would reference. */
+  *packUses(): Generator<void, Map<string, PackUse>> {
+    const uses = new Map<string, PackUse>()
+    for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
+      for (const { key, position, length, baseOffset } of extents) {
+        const use = uses.get(key) ?? { liveBytes: 0, endPosition: 0, hasDeletedRecords: false }
+        use.liveBytes += length
+        use.endPosition = Math.max(use.endPosition, position + length)
+        use.hasDeletedRecords ||= baseOffset < startOffset
+        uses.set(key, use)
+      }
+      yield
+    }
+    return uses
+  }
+
+  /** Makes the next restore point a full upload. Returns false, and does nothing, while an attempt is running. */
+  reset(): boolean {
+    if (this.#isAttemptRunning) return false
+    this.#backups = new Map()
+    this.#pendingCut = null
+    return true
+  }
+
+  /** Marks a data object as lost, so that the next attempt uploads its offset ranges again. */
+  markPackLost(key: string): void {
+    this.#lostPacks.add(key)
+  }
+
+  /** Tries once to take a restore point. Resolves with its monotonic start time once it is stored and recorded. */
+  take(): Promise<number> {
+    this.#isAttemptRunning = true
+    return this.#take().finally(() => {
+      this.#isAttemptRunning = false
+    })
+  }
+
+  async #take(): Promise<number> {
+    const term = this.#term
+    this.#backups ??= backupsOf(await this.#catalog.readNewest())
+    this.#pendingCut ??= await this.#prepare().finally(() => {
+      this.#segments = null
+    })
+    const { key, parts, atMs, beganMs } = this.#pendingCut
+    await term.confirm()
+    await term.store.put(key, parts)
+    this.#catalog.stored(key)
+    const rejection = await recordCut(term.controller, term.storeId, atMs)
+    if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
+    term.probe.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
+    this.#pendingCut = null
+    this.#uploadedBytes = 0
+    return beganMs
+  }
+
+  async #prepare(): Promise<PendingCut> {
+    const term = this.#term
+    const { clock, image } = term
+    const beganMs = clock.monotonicMs()
+    const attemptId = randomUuid(term.prng)
+    const ends = await readEnds({
+      term,
+      attemptId,
+      backupOf: partition => this.#backupOf(partition),
+      onMetadata: () => {
+        this.#segments = segmentRunsOf(image.remote)
+      }
+    })
+    await slicedResult(clock, this.#plan(ends.partitions), SLICE_MS)
+    const byLeader = Map.groupBy(ends.partitions, ({ leaderId }) => leaderId)
+    await allSettled(
+      Array.from(byLeader.values(), leaderPartitions =>
+        this.#uploadFromLeader(leaderPartitions, attemptId, beganMs + PACKING_MS)
+      )
+    )
+    const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
+    const name = { sequence: this.#catalog.nextSequence, term: term.number, atMs: cut.atMs }
+    const listedCut = { ...name, key: cutKey(name) }
+    const parts = await slicedResult(clock, encodeCutInSteps(cut), SLICE_MS)
+    await slicedResult(clock, this.#catalog.add(listedCut, cut), SLICE_MS)
+    return { ...listedCut, parts, beganMs }
+  }
+
+  #backupOf({ topic, index }: PartitionSnapshot): PartitionBackup {
+    const backups = this.#backups?.get(topic.id) ?? []
+    this.#backups?.set(topic.id, backups)
+    backups[index] ??= new PartitionBackup()
+    return backups[index]
+  }
+
+  *#plan(partitions: readonly PartitionWithEnd[]): Generator<void, void> {
+    const { settingsOf } = this.#term
+    const topics = new Set(partitions.map(({ topic }) => topic))
+    const compactedTopics = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
+    const topicIds = new Set(Array.from(topics, ({ id }) => id))
+    for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
+    const packs = { vanished: this.#lostPacks, sparse: this.#recycler.choose(yield* this.packUses()) }
+    for (const partition of partitions) {
+      this.#backupOf(partition).plan(logStateOf(partition, compactedTopics.has(partition.topic)), packs)
+      yield
+    }
+  }
+
+  /** Makes one leader upload the missing offset ranges of its partitions, in rounds. */
+  async #uploadFromLeader(partitions: readonly PartitionWithEnd[], attemptId: string, untilMs: number): Promise<void> {
+    const { clock, isCurrent } = this.#term
+    const problems = new Map<PartitionSnapshot, string>()
+    for (;;) {
+      const pendingPartitions = partitions.filter(
+        partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition)
+      )
+      if (pendingPartitions.length === 0) break
+      if (clock.monotonicMs() >= untilMs || !isCurrent())
+        throw new UploadsBehindError(
+          `broker ${partitions[0]?.leaderId} is still uploading the records of ${pendingPartitions.length} partitions`
+        )
+      await this.#runUploadRound(pendingPartitions, attemptId, problems)
+    }
+    for (const [partition, problem] of problems) throw new Error(`${nameOf(partition)} was not uploaded: ${problem}`)
+  }
+
+  async #runUploadRound(
+    partitions: readonly PartitionSnapshot[],
+    attemptId: string,
+    problems: Map<PartitionSnapshot, string>
+  ) {
+    const term = this.#term
+    const { leaderId } = partitions[0] as PartitionSnapshot
+    // Put long-lived extents in the same objects. Merging a short-lived extent leaves unreferenced bytes behind, which
+    // force a rewrite of the whole object.
+    const plannedRanges = partitions
+      .flatMap(partition => this.#rangesOf(partition))
+      .sort((a, b) => Number(b.isLongLived) - Number(a.isLongLived))
+      .slice(0, RANGES_PER_ROUND)
+    const name = { sequence: this.#catalog.nextSequence, term: term.number }
+    const keys = Array.from({ length: PACKS_PER_ROUND }, () =>
+      packKey(name, Buffer.from(term.prng.bytes(8)).toString('hex'))
+    )
+    for (const key of keys) this.uploading.add(key)
+    try {
+      const ranges = plannedRanges.map(({ range }) => range)
+      await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
+      for (const result of await this.#awaitRound(leaderId, keys[0] as string)) {
+        const plannedRange = plannedRanges[result.range] as PlannedRange
+        const problem = problems.get(plannedRange.partition) ?? this.#apply(plannedRange, result)
+        if (problem !== null) problems.set(plannedRange.partition, problem)
+      }
+    } finally {
+      for (const key of keys) this.uploading.delete(key)
+    }
+  }
+
+  async #awaitRound(leader: number, id: string) {
+    const { call, isCurrent } = this.#term
+    while (isCurrent()) {
+      const results = await call(leader, 'awaitPacking', id)
+      if (results !== null) return results
+    }
+    throw new Error('this broker is no longer the active controller')
+  }
+
+  /** Records one upload result. Returns an error message for the partition, or null. */
+  #apply(plannedRange: PlannedRange, { extent, problem }: PackedRange): string | null {
+    const { partition, nextOffset } = plannedRange
+    const backup = this.#backupOf(partition)
+    if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
+    if (extent === null) return problem?.message ?? ''
+    this.#catalog.packSizes.set(extent.key, extent.position + extent.length)
+    this.#uploadedBytes += extent.length
+    plannedRange.nextOffset = extent.endOffset
+    if (backup.add(nextOffset, extent)) return null
+    this.#backups?.get(partition.topic.id)?.splice(partition.index, 1, new PartitionBackup())
+    return 'its replicas are compacted differently, so it is uploaded again'
+  }
+
+  #rangesOf(partition: PartitionSnapshot): PlannedRange[] {
+    const { topic, index, leaderEpoch } = partition
+    const backup = this.#backupOf(partition)
+    return backup.missing.map(missingRange => {
+      const purgeLimit = backup.purgeLimitAt(missingRange.fromOffset)
+      const range = { topicId: topic.id, index, leaderEpoch, ...missingRange, purgeLimit }
+      return { partition, range, isLongLived: backup.isLongLived(missingRange), nextOffset: missingRange.fromOffset }
+    })
+  }
+
+  *#cutOf({ atMs, brokerIds, records, partitions }: CutEnds): Generator<void, Cut> {
+    const { image, storeId, settingsOf } = this.#term
+    const topics = Array.from(
+      Map.groupBy(partitions, ({ topic }) => topic),
+      ([topic, topicPartitions]) => ({
+        name: topic.name,
+        topicId: topic.id,
+        segmentBytes: settingsOf(topic).log.segmentBytes,
+        partitions: topicPartitions
+          .toSorted((a, b) => a.index - b.index)
+          .map(partition => this.#cutPartitionOf(partition))
+      })
+    )
+    yield
+    const metadata = yield* new RecordCodec().encodeInSteps(records)
+    return { clusterId: image.clusterId, storeId, atMs, brokerIds, metadata, topics }
+  }
+
+  #cutPartitionOf(partition: PartitionWithEnd): CutPartition {
+    const cutPartition = this.#backupOf(partition).save()
+    const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
+    const { unmarkedProducerIds } = partition.end
+    return { ...cutPartition, ...(segmentRuns && { segmentRuns }), ...(unmarkedProducerIds && { unmarkedProducerIds }) }
+  }
+}
+
+interface PlannedRange {
+  readonly partition: PartitionSnapshot
+  readonly range: PackRange
+  readonly isLongLived: boolean
+  /** Where the next extent of the range begins. */
+  nextOffset: number
+}
+
+function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {
+  const topics = cut?.topics ?? []
+  return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.map(each => new PartitionBackup(each))]))
+}
+
+/** Throws if there is a gap between the remote segments and the local log. The leader fills such a gap later. */
+function logStateOf(partition: PartitionWithEnd, isCompacted: boolean): LogState {
+  const { remote, leaderEpoch, uncleanEpoch } = partition
+  const { clientStartOffset, ...end } = partition.end
+  const isTiered = remote !== undefined && remote.segments.length > 0
+  const startOffset = isTiered ? remote.endOffset : clientStartOffset
+  if (startOffset < end.startOffset || startOffset > end.endOffset)
+    throw new Error(`the remote log of ${nameOf(partition)} does not end inside its local log`)
+  return { ...end, startOffset, leaderEpoch, uncleanEpoch, isCompacted }
+}

@@ -1,0 +1,62 @@
+// Keeps compaction and retention from removing records that a leader still has to upload for the continuous backup.
+
+import type { Replica } from '../../replica/replica.ts'
+import type { ReplicaPin } from '../../replica/replica-state.ts'
+
+/** A pin expires after this time. Retention is delayed for no longer, however many attempts fail in a row. */
+export const PIN_MS = 120_000
+
+export class Pin implements ReplicaPin {
+  readonly #attemptId: string
+  readonly #replica: Replica
+  readonly #retainedOffset: number
+  readonly #highWatermark: number
+  readonly #lastStableOffset: number
+  readonly #expiryMs: number
+  readonly #retainUntilMs: number
+  readonly #keepTombstonesUntilMs: number
+
+  /** Pins the records from `keptOffset` to the current high watermark. */
+  constructor(attemptId: string, replica: Replica, keptOffset: number) {
+    const { pin: previous, clock } = replica
+    this.#attemptId = attemptId
+    this.#replica = replica
+    this.#retainedOffset = keptOffset
+    this.#highWatermark = replica.highWatermark
+    this.#lastStableOffset = replica.lastStableOffset
+    this.#expiryMs = clock.monotonicMs() + PIN_MS
+    const isBehind = previous instanceof Pin && keptOffset < previous.#highWatermark
+    this.#retainUntilMs = isBehind ? previous.#retainUntilMs : this.#expiryMs
+    // Keep tombstones while the upload makes any progress: they are small, and purging them would restart the upload.
+    const isStuck = isBehind && keptOffset <= previous.#retainedOffset
+    this.#keepTombstonesUntilMs = isStuck ? previous.#keepTombstonesUntilMs : this.#expiryMs
+  }
+
+  /** Whether this attempt's pin is still active, so that compaction has used no record beyond the pinned offsets. */
+  static holds({ pin }: Replica, attemptId: string): boolean {
+    return pin instanceof Pin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
+  }
+
+  /** The first offset that retention must keep. DeleteRecords overrides it, so that it frees disk space at once. */
+  get keptOffset(): number {
+    return this.#isBefore(this.#retainUntilMs)
+      ? Math.max(this.#retainedOffset, this.#replica.log.logStartOffset)
+      : Infinity
+  }
+
+  get purgeLimit(): number {
+    return this.#isBefore(this.#keepTombstonesUntilMs) ? this.#retainedOffset : Infinity
+  }
+
+  get highWatermark(): number {
+    return this.#isBefore(this.#expiryMs) ? this.#highWatermark : Infinity
+  }
+
+  get lastStableOffset(): number {
+    return this.#isBefore(this.#expiryMs) ? this.#lastStableOffset : Infinity
+  }
+
+  #isBefore(ms: number): boolean {
+    return this.#replica.clock.monotonicMs() < ms
+  }
+}

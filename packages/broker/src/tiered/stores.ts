@@ -1,0 +1,228 @@
+// Opens the cluster's object store and verifies its owner. Also opens the stores that the cluster was restored from.
+import type { Prng } from '@streambus/base'
+import {
+  type ObjectStore,
+  type OpenStore,
+  type Owner,
+  readOwner,
+  StoreError,
+  writeOwner
+} from '@streambus/tiered-storage'
+import type { Commands } from '../controller/controller.ts'
+import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
+import { urlsOf } from '../metadata/remote-table.ts'
+import { randomUuid } from '../metadata/uuid.ts'
+import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
+
+/** A store that was emptied or swapped under a running broker is noticed within this time. */
+const CHECK_MS = 60_000
+/** A failed owner check is cached for this long, so that callers' retries do not multiply the requests. */
+const RETRY_MS = 1_000
+
+const SHARED_STORE_HINT =
+  'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
+
+export interface VerifiedStore {
+  readonly store: ObjectStore
+  readonly storeId: string
+}
+
+export interface StoresOptions extends StaleCopyOptions {
+  readonly url: string
+  /** The cluster id, which is available here before a new cluster's metadata has it. */
+  readonly clusterId: string
+  readonly openStore: OpenStore
+  readonly controller: Pick<Commands, 'image' | 'execute'>
+  readonly isActiveController: () => boolean
+  readonly prng: Prng
+  /** Returns an error message if the cluster's metadata.version is too low, and otherwise null. */
+  readonly versionProblem: () => string | null
+}
+
+/** The prefix belongs to another cluster. */
+export class ForeignStore extends StoreError {
+  constructor(url: string, { clusterId }: Owner) {
+    const remedy = 'Use an unused prefix; `streambus restore` recovers the cluster that owns this one'
+    super('misconfigured', `${url} belongs to another cluster, with the id ${clusterId}. ${remedy}`)
+  }
+}
+
+/** The claim of the prefix is not complete, or this broker has not seen it yet. */
+export class UnclaimedStore extends StoreError {}
+
+interface OwnerCheck {
+  readonly result: Promise<VerifiedStore>
+  storeId: string | undefined
+  untilMs: number
+}
+
+export class Stores {
+  readonly #options: StoresOptions
+  readonly #storesByUrl = new Map<string, Promise<ObjectStore>>()
+  #check: OwnerCheck | null = null
+  /** The check that the log directories are not a stale copy. Undefined until run as the active controller. */
+  #copyCheck: Promise<void> | undefined
+  /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
+  #unwrittenId: string | undefined
+  /** True once the file store's owner file has been seen. This process then never claims the store again. */
+  #wasMounted = false
+  #isClosed = false
+
+  constructor(options: StoresOptions) {
+    this.#options = options
+  }
+
+  /** The cluster's verified store. Call it for each task: it is cached, and can change. Rejects with StoreError. */
+  async own(): Promise<VerifiedStore> {
+    const verifiedStore = await this.#checkOwner()
+    if (this.#options.isActiveController()) {
+      this.#copyCheck ??= requireNoStaleCopy(this.#options, verifiedStore.store).catch((error: unknown) => {
+        if (!(error instanceof StaleCopy)) this.#copyCheck = undefined
+        throw error
+      })
+    }
+    await this.#copyCheck
+    return verifiedStore
+  }
+
+  /** Checks only the store's owner. That suffices for reads, which a stale copy of the cluster may still make. */
+  #checkOwner(): Promise<VerifiedStore> {
+    const { clock, controller } = this.#options
+    const lastCheck = this.#check
+    const storeId = (): string | undefined => controller.image.remote.store?.storeId
+    const isRunning = lastCheck?.untilMs === Number.POSITIVE_INFINITY
+    if (
+      lastCheck !== null &&
+      (isRunning || (lastCheck.storeId === storeId() && clock.monotonicMs() < lastCheck.untilMs))
+    )
+      return lastCheck.result
+    const check: OwnerCheck = { result: this.#verify(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
+    const settle = (validMs: number): void => {
+      check.storeId = storeId()
+      check.untilMs = clock.monotonicMs() + validMs
+    }
+    check.result.then(
+      () => settle(CHECK_MS),
+      () => settle(RETRY_MS)
+    )
+    this.#check = check
+    return check.result
+  }
+
+  /** Runs `read` on the stores that may hold a segment of `origin`, until it succeeds. Rejects with StoreError. */
+  async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
+    if (origin === undefined) return read((await this.#checkOwner()).store)
+    const errors: StoreError[] = []
+    for (const url of urlsOf(origin)) {
+      try {
+        return await read(await this.open(url))
+      } catch (error) {
+        errors.push(error as StoreError)
+      }
+    }
+    // Only one of the stores needs to have the segment.
+    throw errors.find(({ kind }) => kind !== 'not-found') ?? errors[0]
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const opening of this.#storesByUrl.values()) void opening.then(store => store.close()).catch(() => {})
+  }
+
+  /** Sends no request, and does not check the owner. */
+  open(url = this.#options.url): Promise<ObjectStore> {
+    if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
+    const storePromise = this.#storesByUrl.get(url) ?? this.#options.openStore(url)
+    this.#storesByUrl.set(url, storePromise)
+    return storePromise
+  }
+
+  async #verify(): Promise<VerifiedStore> {
+    const { controller, clusterId, isActiveController } = this.#options
+    const store = await this.open()
+    const owner = (await readOwner(store)) ?? (await this.#claim(store))
+    this.#unwrittenId = undefined
+    const { storeId } = owner
+    const currentId = controller.image.remote.store?.storeId
+    // Only the active controller can be sure that the cluster has never claimed a store.
+    const isForeign = currentId === undefined ? isActiveController() : lineageOf(currentId) !== lineageOf(storeId)
+    if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
+    // The id belongs to an earlier store of this cluster, or comes from the delayed write of an earlier claim.
+    if (storeId !== currentId) await this.#commit(store, storeId)
+    if (!store.url.startsWith('file:')) return { store, storeId }
+    this.#wasMounted = true
+    return { store: mountedStore(store, storeId, () => this.#expire()), storeId }
+  }
+
+  /** Expires the cached owner check, so that the next use repeats it. */
+  #expire(): void {
+    if (this.#check !== null && Number.isFinite(this.#check.untilMs)) this.#check.untilMs = 0
+  }
+
+  /** The id is committed before it is written, so that no two stores get the same one. */
+  async #claim(store: ObjectStore): Promise<Owner> {
+    const { controller, prng, clusterId } = this.#options
+    if (this.#wasMounted) throw notMountedError(store)
+    let storeId = controller.image.remote.store?.storeId
+    if (storeId === undefined || storeId !== this.#unwrittenId) {
+      storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
+      await this.#commit(store, storeId)
+      this.#unwrittenId = storeId
+    }
+    return writeOwner(store, { clusterId, storeId })
+  }
+
+  /** Makes `store` the cluster's store, unless the present one has segments. */
+  async #commit({ url }: ObjectStore, storeId: string): Promise<void> {
+    const { controller, isActiveController, versionProblem } = this.#options
+    const { image } = controller
+    if (hasOwnSegments(image))
+      throw new StoreError('misconfigured', `${url} does not have this cluster's remote segments. ${SHARED_STORE_HINT}`)
+    const versionMessage = versionProblem()
+    if (versionMessage !== null) throw new UnclaimedStore('misconfigured', versionMessage)
+    if (!isActiveController() || image.clusterId === '')
+      throw new UnclaimedStore('unavailable', `the active controller has not claimed ${url}. ${SHARED_STORE_HINT}`)
+    const rejection = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
+    if (image.remote.store?.storeId !== storeId)
+      throw new UnclaimedStore('unavailable', `${url} was not claimed: ${rejection?.errorMessage ?? 'retrying'}`)
+  }
+}
+
+/** The cluster's first store id, which prefixes all later ones and distinguishes clusters with the same cluster id. */
+function lineageOf(storeId: string): string {
+  return storeId.replace(/\..*/, '')
+}
+
+function notMountedError({ url }: ObjectStore): StoreError {
+  const remedy = 'Mount it again. If it was emptied on purpose, restart the brokers'
+  return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
+}
+
+/**
+ * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. `put` resolves only if
+ * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different.
+ */
+function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
+  const requireOwner = async (): Promise<void> => {
+    if ((await readOwner(store))?.storeId === storeId) return
+    onLost()
+    throw notMountedError(store)
+  }
+  return {
+    url: store.url,
+    async put(key, parts, options) {
+      await requireOwner()
+      await store.put(key, parts, options)
+      await requireOwner()
+      // The file system may have been mounted again over the object.
+      await store.get(key, { start: 0, length: 1 }).catch((cause: StoreError) => {
+        const message = `${key} is not in ${store.url} after it was written. Check the mount`
+        throw cause.kind === 'not-found' ? new StoreError('unavailable', message, { cause }) : cause
+      })
+    },
+    get: (key, range) => store.get(key, range),
+    list: prefix => store.list(prefix),
+    delete: keys => store.delete(keys),
+    close: () => store.close()
+  }
+}

@@ -1,0 +1,234 @@
+// Schedules the work of this broker's leaders on their remote logs: uploads, copies after a restore, and retention.
+import { BufferPool, skippedMs } from '@streambus/base'
+import { runSliced, Sleeper } from '@streambus/base/scheduling'
+import { isUnreadable } from '@streambus/storage-log'
+import type { ConfigValues } from '../config/schema.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
+import type { RemoteProbe } from './remote-probe.ts'
+import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
+import type { VerifiedStore } from './stores.ts'
+import { TransferQueue } from './transfer-queue.ts'
+import { dueSegments } from './upload-lag.ts'
+
+const SCAN_MS = 1_000
+const TURN_MS = 5
+/** Each transfer holds one object in memory. */
+const UPLOADS_MAX = 4
+const COPIES_MAX = 2
+const IDLE_BYTES_MAX = 128 * 1024 * 1024
+
+export interface UploaderOptions extends TransferHost {
+  readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
+  readonly partitions: Pick<ReplicaManager, 'leaderships'>
+  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
+  readonly settings: () => ConfigValues
+  readonly retentionNowMs: () => number
+}
+
+export class Uploader {
+  readonly #options: UploaderOptions
+  readonly #sleeper: Sleeper
+  readonly #commits: RemoteCommits
+  /** Separate queues, so that an unreachable origin does not delay the uploads. */
+  readonly #uploads: TransferQueue
+  readonly #copies: TransferQueue
+  /** The deletion that is being committed for each partition. */
+  readonly #pendingDeletions = new Map<Leadership, Promise<unknown>>()
+  /** Partitions with no restored segments left to copy, so that a scan need not search their segments. */
+  readonly #withoutOrigins = new WeakSet<Leadership>()
+  /** Replaced with each retention check, so that an idle uploader holds no memory. */
+  #buffers = new BufferPool(IDLE_BYTES_MAX)
+  #lastRetentionCheckMs = Number.NEGATIVE_INFINITY
+  /** The monotonic time by which the rate limit will have admitted all earlier transfers, at `#rate`. */
+  #throttledUntilMs = 0
+  #rate = 0
+
+  constructor(options: UploaderOptions) {
+    const { clock, probe } = options
+    this.#options = options
+    this.#sleeper = new Sleeper(clock)
+    this.#commits = new RemoteCommits(options.controller, this.#sleeper)
+    const queueOptions = {
+      clock,
+      isAdmitted: () => this.#isAdmitted(),
+      onFailed: ({ replica }: Leadership, error: Error) => probe.uploadFailed(replica, error)
+    }
+    this.#uploads = new TransferQueue({
+      ...queueOptions,
+      slots: UPLOADS_MAX,
+      transfer: (...args) => this.#upload(...args)
+    })
+    this.#copies = new TransferQueue({ ...queueOptions, slots: COPIES_MAX, transfer: (...args) => this.#copy(...args) })
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+    this.#uploads.stop()
+    this.#copies.stop()
+  }
+
+  /** Uploads the due segments, then applies remote retention. Called after a test has advanced broker time. */
+  async catchUp(): Promise<void> {
+    for (const isRetentionDue of [false, true]) {
+      await runSliced(this.#options.clock, this.#scan(isRetentionDue), TURN_MS)
+      await Promise.all([this.#uploads.settled(), ...this.#pendingDeletions.values()])
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { clock, settings } = this.#options
+    while (!this.#sleeper.isStopped) {
+      const intervalMs = settings()['remote.log.manager.task.interval.ms']
+      const isRetentionDue = clock.monotonicMs() - this.#lastRetentionCheckMs >= intervalMs
+      if (isRetentionDue) {
+        this.#lastRetentionCheckMs = clock.monotonicMs()
+        this.#buffers = new BufferPool(IDLE_BYTES_MAX)
+      }
+      await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
+      await this.#sleeper.sleep(Math.min(SCAN_MS, intervalMs))
+    }
+  }
+
+  *#scan(isRetentionDue: boolean): Generator<void, void> {
+    const { partitions, retentionNowMs } = this.#options
+    const nowMs = retentionNowMs()
+    for (const leadership of partitions.leaderships()) {
+      const { replica } = leadership
+      if (replica.remote === null && replica.settings.tiering === null) continue
+      if (this.#sleeper.isStopped) return
+      if (deletionOnDisable(replica) !== null || (isRetentionDue && deletionByRetention(replica, nowMs) !== null))
+        this.#drop(leadership)
+      if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
+      if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copies.add(leadership)
+      yield
+    }
+    this.#uploads.pump()
+    this.#copies.pump()
+  }
+
+  /** Commits the deletion of remote segments, without a store request. The range is computed again for each attempt. */
+  #drop(leadership: Leadership): void {
+    if (this.#pendingDeletions.has(leadership)) return
+    const { retentionNowMs } = this.#options
+    const { replica } = leadership
+    const commitResult = this.#commits.commit(
+      leadership,
+      () => deletionOnDisable(replica) ?? deletionByRetention(replica, retentionNowMs())
+    )
+    this.#pendingDeletions.set(
+      leadership,
+      commitResult.then(() => this.#pendingDeletions.delete(leadership))
+    )
+  }
+
+  async #upload(leadership: Leadership, onStored: () => void): Promise<boolean> {
+    const { stores, probe } = this.#options
+    const { replica } = leadership
+    const store = await stores.own()
+    if (leadership.endedBy !== null || deletionOnDisable(replica) !== null) return false
+    // A gap is committed even with uploads disabled, because the backup needs the remote and local log contiguous.
+    const gap = replica.remoteGap
+    const segment = await (gap === null
+      ? this.#uploadDue(store, leadership)
+      : uploadGap(this.#options, store, replica, gap))
+    if (segment === null) return false
+    onStored()
+    const append = { kind: 'append', storeId: store.storeId, segment } as const
+    const shouldCommit = (): boolean =>
+      gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote
+    await this.#commits.commit(leadership, () => (shouldCommit() ? append : null))
+    // Only the remote log tells whether an attempt with an unknown outcome was committed.
+    const lastSegment = replica.remote?.segments.at(-1)
+    if (lastSegment?.sequence !== segment.sequence || lastSegment.nonce !== segment.nonce) return false
+    probe.uploaded(replica, segment.sizeBytes)
+    if (gap !== null) probe.gapCommitted(replica, segment.baseOffset, segment.endOffset)
+    return true
+  }
+
+  async #uploadDue(store: VerifiedStore, leadership: Leadership): Promise<RemoteSegment | null> {
+    const [dueSegment] = dueSegments(leadership.replica, this.#options.retentionNowMs())
+    if (dueSegment === undefined) return null
+    this.#charge(objectBytesOf(leadership.replica, dueSegment))
+    return uploadSegment({ ...this.#options, buffers: this.#buffers }, store, leadership, dueSegment)
+  }
+
+  async #copy(leadership: Leadership, onStored: () => void): Promise<boolean> {
+    const { stores, probe } = this.#options
+    const { replica } = leadership
+    const store = await stores.own()
+    const segment = this.#firstWithOrigin(leadership, replica.remote)
+    if (segment === undefined || leadership.endedBy !== null) return false
+    this.#charge(segment.sizeBytes)
+    await copySegment(this.#options, store, replica, segment)
+    onStored()
+    const change = { kind: 'copied', storeId: store.storeId, offset: segment.baseOffset + 1 } as const
+    if ((await this.#commits.commit(leadership, () => change)) !== 'NONE') return false
+    probe.uploaded(replica, segment.sizeBytes)
+    return true
+  }
+
+  /** The first restored segment still in the old store. Only a restore adds those, so a negative result is cached. */
+  #firstWithOrigin(leadership: Leadership, remote: RemoteLog | null): RemoteSegment | undefined {
+    if (this.#withoutOrigins.has(leadership)) return undefined
+    const segment = remote?.segments.find(({ origin }) => origin !== undefined)
+    if (segment === undefined) this.#withoutOrigins.add(leadership)
+    return segment
+  }
+
+  #isAdmitted(): boolean {
+    const rate = this.#options.settings()['remote.log.manager.copy.max.bytes.per.second']
+    // A new limit applies at once.
+    if (rate !== this.#rate) this.#throttledUntilMs = 0
+    this.#rate = rate
+    return this.#throttledUntilMs <= this.#options.clock.monotonicMs()
+  }
+
+  /** Charges the rate limit, with up to one scan interval of credit, as throttled transfers start only on a scan. */
+  #charge(bytes: number): void {
+    const fromMs = Math.max(this.#throttledUntilMs, this.#options.clock.monotonicMs() - SCAN_MS)
+    this.#throttledUntilMs = fromMs + (bytes * 1_000) / this.#rate
+  }
+}
+
+/** Drops all segments of a topic that has disabled tiering; null otherwise. */
+function deletionOnDisable({ remote, settings }: Replica): LeaderChange | null {
+  return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
+}
+
+/**
+ * Drops the segments that exceed the total retention; null if none does. Records that are not uploaded yet are left to
+ * a later check. `nowMs` is the retention clock's time.
+ */
+function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | null {
+  const { remote, settings, clock } = replica
+  if (remote === null || remote.segments.length === 0) return null
+  const { retentionMs, retentionBytes } = settings.log
+  let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
+  let offset = -1
+  for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
+    const ageMs = nowMs - maxTimestampMs + skippedMs(clock.skips, maxTimestampMs)
+    if (excessBytes < sizeBytes && (retentionMs < 0 || ageMs <= retentionMs)) break
+    excessBytes -= sizeBytes
+    offset = endOffset
+  }
+  return offset < 0 ? null : { kind: 'trim', offset }
+}
+
+/** The local bytes that are not also in the remote log (KAFKA-20732). 0 if unreadable, which deletes no extra data. */
+function bytesAfter({ log }: Replica, offset: number): number {
+  try {
+    return log.bytesBetween(offset, log.logEndOffset)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return 0
+  }
+}

@@ -1,0 +1,23 @@
+// Calls every API with no ACLs, with all that it requires, and with each of those missing.
+import { apiVersionsApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { openDataPlane } from '../data-plane.ts'
+import { APIS, casesOf, codesFor, isDenied } from './acl-cases.ts'
+import { REQUIRED_ACLS, type ServedApi } from './required-acls.ts'
+
+test('every API that is served has a row', async () => {
+  const plane = await openDataPlane()
+  const reply = plane.inject(apiVersionsApi, 0, {})
+  const served = new Set(reply.body?.apiKeys.map(({ apiKey }) => apiKey))
+  const named = [...APIS.values()].filter(({ key }) => served.has(key)).map(({ name }) => name)
+  expect(Object.keys(REQUIRED_ACLS).toSorted((a, b) => (a < b ? -1 : 1))).toEqual(
+    named.toSorted((a, b) => (a < b ? -1 : 1))
+  )
+})
+
+test.each(Object.keys(REQUIRED_ACLS) as ServedApi[])('%s is allowed only with its required ACLs', async api => {
+  for (const aclCase of casesOf(api)) {
+    const codes = await codesFor(api, aclCase.rules)
+    expect({ ...aclCase, isDenied: isDenied(codes) }).toEqual(aclCase)
+  }
+})

@@ -1,0 +1,146 @@
+// The in-flight table, its pages and the heap, against simple models.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import {
+  decodePage,
+  encodePage,
+  fingerprint,
+  type InFlightRecord,
+  PAGE_RECORDS_MAX
+} from '../../src/share/in-flight-record.ts'
+import { InFlightTable } from '../../src/share/in-flight-table.ts'
+import { OffsetHeap } from '../../src/share/offset-heap.ts'
+import { range } from './share-fixture.ts'
+
+const orZero = (arbitrary: fc.Arbitrary<number>) => fc.oneof(fc.constant(0), arbitrary)
+const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })
+const record = fc.record({
+  offset: fc.maxSafeNat(),
+  key: orZero(upTo48Bits),
+  sinceMs: fc.oneof(fc.constant(5), upTo48Bits),
+  dueMs: fc.oneof(fc.constantFrom(0, 5), upTo48Bits),
+  deliveryCount: fc.nat(200),
+  memberHash: orZero(upTo48Bits),
+  archiveCause: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
+})
+
+const recordAt = (offset: number): InFlightRecord => ({
+  offset,
+  key: 0,
+  sinceMs: 1,
+  dueMs: 0,
+  deliveryCount: 0,
+  memberHash: 0,
+  archiveCause: null
+})
+
+test('a page keeps every field', () => {
+  const page = fc.uniqueArray(record, { minLength: 1, maxLength: PAGE_RECORDS_MAX, selector: ({ offset }) => offset })
+  fc.assert(
+    fc.property(page, records => {
+      records.sort((a, b) => a.offset - b.offset)
+      expect(decodePage(encodePage(records))).toEqual(records)
+    })
+  )
+})
+
+test('the stored format does not change', () => {
+  const [key, memberHash] = [fingerprint(Buffer.from('key')), fingerprint(Buffer.from('member'))]
+  const records: InFlightRecord[] = [
+    { ...recordAt(300), key, memberHash, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
+    { ...recordAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, archiveCause: 'rejected' }
+  ]
+  expect(Buffer.from(encodePage(records)).toString('hex')).toBe(
+    '010fac0280a0abfef962ec90d7c0a68d06a89696ffbc3102c3c397d79297113002ff9fb787e905'
+  )
+})
+
+test('arbitrary bytes are a page or a RangeError', () => {
+  fc.assert(
+    fc.property(fc.uint8Array(), bytes => {
+      try {
+        expect(decodePage(Uint8Array.of(1, ...bytes)).length).toBeGreaterThan(0)
+      } catch (error) {
+        expect(error).toBeInstanceOf(RangeError)
+      }
+    })
+  )
+})
+
+function recordsOf(table: InFlightTable): InFlightRecord[] {
+  const records: InFlightRecord[] = []
+  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom((page.at(-1) as InFlightRecord).offset + 1))
+    records.push(...page)
+  return records
+}
+
+type StepField = 'append' | 'keepEvery' | 'from' | 'count' | 'update' | 'writeBytes'
+
+test('after any write, the stored pages list each record once, and after the last one exactly the table', () => {
+  const step: fc.Arbitrary<Partial<Record<StepField, number>>> = fc.oneof(
+    fc.record({ append: fc.integer({ min: 1, max: 200 }) }),
+    fc.record({ keepEvery: fc.integer({ min: 2, max: 80 }), from: fc.nat(600), count: fc.nat(300) }),
+    fc.record({ update: fc.nat() }),
+    fc.record({ writeBytes: fc.constantFrom(1, 300, 100_000) })
+  )
+  fc.assert(
+    fc.property(fc.array(step, { size: 'medium' }), steps => {
+      const table = new InFlightTable()
+      const model = new Map<number, InFlightRecord>()
+      const stored = new Map<number, Uint8Array | null>()
+      let nextOffset = 0
+      let storedOffset = 0
+      const write = (bytesMax: number) => {
+        for (const { slot, bytes } of table.takeChanges(bytesMax, 0)) stored.set(slot, bytes)
+        if (table.changedPages === 0) storedOffset = nextOffset
+        const restored = new InFlightTable()
+        Array.from(restored.restore([...stored].sort(([a], [b]) => a - b).map(([slot, bytes]) => ({ slot, bytes }))))
+        const records = recordsOf(restored)
+        const offsets = new Set(records.map(({ offset }) => offset))
+        expect(offsets.size).toBe(restored.size)
+        expect([...model.keys()].filter(offset => offset < storedOffset && !offsets.has(offset))).toEqual([])
+        return records
+      }
+      for (const { append = 0, keepEvery = 1, from = 0, count = 0, update = -1, writeBytes } of steps) {
+        for (const offset of range(nextOffset, (nextOffset += append))) {
+          table.append(recordAt(offset))
+          model.set(offset, recordAt(offset))
+        }
+        const offsets = [...model.keys()]
+        for (const offset of offsets.slice(from, from + count)) {
+          if (offset % keepEvery !== 0 && model.delete(offset)) table.delete(recordAt(offset))
+        }
+        const updated = update < 0 ? undefined : model.get(offsets[update % offsets.length] ?? -1)
+        if (updated !== undefined)
+          table.update(Object.assign(table.get(updated.offset) as InFlightRecord, { memberHash: ++updated.memberHash }))
+        if (writeBytes !== undefined) write(writeBytes)
+      }
+      expect(JSON.stringify(write(Number.POSITIVE_INFINITY))).toBe(JSON.stringify([...model.values()]))
+    }),
+    { numRuns: 60 }
+  )
+})
+
+test('a few waiting records among many finished ones take few pages and slots', () => {
+  const table = new InFlightTable()
+  const slots = new Set()
+  for (let from = 0; from < 64_000; from += 640) {
+    for (const offset of range(from, from + 640)) table.append(recordAt(offset))
+    for (const offset of range(from, from + 640)) if (offset % 100 !== 0) table.delete(recordAt(offset))
+    for (const { slot } of table.takeChanges(100_000, 0)) slots.add(slot)
+  }
+  expect(table.size).toBe(640)
+  expect(slots.size).toBeLessThan(40)
+})
+
+test('the heap returns offsets by priority', () => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(1000)), fc.nat(20), (priorities, below) => {
+      const heap = new OffsetHeap()
+      for (const [offset, priority] of priorities.entries()) heap.push(priority, offset)
+      heap.removeBelow(below)
+      const popped = range(0, heap.size).map(() => priorities[heap.pop()])
+      expect(popped).toEqual(priorities.slice(below).sort((a, b) => a - b))
+    })
+  )
+})

@@ -1,0 +1,68 @@
+// How a share partition handles corrupt, aborted and scattered batches.
+import { errorByCode } from '@streambus/protocol'
+import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
+import { expect, test, vi } from 'vitest'
+import { firstOf, openShareFixture, plain, range } from './share-fixture.ts'
+
+test.each([
+  ['the control flag', ATTRIBUTES_AT + 1, CONTROL_BIT],
+  ['the lowest bit of the base offset', 7, 1],
+  ['a higher bit of the base offset', 6, 1],
+  ['a record', RECORDS_START + 6, 1]
+])('a flipped bit in %s stops delivery, and skips no record', async (_name, position, bit) => {
+  const fixture = await openShareFixture()
+  for (const _ of range(0, 3)) await fixture.add(plain(10))
+  const { log } = fixture.plane.leader('t').replica
+  const read = log.read.bind(log)
+  const spy = vi.spyOn(log, 'read').mockImplementation(options => {
+    const result = read(options)
+    const buffer = result.buffer as Buffer
+    walkBatches(buffer, at => {
+      if (readBaseOffset(buffer, at) === 10) buffer.writeUInt8(buffer.readUInt8(at + position) ^ bit, at + position)
+    })
+    return result
+  })
+  const a = await fixture.member('a')
+  expect(await a.fetch()).toEqual(range(0, 10))
+  expect(errorByCode(firstOf(await a.send()).errorCode).name).toBe('KAFKA_STORAGE_ERROR')
+  spy.mockRestore()
+  expect(await a.fetch()).toEqual(range(10, 30))
+})
+
+async function openWithOpenTransaction() {
+  const fixture = await openShareFixture({ isReadCommitted: true })
+  const leader = fixture.plane.leader('t')
+  const producer = { producerId: 7, producerEpoch: 0 }
+  await fixture.add(plain(64))
+  await fixture.add(['aborted'], { ...producer, baseSequence: 0, isTransactional: true })
+  await fixture.add(['after'])
+  const abort = (): Promise<void> => {
+    leader.commitLater(leader.appendMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: 1 }))
+    return fixture.settle()
+  }
+  return { fixture, abort, a: await fixture.member('a'), log: leader.replica.log }
+}
+
+test('read_committed skips a cached batch whose transaction was aborted later', async () => {
+  const { abort, a } = await openWithOpenTransaction()
+  expect(await a.fetch()).toEqual(range(0, 64))
+  await abort()
+  expect(await a.fetch()).toEqual([65])
+})
+
+test('read_committed skips a cached batch whose transaction compaction has forgotten', async () => {
+  const { abort, a, log } = await openWithOpenTransaction()
+  await abort()
+  expect(await a.fetch({ maxRecords: 64 })).toEqual(range(0, 64))
+  vi.spyOn(log, 'abortedTransactions').mockReturnValue([])
+  expect(await a.fetch()).toEqual([65])
+})
+
+test('one acquisition decompresses a bounded number of batches', async () => {
+  const fixture = await openShareFixture({ isDelayEnabled: true })
+  for (const _ of range(0, 24)) await fixture.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
+  const a = await fixture.member('a')
+  for (let count = 0; count < 24; ) count += (await a.fetch({ maxWaitMs: 100 })).length
+  await fixture.advance(1000)
+  expect((await a.fetch()).length).toSatisfy(count => count > 0 && count < 24)
+})

@@ -1,0 +1,180 @@
+// `streambus queues`: lists, describes, resets and deletes job queues (share groups).
+import { deleteShareGroups, SHARE_OFFSETS } from '@streambus/admin'
+import { formatDuration, partialNotice, printable, UNKNOWN } from '@streambus/admin/format'
+import {
+  adminQueues,
+  kafkaQueues,
+  type Queue,
+  type QueueDetails,
+  type QueuePartition,
+  type QueueReader,
+  type QueueStats,
+  type Queues
+} from '@streambus/admin/monitoring'
+import type { ClusterClient } from '@streambus/wire-client'
+import { type AdminOption, findAdminPort } from '../admin-port.ts'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
+import type { Sink } from '../sink.ts'
+import { deleteConfirmed, type GroupDeleteOptions } from './group-delete.ts'
+import { type GroupResetOptions, resetOffsets } from './group-reset-offsets.ts'
+
+export function queuesList(call: QueuesCall): Promise<number> {
+  return showQueues(call, reader => reader.list(), printQueues)
+}
+
+export function queuesDescribe(call: QueuesCall): Promise<number> {
+  return showQueues(
+    call,
+    reader => reader.describe([...new Set(call.args)]),
+    (sink, queues) => {
+      for (const [at, queue] of queues.entries()) {
+        if (at > 0) sink.line('')
+        printQueue(sink, queue)
+      }
+    }
+  )
+}
+
+/** Shows new start offsets for a share group, and sets them with --execute. */
+export function queuesResetOffsets(call: Call<GroupResetOptions>): Promise<number> {
+  return resetOffsets(call, SHARE_OFFSETS)
+}
+
+export function queuesDelete(call: Call<GroupDeleteOptions>): Promise<number> {
+  return deleteConfirmed(call, 'the state of all unfinished jobs', deleteShareGroups)
+}
+
+type QueuesCall = Call<WatchOptions & AdminOption>
+
+/** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
+const ADMIN_TIMEOUT_MS = 10_000
+const NO_QUEUES = 'no queues; a queue is a share group, which is created by its setup or its first worker'
+
+interface Source {
+  readonly reader: QueueReader
+  readonly notices: readonly string[]
+}
+
+async function showQueues<Each extends Queue>(
+  call: QueuesCall,
+  read: (reader: QueueReader) => Promise<Queues<Each>>,
+  print: (sink: Sink, queues: readonly Each[]) => void
+): Promise<number> {
+  const { io, options } = call
+  let source: Source | null = null
+  const readQueues = async (cluster: ClusterClient) => {
+    source ??= await sourceOf(call, cluster)
+    const { queues, missingBrokers } = await read(source.reader)
+    const emptyNotice = queues.length === 0 && missingBrokers.length === 0 && options.json !== true ? [NO_QUEUES] : []
+    return { queues, missingBrokers, notices: [...source.notices, ...partialNotice(missingBrokers), ...emptyNotice] }
+  }
+  if (isWatching(call)) {
+    return watchCluster(call, call.args.join(', ') || 'queues', async cluster => {
+      const { queues, notices } = await readQueues(cluster)
+      return [...notices, ...(queues.length === 0 ? [] : printedLines(io.stdout, sink => print(sink, queues)))]
+    })
+  }
+  const { queues, missingBrokers, notices } = await withCluster(call, readQueues)
+  for (const notice of notices) io.stderr.line(`streambus: ${notice}`)
+  if (options.json)
+    printJson(
+      io.stdout,
+      queues.map(queue => ({ ...queue, missingBrokers }))
+    )
+  else if (queues.length > 0) print(io.stdout, queues)
+  return ExitCode.ok
+}
+
+/** The admin API if it is usable, otherwise the Kafka protocol. */
+async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Source> {
+  const fallback = (reason: string): Source => ({
+    reader: kafkaQueues(cluster),
+    notices: [`job states, ages and retries are unknown: ${reason}`]
+  })
+  const { address, missing } = await findAdminPort(call)
+  if (address === null) return fallback(`the admin port ${missing}`)
+  const { clusterId } = await cluster.metadata([])
+  return adminQueues({ address, timeoutMs: Math.min(call.options.timeout, ADMIN_TIMEOUT_MS) }, clusterId).then(
+    reader => ({ reader, notices: [] }),
+    (error: Error) => fallback(error.message)
+  )
+}
+
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+
+function countColumn<Row>(title: string, read: (row: Row) => number | null | undefined): Column<Row> {
+  return { title, value: row => read(row) ?? UNKNOWN, align: 'right' }
+}
+
+const STATS_COLUMNS: readonly Column<QueueStats>[] = [
+  countColumn('BACKLOG', row => row.backlog),
+  { title: 'OLDEST', value: ageText, align: 'right' },
+  countColumn('READY', row => row.jobs?.ready),
+  countColumn('IN FLIGHT', row => row.jobs?.inFlight),
+  { ...countColumn<QueueStats>('DELAYED', row => row.jobs?.delayed), canOmit: true },
+  { ...countColumn<QueueStats>('RETRIES', row => row.totals?.retried), canOmit: true },
+  { ...countColumn<QueueStats>('DEAD', row => row.totals?.deadLettered), canOmit: true }
+]
+
+function printQueues(sink: Sink, queues: readonly Queue[]): void {
+  const columns: readonly Column<Queue>[] = [
+    { title: 'GROUP', value: row => row.group, canTruncate: true },
+    countColumn('WORKERS', row => row.workers),
+    ...STATS_COLUMNS,
+    { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true, canOmit: true }
+  ]
+  printTable(sink, queues, columns)
+}
+
+function printQueue(sink: Sink, queue: QueueDetails): void {
+  const { group, partitions, members } = queue
+  sink.line(bold(sink, `Queue ${printable(group)}`))
+  printFacts(sink, facts(queue))
+  const columns: readonly Column<QueuePartition>[] = [
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+    countColumn('PARTITION', row => row.partition),
+    countColumn('START', row => row.startOffset),
+    ...STATS_COLUMNS
+  ]
+  if (partitions.length > 0) {
+    sink.line('')
+    printTable(sink, partitions, columns)
+  }
+  if (members.length === 0) return
+  sink.line('')
+  printTable(sink, members, [
+    { title: 'WORKER', value: row => row.clientId, canTruncate: true },
+    { title: 'HOST', value: row => row.clientHost },
+    { title: 'MEMBER', value: row => row.memberId, canTruncate: true, canOmit: true },
+    { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true }
+  ])
+}
+
+function facts(queue: QueueDetails): (readonly [string, string | number])[] {
+  const { workers, backlog, knownBacklog, jobs, totals, settings, retentionHeadroomSeconds: headroom } = queue
+  const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_TOPIC)?.value
+  const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []
+  const rows: (readonly [string, string | number | null])[] = [
+    ['workers', workers],
+    ['backlog', backlog ?? `unknown (at least ${knownBacklog})`],
+    ['runnable', jobs && `${jobs.ready} ready, ${jobs.inFlight} in flight`],
+    ['waiting', jobs && `${jobs.delayed} delayed, ${jobs.backingOff} backing off, ${jobs.blocked} blocked`],
+    ['oldest job', jobs && ageText(queue)],
+    ['retention', headroom === null ? null : `may delete an unfinished job in ${formatDuration(headroom * 1000)}`],
+    ['delivered', totals && `${totals.delivered}: ${totals.completed} completed, ${totals.retried} retried`],
+    ['dead letters', totals && `${totals.deadLettered} written, ${jobs?.deadLetterPending ?? UNKNOWN} pending`],
+    ['lost', totals && `${totals.discarded} discarded, ${totals.deleted} deleted unfinished`],
+    ['dead-letter topic', deadLetterTopic === '' ? 'none: failed jobs are discarded' : (deadLetterTopic ?? null)],
+    ...overrides.map(({ name, value }) => ['setting', `${name}=${value}`] as const)
+  ]
+  return rows.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))
+}
+
+function ageText({ oldestAgeSeconds: seconds }: QueueStats): string {
+  if (seconds === 0) return '-'
+  return seconds === null ? UNKNOWN : formatDuration(seconds * 1000)
+}

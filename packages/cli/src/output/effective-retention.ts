@@ -1,0 +1,74 @@
+// Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
+import { type ConfigEntry, ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
+import { formatBytes, formatDuration } from '@streambus/admin/format'
+import { maxRetained, shorterLimit } from '@streambus/storage-log'
+import type { ClusterClient } from '@streambus/wire-client'
+
+export interface RetentionBounds {
+  /** The maximum age of a record; null if there is no limit. */
+  readonly ms: number | null
+  /** Null means that there is no limit. */
+  readonly bytesPerPartition: number | null
+  readonly bytes: number | null
+}
+
+/** Computed from all topic settings, including inherited ones. Null if a required setting is missing. */
+export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
+  const byName = new Map(configs.map(config => [config.name, config]))
+  const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
+  const isOverridden = (name: string): boolean => {
+    const config = byName.get(name)
+    return config !== undefined && isOverride(config)
+  }
+  // Only StreamBus rolls segments early to keep retention close to its limits.
+  const isStreamBus = byName.has('flush.policy')
+  const settings = {
+    deletes: (byName.get('cleanup.policy')?.value ?? '').split(',').some(policy => policy.trim() === 'delete'),
+    retentionMs: number('retention.ms'),
+    retentionBytes: number('retention.bytes'),
+    segmentMs: number('segment.ms'),
+    segmentBytes: number('segment.bytes'),
+    maxMessageBytes: number('max.message.bytes'),
+    hasOwnSegmentMs: !isStreamBus || isOverridden('segment.ms'),
+    hasOwnSegmentBytes: !isStreamBus || isOverridden('segment.bytes')
+  }
+  if (Object.values(settings).some(Number.isNaN)) return null
+  const isOn = (name: string): boolean => byName.get(name)?.value === 'true'
+  const local = {
+    retentionMs: shorterLimit(number('local.retention.ms'), settings.retentionMs),
+    retentionBytes: shorterLimit(number('local.retention.bytes'), settings.retentionBytes)
+  }
+  const isUploaded = isStreamBus && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
+  const { ms, bytes } = maxRetained(isUploaded ? { ...settings, local } : settings)
+  return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
+}
+
+/** The effective retention of an existing topic. Throws BrokerError. */
+export async function readEffectiveRetention(cluster: ClusterClient, name: string): Promise<EffectiveRetention> {
+  const partitions = (await cluster.topic(name)).partitions.length
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
+  const bounds = retentionBoundsOf(configs, partitions)
+  return { bounds, text: bounds === null ? null : retentionText(bounds, configs, partitions) }
+}
+
+export interface EffectiveRetention {
+  readonly bounds: RetentionBounds | null
+  readonly text: string | null
+}
+
+/** For example: 'all records for 3d, at most 3d 18h; at most 6.25 GB per partition, 18.8 GB in all 3'. */
+export function retentionText(
+  { ms, bytesPerPartition, bytes }: RetentionBounds,
+  configs: readonly ConfigEntry[],
+  partitions: number
+) {
+  const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
+  const isCompacted = policy.includes('compact')
+  const subject = isCompacted ? 'the latest record of each key' : 'all records'
+  if (ms === null && bytesPerPartition === null) return `${subject}, indefinitely`
+  const retentionMs = Number(configs.find(({ name }) => name === 'retention.ms')?.value)
+  const time = ms === null ? 'indefinitely' : `for ${formatDuration(retentionMs)}, at most ${formatDuration(ms)}`
+  if (bytesPerPartition === null) return `${subject} ${time}; no size limit`
+  const totalText = partitions === 1 ? '' : `, ${formatBytes(bytes ?? 0)} in all ${partitions}`
+  return `${subject} ${time}; at most ${formatBytes(bytesPerPartition)} per partition${totalText}`
+}

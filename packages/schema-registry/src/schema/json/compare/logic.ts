@@ -1,0 +1,101 @@
+// Compatibility rules for the applicators `allOf`, `anyOf` and `oneOf`. Their subschemas are called parts.
+import type { Pair } from '../../requirements.ts'
+import type { CombinedNode, JsonNode } from '../node.ts'
+import type { Budget } from './budget.ts'
+import { finding, type Rule } from './solver.ts'
+
+/** For a pair in which only one schema has parts: whether one part suffices to make the pair compatible. */
+export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: Budget): Rule<boolean> {
+  if (reader.kind === 'combined' && (reader.isSingle || reader.how !== 'allOf')) {
+    for (const part of partsOf(reader, budget)) if (yield { reader: part, writer }) return true
+  }
+  if (writer.kind === 'combined' && (writer.isSingle || writer.how === 'allOf')) {
+    for (const part of partsOf(writer, budget)) if (yield { reader, writer: part }) return true
+  }
+  return false
+}
+
+/** Loads all parts, so that an invalid part is rejected regardless of its position. */
+function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
+  budget.spend(node.parts.length)
+  // A part that refers to its own schema would be assumed compatible with any other schema.
+  return node.parts.map(part => part()).filter(part => part !== node)
+}
+
+/** Each part of the schema with fewer parts needs its own compatible part in the other schema. */
+export function* combinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
+  if (!canReplace(reader, writer)) {
+    yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.how}`, `has ${writer.how}`)
+    return
+  }
+  const [readerCount, writerCount] = [reader.parts.length, writer.parts.length]
+  if (reader.how === 'allOf' && readerCount > writerCount)
+    yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
+  if (writer.how !== 'allOf' && readerCount < writerCount)
+    yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${writerCount}`)
+  if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(readerCount, writerCount)) {
+    const inWriter = 'has subschemas that cannot be paired with compatible ones in it'
+    yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.how}`, inWriter)
+  }
+}
+
+/** Whether the reader's applicator may replace the writer's. With a single part, all three mean the same. */
+function canReplace(reader: CombinedNode, writer: CombinedNode): boolean {
+  if (reader.how === writer.how || reader.how === 'anyOf') return true
+  return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
+}
+
+/** A node of the augmenting-path search: a writer subschema to match with a reader subschema. */
+interface Search {
+  readonly writer: JsonNode
+  /** The index of the reader part that this writer part would release, and the search that would take it. */
+  readonly releases?: { readonly index: number; readonly to: Search }
+}
+
+interface Matching {
+  readonly readers: readonly JsonNode[]
+  /** The unassigned reader parts, by index. */
+  readonly free: Map<number, JsonNode>
+  /** The writer part of each assigned reader part, by the reader part's index. */
+  readonly owners: Map<number, JsonNode>
+}
+
+/**
+ * The size of a maximum bipartite matching between compatible parts. Parts are compared on demand, so parts that keep
+ * their order need about one comparison each.
+ */
+function* matchingSize({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule<number> {
+  if (reader.parts.length === 0 || writer.parts.length === 0) return 0
+  budget.spend(3 * (reader.parts.length + writer.parts.length))
+  const readers = reader.parts.map(part => part())
+  const matching: Matching = { readers, free: new Map(readers.entries()), owners: new Map() }
+  for (const part of writer.parts.map(loadPart => loadPart()))
+    if (matching.free.size > 0) yield* assign(part, matching, budget)
+  return matching.owners.size
+}
+
+/** Finds a reader part for a writer part, by a breadth-first search for an augmenting path. */
+function* assign(part: JsonNode, matching: Matching, budget: Budget): Rule {
+  const searches: Search[] = [{ writer: part }]
+  const visited = new Set<number>()
+  for (const search of searches) {
+    const { writer } = search
+    for (const [index, reader] of matching.free) {
+      if (yield { reader, writer }) return augment(matching, index, search)
+    }
+    budget.spend(matching.readers.length)
+    for (const [index, reader] of matching.readers.entries()) {
+      const owner = matching.owners.get(index)
+      if (owner === undefined || visited.has(index) || !(yield { reader, writer })) continue
+      visited.add(index)
+      searches.push({ writer: owner, releases: { index, to: search } })
+    }
+  }
+}
+
+/** Assigns a free reader part, and reassigns each reader part that is released as a result. */
+function augment({ free, owners }: Matching, index: number, search: Search): void {
+  free.delete(index)
+  owners.set(index, search.writer)
+  for (let move = search.releases; move !== undefined; move = move.to.releases) owners.set(move.index, move.to.writer)
+}

@@ -1,0 +1,131 @@
+// Runs the compatibility rules over pairs of subschemas. The rules are generators and the solver keeps its own stack,
+// so a long chain of references cannot overflow the call stack.
+import { FINDINGS_MAX, type Finding } from '../../parsed-schema.ts'
+import type { Pair } from '../../requirements.ts'
+import type { JsonNode } from '../node.ts'
+import { Budget } from './budget.ts'
+
+const QUERY_STEPS = 2
+/** The cost of comparing a pair of subschemas again. First comparisons count towards the pair limit instead. */
+const RERUN_STEPS = 25
+
+/** Asks whether a pair is compatible. If `path` is set, the findings of the pair are reported below that path. */
+interface Query extends Pair<JsonNode> {
+  readonly path?: string
+}
+
+/** A running rule. It yields findings, with paths relative to its pair, and queries, whose results it receives. */
+export type Rule<Result = void> = Generator<Finding | Query, Result, boolean>
+
+type RuleOf = (pair: Pair<JsonNode>, budget: Budget) => Rule
+
+interface Outcome {
+  readonly findings: Finding[]
+  /** The findings are not reported, so the rule stops at the first one. */
+  readonly isVerdictOnly: boolean
+  /** `assumed`: still running, and a recursive query relied on it. `stale`: it may rely on a wrong assumption. */
+  state: 'running' | 'assumed' | 'done' | 'stale'
+}
+
+interface Frame {
+  readonly query: Query
+  readonly rule: Rule
+  readonly outcome: Outcome
+  /** The number of pairs that had been found compatible when this pair started. */
+  readonly compatibleBefore: number
+}
+
+/** The state of one comparison. A pair that is reached again through recursion is assumed to be compatible. */
+export class Solver {
+  readonly #ignoredCodes: ReadonlySet<string>
+  readonly #ruleOf: RuleOf
+  readonly #outcomesByReader = new Map<JsonNode, Map<JsonNode, Outcome>>()
+  readonly #compatibleOutcomes: Outcome[] = []
+  readonly #stack: Frame[] = []
+  readonly #budget = new Budget()
+
+  constructor(ruleOf: RuleOf, ignoredCodes: ReadonlySet<string>) {
+    this.#ruleOf = ruleOf
+    this.#ignoredCodes = ignoredCodes
+  }
+
+  solve(root: Pair<JsonNode>): readonly Finding[] {
+    let lastFindings = this.#start({ ...root, path: '' })
+    for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
+      this.#budget.spend(1)
+      const next =
+        remainingFindings(frame.outcome) === 0 ? frame.rule.return() : frame.rule.next(lastFindings.length === 0)
+      if (next.done === true) lastFindings = this.#finish(frame)
+      else if ('reader' in next.value) lastFindings = this.#start(next.value)
+      else if (!this.#ignoredCodes.has(next.value.rule)) this.#report([next.value], '')
+    }
+    return lastFindings
+  }
+
+  /** Returns the findings of a finished pair. For a new pair it pushes a frame, and `#finish` returns the findings. */
+  #start(query: Query): readonly Finding[] {
+    this.#budget.spend(QUERY_STEPS)
+    const isVerdictOnly = query.path === undefined || this.#stack.at(-1)?.outcome.isVerdictOnly === true
+    const byWriter = this.#outcomesByReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
+    const cachedOutcome = byWriter.get(query.writer)
+    if (cachedOutcome?.state === 'done' && (isVerdictOnly || hasAllFindings(cachedOutcome)))
+      return this.#report(cachedOutcome.findings, query.path)
+    if (cachedOutcome?.state !== 'running' && cachedOutcome?.state !== 'assumed') {
+      if (cachedOutcome === undefined) this.#budget.countPair()
+      else this.#budget.spend(RERUN_STEPS)
+      const outcome: Outcome = { findings: [], isVerdictOnly, state: 'running' }
+      this.#outcomesByReader.set(query.reader, byWriter.set(query.writer, outcome))
+      this.#stack.push({
+        query,
+        outcome,
+        rule: this.#ruleOf(query, this.#budget),
+        compatibleBefore: this.#compatibleOutcomes.length
+      })
+    } else cachedOutcome.state = 'assumed'
+    return []
+  }
+
+  #finish({ query, outcome, compatibleBefore }: Frame): readonly Finding[] {
+    this.#stack.pop()
+    if (outcome.findings.length === 0) this.#compatibleOutcomes.push(outcome)
+    else if (outcome.state === 'assumed') {
+      for (const nestedOutcome of this.#compatibleOutcomes.splice(compatibleBefore)) nestedOutcome.state = 'stale'
+    }
+    outcome.state = 'done'
+    return this.#report(outcome.findings, query.path)
+  }
+
+  /** Returns `findings`, after adding them to the current pair if `path` is set. */
+  #report(findings: readonly Finding[], path: string | undefined): readonly Finding[] {
+    const target = this.#stack.at(-1)?.outcome
+    if (target === undefined || path === undefined) return findings
+    for (const problem of findings.slice(0, remainingFindings(target))) {
+      this.#budget.spend(5)
+      target.findings.push({ rule: problem.rule, path: path + problem.path, describe: problem.describe })
+    }
+    return findings
+  }
+}
+
+/** How many more findings the pair needs before its rule can stop. */
+function remainingFindings({ findings, isVerdictOnly }: Outcome): number {
+  return (isVerdictOnly ? 1 : FINDINGS_MAX) - findings.length
+}
+
+function hasAllFindings({ findings, isVerdictOnly }: Outcome): boolean {
+  return !isVerdictOnly || findings.length === 0
+}
+
+/** The description reads "the new schema `inReader`, but the old schema `inWriter`". */
+export function finding(rule: string, path: string, inReader: string, inWriter = 'does not'): Finding {
+  return {
+    rule,
+    path,
+    describe: (reader, writer) => `the ${reader} schema ${inReader}, but the ${writer} schema ${inWriter}`
+  }
+}
+
+/** The prefix of a keyword's error codes: `MAX_LENGTH` for `maxLength`. */
+export function codeOf(keyword: string): string {
+  return keyword.replace(/[A-Z]/g, '_$&').toUpperCase()
+}

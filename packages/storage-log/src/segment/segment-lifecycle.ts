@@ -1,0 +1,67 @@
+// Creates, opens and deletes segments on disk.
+import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
+import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
+import { Segment, type SegmentContext } from './segment.ts'
+
+/** Creates an empty active segment, and fsyncs its directory. Throws DiskError. */
+export function createSegment(context: SegmentContext, baseOffset: number, nowMs: number): Segment {
+  const segment = new Segment(context, { baseOffset, sizeBytes: 0, endOffset: baseOffset, createdMs: nowMs })
+  segment.isActive = true
+  segment.createFile()
+  context.disk.syncDirectory(context.directory)
+  return segment
+}
+
+/** Opens an existing segment. `nextBaseOffset`: where the next one begins, −1 for the last. Throws DiskError. */
+export function openSegment(
+  context: SegmentContext,
+  options: { baseOffset: number; nextBaseOffset: number; nowMs: number }
+): Segment {
+  const { baseOffset, nextBaseOffset } = options
+  const path = `${context.directory}/${logFileName(baseOffset, 'log')}`
+  const sizeBytes = context.disk.sizeOf(path)
+  if (sizeBytes === null) throw new DiskError({ code: 'ENOENT', operation: 'stat', path })
+  const endOffset = nextBaseOffset >= 0 ? nextBaseOffset : sizeBytes === 0 ? baseOffset : -1
+  return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs: options.nowMs })
+}
+
+/** Lists the `.torn` files, in which recovery has saved truncated tails. Throws DiskError. */
+export function listTornFiles({ disk, directory }: SegmentContext): readonly string[] {
+  const names = disk.list(directory).map(({ name }) => name)
+  return names.filter(name => name.endsWith('.torn'))
+}
+
+/**
+ * Deletes a segment's files, including its `.torn` files. The data file is deleted first, because recovery removes
+ * orphaned indexes. The caller fsyncs the directory.
+ */
+export function deleteSegment(context: SegmentContext, segment: Segment, tornFileNames = listTornFiles(context)): void {
+  const { disk, directory } = context
+  segment.release()
+  for (const kind of SEGMENT_KINDS) {
+    const path = segment.pathOf(kind)
+    if (disk.exists(path)) disk.unlink(path)
+  }
+  const prefix = `${logFileName(segment.baseOffset, 'log')}.`
+  for (const name of tornFileNames) {
+    const path = `${directory}/${name}`
+    if (name.startsWith(prefix) && disk.exists(path)) disk.unlink(path)
+  }
+}
+
+/**
+ * Creates a log's directory with an empty first segment and `extraFile`, so that `Log.open` needs no fsync. Afterwards
+ * everything is durable except the entry in the parent directory. Throws DiskError.
+ */
+export function* beginLog(
+  disk: Disk,
+  directory: string,
+  extraFile: { readonly name: string; readonly bytes: Uint8Array }
+): DiskWork {
+  disk.makeDirectory(directory)
+  disk.open(`${directory}/${logFileName(0, 'log')}`, { create: true }).close()
+  const path = `${directory}/${extraFile.name}`
+  withFile(disk, path, { create: true }, file => file.write([extraFile.bytes], 0))
+  yield () => syncedFile(disk, path)
+  yield () => syncedDirectory(disk, directory)
+}
