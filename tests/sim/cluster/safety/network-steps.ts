@@ -38,6 +38,7 @@ export function networkSteps(scene: Scene): Step[] {
     [2, 'partitions', fault('cut link', cut)],
     [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
     [2, 'partitions', () => cutFromReplicas(scene), 'lasting'],
+    [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => cutLiveLeader(scene), 'lasting'],
     [2, 'partitions', () => cluster.reconnect()],
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
@@ -124,6 +125,16 @@ export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
     cluster.network.cut(nameOf(leader), nameOf(id))
     cluster.network.cut(nameOf(id), nameOf(leader))
   }
+}
+
+/** The controller has no replica, so it does not fence the leader, which has to give up the partition itself. */
+async function cutLiveLeader(scene: Scene): Promise<void> {
+  const { cluster, operator, topic, ledger } = scene
+  const replicas = cluster.ids.filter(id => id !== cluster.controllerId).slice(0, 3)
+  cluster.reconnect()
+  operator.reassign(topic, ledger, replicas)
+  await cluster.sleep(1_000)
+  cutFromReplicas(scene)
 }
 
 /** The link stays slow while the cluster heals, so the follower has to catch up over it. */
