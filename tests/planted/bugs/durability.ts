@@ -212,7 +212,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '43c',
     name: 'the copy of a moved log is not fsynced',
     file: 'packages/storage-log/src/log-copy.ts',
-    edits: [['file.syncNow()', '']],
+    edits: [['file.syncNow()', '{}']],
     test: 'packages/storage-log/test/log-copy.test.ts'
   }
 ]
