@@ -19,8 +19,12 @@ const SILENT_MS = 4_000
 const LONG_SETTINGS = 40
 const SETTING_ITEMS = 8_000
 
+/** The brokers that have joined each stage's broker. */
+const peers = new WeakMap<Stage, readonly SpawnedBroker[]>()
+
 async function beOneOfThree(stage: Stage): Promise<void> {
   const others = await Promise.all([2, 3].map(nodeId => join(stage, nodeId)))
+  peers.set(stage, others)
   await createTopics(stage)
   let isOver = false
   const writing = write(stage, () => isOver)
@@ -28,7 +32,8 @@ async function beOneOfThree(stage: Stage): Promise<void> {
     await sleep(SEEN_MS)
     await movePartition(stage)
     for (const [round, broker] of [...others, ...others].entries()) {
-      await createFollowedTopic(stage, `followed-${round}`, 2 + others.indexOf(broker))
+      // The scraped broker follows it, so a fetch fails when it is killed.
+      await createPartition(stage, `followed-${round}`, [2 + others.indexOf(broker), 1])
       await sleep(SEEN_MS)
       const place = { transactionalId: 'delayed', topic: `${TOPIC}-strictly`, partitions: [0] }
       const transaction = await beginTransaction(stage.broker.bootstrap, place)
@@ -74,9 +79,21 @@ async function writeMuchMetadata(stage: Stage): Promise<void> {
   }
 }
 
-/** The leader of the metadata stands still for so long that the others elect one of them. */
-async function replaceLeader({ broker }: Stage): Promise<void> {
+/** The controller pauses until the others have replaced it, and then truncates the records that only it has. */
+async function replaceLeader(stage: Stage): Promise<void> {
+  const { broker, kafka } = stage
+  const others = peers.get(stage) ?? []
+  await createPartition(stage, 'diverged', [1, 2, 3])
+  const producer = kafka.producer()
+  const send = (acks: number) => producer.send({ topic: 'diverged', acks, messages: [{ value: 'a record' }] })
+  await producer.connect()
+  await send(-1)
+  for (const other of others) other.pause()
+  // The followers' pending fetches still receive the first records.
+  for (let count = 0; count < 6; count++) await send(1).then(() => sleep(PAUSE_MS))
+  await producer.disconnect()
   broker.pause()
+  for (const other of others) other.resume()
   await sleep(SILENT_MS)
   broker.resume()
   await sleep(SEEN_MS)
@@ -97,11 +114,10 @@ async function createTopics({ kafka }: Stage): Promise<void> {
   await admin.disconnect()
 }
 
-/** The scraped broker follows `leader`, so that its fetch fails when the leader is killed. */
-async function createFollowedTopic({ kafka }: Stage, topic: string, leader: number): Promise<void> {
+async function createPartition({ kafka }: Stage, topic: string, replicas: number[]): Promise<void> {
   const admin = kafka.admin()
   await admin.connect()
-  await admin.createTopics({ topics: [{ topic, replicaAssignment: [{ partition: 0, replicas: [leader, 1] }] }] })
+  await admin.createTopics({ topics: [{ topic, replicaAssignment: [{ partition: 0, replicas }] }] })
   await admin.disconnect()
 }
 
