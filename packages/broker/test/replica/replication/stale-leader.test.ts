@@ -22,7 +22,7 @@ import { hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas
 const CONFIRMATIONS = {
   nothing: { isUpToDate: false, errorName: 'NOT_LEADER_OR_FOLLOWER' },
   'that another broker leads': { isUpToDate: true, errorName: 'FENCED_LEADER_EPOCH' },
-  'that nobody else does': { isUpToDate: true, errorName: null }
+  'that it is still the leader': { isUpToDate: true, errorName: null }
 } as const
 
 function batchOf(baseSequence: number): Buffer {
