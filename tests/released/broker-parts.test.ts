@@ -8,6 +8,5 @@ test('Broker.parts keeps its released names', async () => {
   expect(parts.upkeep.cleaner).toBe(parts.maintenance.cleaner)
   expect(parts.desk.describeQuorum).toBeTypeOf('function')
   expect(await parts.coordinators.groups.lag.all()).toEqual([])
-  const partitions = parts.partitions as unknown as { damaged(): Iterable<unknown> }
-  expect([...partitions.damaged()]).toEqual([])
+  expect([...parts.partitions.damaged()]).toEqual([])
 })
