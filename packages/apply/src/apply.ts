@@ -33,9 +33,9 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
       file
     )
   }
-  // Broker configs follow the topics, so that a lower default retention never applies to a topic that overrides it.
+  // Change broker configs after topics, so that a lower default retention never affects a topic that overrides it.
   plan.steps.push(...brokerSteps)
-  // Groups follow the broker and topic configs, which bound group settings and enable dead-letter topics.
+  // Change groups after the broker and topic configs, which limit group settings and enable dead-letter topics.
   if (groups !== undefined) await planGroups(plan, groups, file)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
   // Quotas, users and ACLs come last, because they can throttle the caller or revoke its access.
@@ -55,7 +55,7 @@ async function mayAlterCluster(target: Target): Promise<boolean> {
   return isAuthorized((await target.send(describeClusterApi, request)).clusterAuthorizedOperations, 'ALTER')
 }
 
-/** Throws SpecError before any change if the plan has errors. The caller decides about conflicts. */
+/** Executes the plan, or throws SpecError first if it has errors. The caller must check `plan.conflicts`. */
 export async function applyPlan(plan: Plan, onProgress?: (done: number, total: number) => void): Promise<void> {
   if (plan.errors.length > 0) throw new SpecError(plan.errors)
   const total = plan.changes.length

@@ -12,13 +12,15 @@ import type { Target } from './target.ts'
 
 const POLL_MS = 200
 const REMINDER_MS = 30_000
-/** Brokers that apply one file at once can invalidate each other's plans. */
+/**
+ * Limits the retries, which are needed because brokers that apply a file concurrently invalidate each other's plans.
+ */
 const ATTEMPTS_MAX = 5
 const RETRY_MS = 1_000
-/** The default replication factor grows with the cluster up to this. */
+/** The default replication factor is the number of brokers, up to this limit. */
 const DEFAULT_REPLICAS_MAX = 3
 
-/** The checks that need no broker. `brokersMax`: the size that the cluster cannot exceed. Throws SpecError. */
+/** Runs the checks that need no broker. `brokersMax` is the maximum cluster size. Throws SpecError. */
 export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promise<void> {
   const problems: Problem[] = []
   const knownSettings = new Map(Object.entries(TOPIC_SETTINGS))
@@ -41,7 +43,7 @@ export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promi
   if (problems.length > 0) throw new SpecError(problems)
 }
 
-/** Whether the schemas can be checked without the registry, which may hold their references or a laxer level. */
+/** Whether the schemas can be checked offline: they need no references or compatibility level from the registry. */
 function isSelfContained({ config, subjects = [] }: SchemasSpec): boolean {
   const counts = new Map(subjects.map(({ name, versions }) => [name, versions.length]))
   return subjects.every(({ name, config: subjectConfig, versions }) => {
@@ -108,7 +110,7 @@ export async function applyAtStartup(spec: Spec, broker: LocalAdmin, options: St
   else await applyAndLog(spec, admin)
 }
 
-/** A broker that is shutting down gets no more requests. */
+/** Wraps `admin` so that its requests are rejected once the broker is shutting down. */
 function untilAborted(admin: LocalAdmin, signal: AbortSignal): LocalAdmin {
   const rejectRequest = (): Promise<never> => Promise.reject(new Error('the broker is shutting down'))
   return {

@@ -3,7 +3,7 @@ import type { QuotaLimits, RegistryConfig, SchemaVersion } from '@streambus/admi
 import type { AclRule } from '@streambus/admin/acl'
 import type { ScramName } from '@streambus/wire-client'
 
-/** `at` is FILE:LINE:COLUMN. */
+/** An item with a position in the resource file. `at` has the form FILE:LINE:COLUMN. */
 export interface Located {
   readonly at: string
 }
@@ -52,7 +52,7 @@ export interface SchemasSpec extends Located {
   readonly subjects: readonly SubjectSpec[] | undefined
 }
 
-/** A section that the file omits is undefined: it is neither read nor pruned. */
+/** A parsed resource file. An omitted section is undefined, and its resources are neither read nor pruned. */
 export interface Spec {
   readonly file: string
   /** The position of the comment that marks a partial export. */

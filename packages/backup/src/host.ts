@@ -35,7 +35,7 @@ export type UrlsOfOrigin = (origin: string) => readonly string[]
 
 /** Reads the metadata in a copy of one broker's log directories. */
 export interface CopiedMetadata {
-  /** `hadStore`: the broker used an object store. Null if the data is from a release without clusters. */
+  /** Reads the remote logs, and whether the broker used an object store. Null for a release without clusters. */
   readRemote(directories: readonly string[]): Promise<{ hadStore: boolean; logs: readonly PartitionRemoteLog[] } | null>
   /** Adds the store `url` to the origin of every segment. */
   withOrigin(logs: readonly PartitionRemoteLog[], url: string): readonly PartitionRemoteLog[]
@@ -60,7 +60,7 @@ export interface RestorePlan {
   ): Promise<void>
 }
 
-/** The broker's `RestoreRequest` documents the fields. */
+/** Plans the new cluster's metadata. The broker's `RestoreRequest` documents the request's fields. */
 export type RestorePlanner<Plan extends RestorePlan> = (request: {
   readonly records: Uint8Array
   readonly brokerIds: readonly number[]

@@ -4,9 +4,9 @@ import { crc32 } from 'node:zlib'
 import { BackupUsageError } from './errors.ts'
 import { syncPath } from './files.ts'
 
-const FILE = 'backup.json'
+const MANIFEST_FILE = 'backup.json'
 
-interface Summary {
+interface ManifestBase {
   /** RFC 3339. The backup contains every record acknowledged before this time. */
   readonly createdAt: string
   readonly clusterId: string
@@ -15,19 +15,19 @@ interface Summary {
 }
 
 /** Version 1: a copy of one broker's log directories. */
-export interface BrokerManifest extends Summary {
+export interface BrokerManifest extends ManifestBase {
   readonly logDirs: readonly {
     /** The directory's name in the backup. */
     readonly name: string
     /** The directory's original path. */
     readonly path: string
   }[]
-  /** Partitions whose older records are only in the object store. Undefined: none. */
+  /** Partitions whose older records are only in the object store; undefined if there are none. */
   readonly tieredPartitions?: readonly string[]
 }
 
 /** Version 2: the metadata and the batches of a whole cluster. Checksums are CRC-32. */
-export interface ClusterManifest extends Summary {
+export interface ClusterManifest extends ManifestBase {
   readonly brokerIds: readonly number[]
   readonly metadataChecksum: number
   readonly topics: readonly SavedTopic[]
@@ -55,7 +55,7 @@ export interface SavedPartition {
 export function writeManifest(backup: string, manifest: BrokerManifest | ClusterManifest): void {
   const value =
     'logDirs' in manifest ? { version: 1, ...manifest } : { version: 2, ...manifest, checksum: checksumOf(manifest) }
-  const path = `${backup}/${FILE}`
+  const path = `${backup}/${MANIFEST_FILE}`
   fs.writeFileSync(`${path}.tmp`, `${JSON.stringify(value, null, 2)}\n`, { flag: 'wx', mode: 0o600, flush: true })
   syncPath(backup)
   fs.renameSync(`${path}.tmp`, path)
@@ -64,10 +64,10 @@ export function writeManifest(backup: string, manifest: BrokerManifest | Cluster
 
 /** Throws BackupUsageError when the directory holds no complete backup. */
 export function readManifest(backup: string): BrokerManifest | ClusterManifest {
-  const path = `${backup}/${FILE}`
+  const path = `${backup}/${MANIFEST_FILE}`
   if (!fs.existsSync(backup)) throw new BackupUsageError(`${backup} does not exist`)
-  if (!fs.readdirSync(backup).includes(FILE)) {
-    throw new BackupUsageError(`${backup} is not a complete backup: it has no ${FILE}`)
+  if (!fs.readdirSync(backup).includes(MANIFEST_FILE)) {
+    throw new BackupUsageError(`${backup} is not a complete backup: it has no ${MANIFEST_FILE}`)
   }
   const text = fs.readFileSync(path, 'utf8')
   try {
@@ -75,7 +75,7 @@ export function readManifest(backup: string): BrokerManifest | ClusterManifest {
     if (version === 1 && manifest.logDirs.length > 0) return manifest
     if (version === 2 && checksum === checksumOf(manifest)) return manifest
   } catch {
-    // Reported below.
+    // The invalid manifest is reported below.
   }
   throw new BackupUsageError(`${path} cannot be read: it is corrupt, or was written by a later version`)
 }

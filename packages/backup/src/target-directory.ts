@@ -44,13 +44,13 @@ export function requireDiskSpace(
 }
 
 export function describeShortage({ needed, free, isShared }: DiskSpace): string {
-  const reserve = isShared ? ', and the broker on the same disk needs a reserve' : ''
-  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${reserve}`
+  const reserveHint = isShared ? ', and the broker on the same disk needs a reserve' : ''
+  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${reserveHint}`
 }
 
 export function hasEnoughSpace({ needed, free, total, isShared }: DiskSpace): boolean {
-  const reserve = isShared ? Math.min(RESERVE_BYTES, total * RESERVE_FRACTION) : 0
-  return needed + reserve <= free
+  const reserveBytes = isShared ? Math.min(RESERVE_BYTES, total * RESERVE_FRACTION) : 0
+  return needed + reserveBytes <= free
 }
 
 function nearestExistingPath(target: string): string {
@@ -83,9 +83,9 @@ export async function withBackupDirectory<T>(target: string, run: () => Promise<
   return emptyOnFailure([target], run())
 }
 
-/** Empties the directories if `copying` rejects. They are not removed, because they may be mount points. */
-export function emptyOnFailure<T>(directories: readonly string[], copying: Promise<T>): Promise<T> {
-  return copying.catch((error: unknown) => {
+/** Empties the directories if `copyTask` rejects. They are not removed, because they may be mount points. */
+export function emptyOnFailure<T>(directories: readonly string[], copyTask: Promise<T>): Promise<T> {
+  return copyTask.catch((error: unknown) => {
     for (const directory of directories)
       for (const name of entriesOf(directory)) fs.rmSync(`${directory}/${name}`, { recursive: true, force: true })
     throw error

@@ -14,14 +14,14 @@ export class BufferPool {
   #idleBytes = 0
   #takenBytes = 0
 
-  /** `bytesMin`: the smallest class, a power of two. */
+  /** `bytesMin` is the smallest size class, and must be a power of two. */
   constructor(idleBytesMax: number, bytesMin = 64 * 1024) {
     this.#bitsMin = Math.log2(bytesMin)
     this.#idleBytesMax = idleBytesMax
     for (let bits = this.#bitsMin; bits <= CLASS_BITS_MAX; bits++) this.#freeLists.push([])
   }
 
-  /** Bytes handed out and not given back. */
+  /** The total size of the buffers that are in use. */
   get takenBytes(): number {
     return this.#takenBytes
   }
@@ -32,7 +32,7 @@ export class BufferPool {
 
   /** Returns a buffer of at least `bytes`, rounded up to its size class. Buffers above 64 MiB are not pooled. */
   take(bytes: number): Buffer {
-    const index = this.#classOf(bytes)
+    const index = this.#sizeClassOf(bytes)
     const freeList = this.#freeLists[index]
     const pooledBuffer = freeList?.pop()
     const buffer = pooledBuffer ?? Buffer.allocUnsafeSlow(freeList === undefined ? bytes : 2 ** (index + this.#bitsMin))
@@ -44,13 +44,13 @@ export class BufferPool {
   give(buffer: Buffer): void {
     this.#takenBytes -= buffer.length
     assert(this.#takenBytes >= 0, 'a buffer is given back once')
-    const freeList = this.#freeLists[this.#classOf(buffer.length)]
+    const freeList = this.#freeLists[this.#sizeClassOf(buffer.length)]
     if (freeList === undefined || this.#idleBytes + buffer.length > this.#idleBytesMax) return
     this.#idleBytes += buffer.length
     freeList.push(buffer)
   }
 
-  #classOf(bytes: number): number {
+  #sizeClassOf(bytes: number): number {
     return bytes <= 1 << this.#bitsMin ? 0 : 32 - Math.clz32(bytes - 1) - this.#bitsMin
   }
 }

@@ -2,7 +2,7 @@
 
 /** Bytes of known length that are read lazily in chunks, for example from a file. */
 export interface ByteSource {
-  /** Total length of all pieces. */
+  /** The total length of all chunks, in bytes. */
   readonly length: number
   /** The file was deleted, and only this source keeps its disk space allocated. */
   readonly isLastUser: boolean

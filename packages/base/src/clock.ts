@@ -8,11 +8,11 @@ export interface Timer {
 export interface Clock {
   /** Fractional milliseconds from an arbitrary origin. Never decreases. */
   monotonicMs(): number
-  /** Milliseconds since the Unix epoch, whole. May jump in either direction. */
+  /** Integer milliseconds since the Unix epoch. May jump in either direction. */
   wallMs(): number
   /** Runs `run` once, not before `delayMs` (clamped to 0 … 2^31−1). */
   after(delayMs: number, run: () => void): Timer
-  /** Runs `run` in the next event loop turn. Default: Node's own, as with `setImmediate`. */
+  /** Calls `run` in the next event loop turn. Defaults to the behavior of `setImmediate`. */
   nextTurn?(run: () => void): void
   /** The time that a test has skipped. The array changes in place, so a wrapping clock can copy the reference. */
   readonly skips?: TimeSkips
@@ -30,7 +30,7 @@ export interface TimeSkip {
 /** Sorted by `atMs`. Undefined outside tests. */
 export type TimeSkips = readonly TimeSkip[] | undefined
 
-/** How much older the skips have made something that happened at the wall time `sinceMs`. */
+/** The total time that a test has skipped since the wall time `sinceMs`. */
 export function skippedMs(skips: TimeSkips, sinceMs: number): number {
   if (skips === undefined) return 0
   let totalMs = 0
@@ -40,7 +40,7 @@ export function skippedMs(skips: TimeSkips, sinceMs: number): number {
   return totalMs
 }
 
-/** The age by which stored data expires. Timeouts that detect a dead client or broker must not use it. */
+/** An age that includes skipped time, for data expiry. Timeouts that detect a dead client or broker must not use it. */
 export function ageMs(skips: TimeSkips, sinceMs: number, nowMs: number): number {
   return nowMs - sinceMs + skippedMs(skips, sinceMs)
 }

@@ -5,7 +5,7 @@ type Crc32c = (bytes: Uint8Array, seed: number) => number
 
 const require = createRequire(import.meta.url)
 
-function load(): Crc32c {
+function loadImplementation(): Crc32c {
   const jsModule = require('crc-32/crc32c.js') as { buf(bytes: Uint8Array, seed: number): number }
   const jsCrc32c: Crc32c = (bytes, seed) => jsModule.buf(bytes, seed) >>> 0
   try {
@@ -17,9 +17,9 @@ function load(): Crc32c {
   }
 }
 
-const compute = load()
+const computeCrc = loadImplementation()
 
 /** CRC-32C (Castagnoli, RFC 3720), unsigned. `seed` is the CRC of what came before, so parts can be chained. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  return compute(bytes, seed)
+  return computeCrc(bytes, seed)
 }

@@ -79,7 +79,7 @@ export class DiskError extends Error {
   readonly code: string
   readonly operation: string
   readonly path: string
-  /** Set by the disk, because on POSIX the same codes mean a missing permission or a mount point. */
+  /** Whether an open file may be the cause, on Windows. On POSIX the same codes mean no permission or a mount point. */
   mayBeInUse = false
 
   constructor(options: { code: string; operation: string; path: string; cause?: unknown; message?: string }) {
@@ -114,18 +114,15 @@ export function readWhole(disk: Disk, path: string): Buffer {
   })
 }
 
-/**
- * Replaces a file as a whole: temp file, fsync, rename, fsync of the directory. After a crash the old or the new
- * content is there, never a mix.
- */
+/** Replaces a file atomically: write a temporary file, fsync it, rename it, and fsync the directory. */
 export function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): void {
-  const temporary = `${path}.tmp`
-  if (disk.exists(temporary)) disk.unlink(temporary)
-  withFile(disk, temporary, { create: true }, file => {
+  const temporaryPath = `${path}.tmp`
+  if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
+  withFile(disk, temporaryPath, { create: true }, file => {
     file.write([bytes], 0)
     file.syncNow()
   })
-  disk.rename(temporary, path)
+  disk.rename(temporaryPath, path)
   disk.syncDirectory(parentOf(path))
 }
 
@@ -135,7 +132,7 @@ export function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): void 
  */
 export type DiskWork = Generator<() => Promise<void>, void, void>
 
-/** `sync` of a file as a promise. Rejects with DiskError. */
+/** Fsyncs an open file. Rejects with DiskError. */
 export function synced(file: DiskFile): Promise<void> {
   return toPromise(done => file.sync(done))
 }
@@ -150,7 +147,7 @@ export async function syncedFile(disk: Disk, path: string): Promise<void> {
   }
 }
 
-/** `syncDirectorySoon` as a promise. Rejects with DiskError. */
+/** Fsyncs a directory asynchronously. Rejects with DiskError. */
 export function syncedDirectory(disk: Disk, path: string): Promise<void> {
   return toPromise(done => disk.syncDirectorySoon(path, done))
 }

@@ -1,5 +1,5 @@
-// Marks and fault sites for the cluster simulator, which loads a module of its own in place of this one. Nothing can
-// enable them in a broker, and the compiler removes the calls.
+// Coverage marks and fault injection points for the cluster simulator, which replaces this module with its own. Nothing
+// can enable them in a broker, and the compiler removes the calls.
 
 /** Names a rare branch. A simulation campaign fails unless some seed reaches it. `name` must be a string literal. */
 export function mark(_name: string): void {}

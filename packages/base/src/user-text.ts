@@ -25,7 +25,7 @@ export class TextError extends Error {
   override readonly name = 'TextError'
 }
 
-/** The whole of a text file as a string. Throws TextError. */
+/** Decodes a whole text file. Throws TextError. */
 export function decodeText(bytes: Uint8Array): string {
   const bom = bomOf(bytes, true) ?? NO_BOM
   const encoding = bom === NO_BOM ? detectEncoding(bytes) : bom.encoding
@@ -51,7 +51,7 @@ export function textDecoding(): TextDecoding {
   let wideDecoder: WideDecoder | null = null
   /** The first bytes, buffered while they could be the start of a BOM. */
   let head = EMPTY
-  const begin = (bytes: Uint8Array, isEndOfInput: boolean): Uint8Array => {
+  const decodeHead = (bytes: Uint8Array, isEndOfInput: boolean): Uint8Array => {
     bom = bomOf(bytes, isEndOfInput)
     head = bom === null ? Uint8Array.from(bytes) : EMPTY
     if (bom === null) return EMPTY
@@ -61,11 +61,11 @@ export function textDecoding(): TextDecoding {
   }
   return {
     write(chunk) {
-      if (bom === null) return begin(head.length === 0 ? chunk : Buffer.concat([head, chunk]), false)
+      if (bom === null) return decodeHead(head.length === 0 ? chunk : Buffer.concat([head, chunk]), false)
       return wideDecoder === null ? chunk : Buffer.from(wideDecoder.write(chunk))
     },
     end() {
-      const rest = bom === null ? begin(head, true) : EMPTY
+      const rest = bom === null ? decodeHead(head, true) : EMPTY
       return wideDecoder === null ? rest : Buffer.concat([rest, Buffer.from(wideDecoder.end(EMPTY))])
     }
   }
@@ -75,7 +75,7 @@ export function textDecoding(): TextDecoding {
 function bomOf(bytes: Uint8Array, isEndOfInput: boolean): Bom | null {
   for (const bom of BOMS) {
     const comparedBytes = Math.min(bytes.length, bom.bytes.length)
-    if (bom.bytes.slice(0, comparedBytes).some((byte, at) => byte !== bytes[at])) continue
+    if (bom.bytes.slice(0, comparedBytes).some((byte, offset) => byte !== bytes[offset])) continue
     if (comparedBytes === bom.bytes.length) return bom
     if (!isEndOfInput) return null
   }
@@ -85,11 +85,12 @@ function bomOf(bytes: Uint8Array, isEndOfInput: boolean): Bom | null {
 /** Detects UTF-16 and UTF-32 by the zero bytes in their Latin characters. UTF-8 text normally has none. */
 function detectEncoding(bytes: Uint8Array): Encoding {
   if (bytes.length % 2 !== 0 || !bytes.includes(0)) return 'utf-8'
-  const zeros = [0, 0, 0, 0]
-  for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) zeros[at % 4] = (zeros[at % 4] as number) + 1
-  const [first = 0, second = 0, third = 0, fourth = 0] = zeros
+  const zeroCounts = [0, 0, 0, 0]
+  for (let offset = 0; offset < bytes.length; offset++)
+    if (bytes[offset] === 0) zeroCounts[offset % 4] = (zeroCounts[offset % 4] as number) + 1
+  const [first = 0, second = 0, third = 0, fourth = 0] = zeroCounts
   const units = bytes.length / 2
-  // The highest byte of UTF-32 is always zero, the next one is for most characters.
+  // In UTF-32, the highest byte is always zero, and the second highest is zero for most characters.
   if (fourth === units / 2 && third >= units / 4) return 'utf-32le'
   if (first === units / 2 && second >= units / 4) return 'utf-32be'
   const [evenZeros, oddZeros] = [first + third, second + fourth]
@@ -107,16 +108,16 @@ function decodeUtf8(bytes: Uint8Array, bomBytes: number): string {
 }
 
 function invalidUtf8Message(bytes: Uint8Array, bomBytes: number): string {
-  const at = firstInvalidOffset(bytes)
-  let start = at
-  while (start > 0 && at - start < 20 && isWordByte(bytes[start - 1] as number)) start--
-  let end = at
-  while (end < bytes.length && end - at < 20 && isWordByte(bytes[end] as number)) end++
+  const offset = firstInvalidOffset(bytes)
+  let start = offset
+  while (start > 0 && offset - start < 20 && isWordByte(bytes[start - 1] as number)) start--
+  let end = offset
+  while (end < bytes.length && end - offset < 20 && isWordByte(bytes[end] as number)) end++
   const word = new TextDecoder('windows-1252').decode(bytes.subarray(start, end))
-  const line = bytes.subarray(0, at).reduce((count, byte) => (byte === 0x0a ? count + 1 : count), 1)
-  const value = (bytes[at] as number).toString(16).padStart(2, '0')
+  const line = bytes.subarray(0, offset).reduce((count, byte) => (byte === 0x0a ? count + 1 : count), 1)
+  const value = (bytes[offset] as number).toString(16).padStart(2, '0')
   return (
-    `not UTF-8 text: byte 0x${value} in line ${line} (offset ${at + bomBytes}). ` +
+    `not UTF-8 text: byte 0x${value} in line ${line} (offset ${offset + bomBytes}). ` +
     `In the code page Windows-1252 it would read "${word}": save the file as UTF-8`
   )
 }
@@ -130,20 +131,20 @@ function isWordByte(byte: number): boolean {
 function firstInvalidOffset(bytes: Uint8Array): number {
   // Invalid bytes decode to U+FFFD, so the re-encoded text first differs there.
   const reencodedBytes = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
-  let at = reencodedBytes.findIndex((byte, index) => byte !== bytes[index])
-  while (at > 0 && ((reencodedBytes[at] as number) & 0xc0) === 0x80) at--
-  return at
+  let offset = reencodedBytes.findIndex((byte, index) => byte !== bytes[index])
+  while (offset > 0 && ((reencodedBytes[offset] as number) & 0xc0) === 0x80) offset--
+  return offset
 }
 
-const UNITS = { 'utf-16le': 2, 'utf-16be': 2, 'utf-32le': 4, 'utf-32be': 4 } as const
+const CODE_UNIT_BYTES = { 'utf-16le': 2, 'utf-16be': 2, 'utf-32le': 4, 'utf-32be': 4 } as const
 
 /** A streaming decoder for UTF-16 and UTF-32. */
 class WideDecoder {
-  readonly #encoding: keyof typeof UNITS
+  readonly #encoding: keyof typeof CODE_UNIT_BYTES
   readonly #utf16 = new TextDecoder('utf-16le', { fatal: true, ignoreBOM: true })
   #partialUnit: Uint8Array = EMPTY
 
-  constructor(encoding: keyof typeof UNITS) {
+  constructor(encoding: keyof typeof CODE_UNIT_BYTES) {
     this.#encoding = encoding
   }
 
@@ -159,7 +160,7 @@ class WideDecoder {
 
   #decode(chunk: Uint8Array, stream: boolean): string {
     const bytes = Buffer.concat([this.#partialUnit, chunk])
-    const completeBytes = bytes.length - (bytes.length % UNITS[this.#encoding])
+    const completeBytes = bytes.length - (bytes.length % CODE_UNIT_BYTES[this.#encoding])
     this.#partialUnit = bytes.subarray(completeBytes)
     const units = bytes.subarray(0, completeBytes)
     try {
@@ -176,8 +177,8 @@ class WideDecoder {
   #decodeUtf32(units: Buffer): string {
     const isLittleEndian = this.#encoding === 'utf-32le'
     const parts: string[] = []
-    for (let at = 0; at < units.length; at += 4) {
-      parts.push(String.fromCodePoint(isLittleEndian ? units.readUInt32LE(at) : units.readUInt32BE(at)))
+    for (let offset = 0; offset < units.length; offset += 4) {
+      parts.push(String.fromCodePoint(isLittleEndian ? units.readUInt32LE(offset) : units.readUInt32BE(offset)))
     }
     return parts.join('')
   }

@@ -35,7 +35,7 @@ import type { RunningSubsystems } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 
 /** How long a graceful shutdown waits for the controller's queued commands. */
-const COMMANDS_MS_MAX = 5_000
+const DRAIN_TIMEOUT_MS = 5_000
 
 export type { BrokerOptions }
 
@@ -63,11 +63,11 @@ export class Broker {
   readonly #options: BrokerOptions
   readonly #context: BrokerContext
   readonly #settings: EffectiveSettings
-  readonly #lifecycle: LifecycleLines
+  readonly #lifecycleLog: LifecycleLines
   readonly #directories: LogDirectory[] = []
   #clusterId: string | null = null
   #admin: AdminServer | null = null
-  /** Only the console shows history, so there is none without an admin port. */
+  /** Records the history that the console shows. Null without an admin port. */
   #recorder: HistoryRecorder | null = null
   #subsystems: (RunningSubsystems & ReleasedNames) | null = null
   #publisher: MetadataPublisher | null = null
@@ -85,7 +85,7 @@ export class Broker {
       kafkaAddress: () => addressText(this.#listeners[0]?.listener.advertised)
     })
     this.metrics = context.metrics
-    this.#lifecycle = new LifecycleLines(options.log, options.clock)
+    this.#lifecycleLog = new LifecycleLines(options.log, options.clock)
     const listeners = (): readonly BrokerListener[] => this.#listeners
     this.#context = withMonitoring(context, () => this.#subsystems, listeners)
     this.schemas = new SchemaService(this.#context)
@@ -123,14 +123,14 @@ export class Broker {
       const logDirs = view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
       this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, subsystems)
       const addresses = { kafka: kafka.map(addressText), admin: admin === null ? null : addressText(admin) }
-      this.#lifecycle.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
+      this.#lifecycleLog.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
       const isRunning = (): boolean => view.status() === 'running'
       void warnOfUnreachable(this.#listeners, { ...context, isRunning, isContainer: process.pid === 1 })
       this.#recorder?.start(createHistoryArchive(this.#options, subsystems))
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
-      if (error instanceof StartCancelled) this.#lifecycle.cancelled()
-      else this.#lifecycle.notStarted(error as Error)
+      if (error instanceof StartCancelled) this.#lifecycleLog.cancelled()
+      else this.#lifecycleLog.notStarted(error as Error)
       await this.stop({ isClean: false })
       throw error
     }
@@ -141,7 +141,7 @@ export class Broker {
     const { view, auditTrail, runtime, repeated, settings } = this.#context
     const graceMs = isClean ? settings()['shutdown.grace.ms'] : 0
     view.setStatus('stopping')
-    this.#lifecycle.stopping()
+    this.#lifecycleLog.stopping()
     this.#options.testHooks?.stopping()
     const historyClosed = this.#recorder?.stop(isClean)
     if (isClean) await this.#subsystems?.peers.controlledShutdown()
@@ -155,7 +155,7 @@ export class Broker {
     this.#subsystems?.lag.stop()
     this.#subsystems?.remote?.stop()
     await Promise.all(stopPromises)
-    // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
+    // Throw a failure only after the cleanup, so that another broker can start on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
     this.#publisher?.stop()
     await historyClosed
@@ -168,7 +168,7 @@ export class Broker {
     runtime.stop()
     view.setStatus('stopped')
     repeated.flush()
-    this.#lifecycle.stopped({ isClean: isClean && failure === null })
+    this.#lifecycleLog.stopped({ isClean: isClean && failure === null })
     if (failure !== null) throw failure
   }
 
@@ -254,11 +254,11 @@ export class Broker {
     this.#subsystems.mover.stop()
     await maintenance.stop()
     if (isClean) {
-      // A command cannot be committed while the fsyncs of the other voters hang.
-      const commands = waitAtMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
-      await Promise.all([commands, ...directories.map(({ journal }) => journal.flushLogs())])
+      // Limit the wait, because a command cannot be committed while the fsyncs of the other voters hang.
+      const commandsSettled = waitAtMost(this.#context.clock, DRAIN_TIMEOUT_MS, controller.settled())
+      await Promise.all([commandsSettled, ...directories.map(({ journal }) => journal.flushLogs())])
     }
-    // The disk monitors run until here, because the steps above may wait for an fsync that never completes.
+    // Stop the disk monitors only now, because the steps above may wait for an fsync that never completes.
     diskWatch.stop()
     this.#context.diskProbe.close()
     if (isClean) for (const { ballast } of directories) ballast.drop()

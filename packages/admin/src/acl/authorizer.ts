@@ -5,7 +5,8 @@ import type { IndexedRule, RuleSet } from './rule-set.ts'
 const ALL_USERS = 'User:*'
 
 /**
- * The operations whose ALLOW implies another operation. A DENY implies nothing: denying READ does not deny DESCRIBE.
+ * For each operation, the operations whose ALLOW implies it. A DENY implies nothing: denying READ does not deny
+ * DESCRIBE.
  */
 const IMPLIED_BY: { readonly [Requested in Operation]?: ReadonlySet<string> } = {
   DESCRIBE: new Set(['READ', 'WRITE', 'DELETE', 'ALTER']),
@@ -90,7 +91,7 @@ export class Authorizer {
       else if (isWildcard) return false
       else denyRules.push(rule)
     }
-    if (allowRules.some(rule => !denyRules.some(denial => covers(denial, rule)))) return true
+    if (allowRules.some(rule => !denyRules.some(denyRule => denyCoversAllow(denyRule, rule)))) return true
     return allowsUnruled && !rules.isAboutAll(type)
   }
 }
@@ -105,8 +106,8 @@ function matchesOperation({ operation, permission }: AclRule, requestedOperation
 }
 
 /** Whether the DENY matches every resource that the ALLOW matches. */
-function covers(denial: AclRule, grant: AclRule): boolean {
-  if (grant.patternType === 'LITERAL' && grant.resourceName === WILDCARD) return false
-  if (denial.patternType === 'PREFIXED') return grant.resourceName.startsWith(denial.resourceName)
-  return grant.patternType === 'LITERAL' && grant.resourceName === denial.resourceName
+function denyCoversAllow(denyRule: AclRule, allowRule: AclRule): boolean {
+  if (allowRule.patternType === 'LITERAL' && allowRule.resourceName === WILDCARD) return false
+  if (denyRule.patternType === 'PREFIXED') return allowRule.resourceName.startsWith(denyRule.resourceName)
+  return allowRule.patternType === 'LITERAL' && allowRule.resourceName === denyRule.resourceName
 }

@@ -47,7 +47,7 @@ export function exactFilterOf(rule: AclRule): DeleteAclsRequest['filters'][numbe
   }
 }
 
-/** Omits ACLs with unknown codes. */
+/** Converts a DescribeAcls response to ACLs, and omits those with unknown codes. */
 export function aclsOf({ resources }: DescribeAclsResponse): AclRule[] {
   return resources.flatMap(resource =>
     resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {

@@ -28,7 +28,7 @@ export const RESOURCE_CODES = {
   TRANSACTIONAL_ID: 5,
   DELEGATION_TOKEN: 6,
   USER: 7,
-  /** A subject of the schema registry. Not one of Kafka's types, so the code is far from theirs. */
+  /** A schema registry subject. Kafka has no such resource type, so the code is far from Kafka's codes. */
   SUBJECT: 100
 } as const
 

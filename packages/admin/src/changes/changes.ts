@@ -11,7 +11,7 @@ export interface Acl {
   readonly permission: string
 }
 
-/** A null name is the default entity. A missing name is not part of the entity. */
+/** The user and client id that a quota applies to. Null means the default entity; undefined omits that part. */
 export interface QuotaEntity {
   readonly user?: string | null
   readonly clientId?: string | null
@@ -23,7 +23,7 @@ export interface SchemaReference {
   readonly version: number
 }
 
-type Pairs<Value> = readonly (readonly [name: string, value: Value])[]
+type NameValuePairs<Value> = readonly (readonly [name: string, value: Value])[]
 
 /** The arguments of each kind of change. No change contains a password. */
 export interface ChangeArguments {
@@ -32,10 +32,10 @@ export interface ChangeArguments {
     readonly topic: string
     readonly partitions: number | null
     readonly replicationFactor: number | null
-    readonly configs: Pairs<string>
+    readonly configs: NameValuePairs<string>
   }
   /** A null value removes the override. */
-  readonly 'alter-topic-configs': { readonly topic: string; readonly configs: Pairs<string | null> }
+  readonly 'alter-topic-configs': { readonly topic: string; readonly configs: NameValuePairs<string | null> }
   /** `partitions` is the new total. */
   readonly 'add-partitions': { readonly topic: string; readonly partitions: number }
   readonly 'delete-topic': { readonly topic: string }
@@ -43,10 +43,10 @@ export interface ChangeArguments {
   readonly 'delete-acl': Acl
   readonly 'set-password': { readonly user: string; readonly isNew: boolean }
   readonly 'delete-user': { readonly user: string }
-  /** `limits` replaces all quotas of the entity. `removed` is set by the preview: the quotas that this drops. */
+  /** `limits` replaces all quotas of the entity. The preview lists the quotas that are dropped in `removed`. */
   readonly 'set-quotas': {
     readonly entity: QuotaEntity
-    readonly limits: Pairs<number>
+    readonly limits: NameValuePairs<number>
     readonly removed?: readonly string[]
   }
   readonly 'register-schema': {
@@ -90,7 +90,7 @@ export interface ChangeDescription {
   readonly warnings: readonly string[]
   /** The user must type this text before the change can be applied. */
   readonly confirmation?: string
-  /** The data that the change deletes or copies. It grows with traffic, so it does not make a preview stale. */
+  /** The amount of data that the change deletes or copies. Its growth does not make a preview stale. */
   readonly volume?: Volume
 }
 
@@ -155,7 +155,7 @@ export interface AdminTasks {
   reassignments(topic: string | null): Promise<ReassignmentList>
 }
 
-/** The message is shown to the user. */
+/** A change was rejected. The message is shown to the user. */
 export class ChangeRejected extends Error {
   /** HTTP status. */
   readonly status: number

@@ -80,7 +80,7 @@ export async function readClusterState(cluster: ClusterClient): Promise<ClusterS
   return {
     clusterId,
     brokers: brokers.toSorted((a, b) => a.id - b.id),
-    partitions: partitions.toSorted((a, b) => compare(a.topic, b.topic) || a.index - b.index),
+    partitions: partitions.toSorted((a, b) => compareStrings(a.topic, b.topic) || a.index - b.index),
     moves: await readReassignments(cluster),
     offlineReplicas: await readOfflineReplicas(cluster, brokers),
     quorum,
@@ -109,7 +109,7 @@ export async function readReassignments(cluster: ClusterClient): Promise<readonl
   )
 }
 
-/** Each broker reports only its own offline replicas. Unresponsive brokers are skipped. */
+/** Queries each live broker, because it reports only its own offline replicas. Skips unresponsive brokers. */
 async function readOfflineReplicas(
   cluster: ClusterClient,
   brokers: readonly BrokerState[]
@@ -130,7 +130,7 @@ async function readOfflineReplicas(
 /** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
 export type ReplicaSizes = (partition: PartitionRef, broker: number, ifUnknown?: number) => number
 
-/** Unresponsive brokers are skipped. */
+/** Reads the disk size of each replica from its broker. Skips unresponsive brokers. */
 export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
   const sizes = new Map<string, number>()
   const liveBrokers = brokers.filter(({ isThere }) => isThere)
@@ -148,11 +148,11 @@ export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly
   return (partition, broker, ifUnknown = 0) => sizes.get(`${partitionName(partition)} ${broker}`) ?? ifUnknown
 }
 
-function compare(a: string, b: string): number {
+function compareStrings(a: string, b: string): number {
   return a < b ? -1 : Number(a > b)
 }
 
-/** Throws BrokerError without a metadata quorum, because the state is then stale. A dry run needs no quorum. */
+/** Reads the cluster state. Except in a dry run, throws BrokerError if the state is stale for lack of a quorum. */
 export async function readStateForChange(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
   const error = isDryRun ? null : await quorumError(cluster)
   if (error !== null) throw error

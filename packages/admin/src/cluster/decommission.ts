@@ -29,7 +29,7 @@ export interface DecommissionOptions {
   readonly isUnclean: boolean
   /** Allows planning without a metadata quorum. `confirm` must then return false. */
   readonly isDryRun: boolean
-  /** Called once, before the first change. */
+  /** Asks for confirmation of the plan. Called once, before the first change. */
   readonly confirm: (plan: ReassignmentPlan) => Promise<boolean>
   /** Receives progress messages and warnings. */
   readonly notify: (message: string) => void
@@ -148,7 +148,7 @@ async function reassignReplicas(
   await submitReassignments(cluster, plan.moves)
   const offlinePartitions = offlinePartitionsOn(state, id)
   const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
-  // The controller elects no empty replica while a registered broker may return with the records.
+  // Unregister first: the controller elects no empty replica while a registered broker may return with the records.
   if (offlinePartitions.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
   if (offlinePartitions.length > 0) await electLeaders(cluster, offlinePartitions, { isUnclean: true })
   const reassignments = [...plan.moves, ...ongoingRemovals]
@@ -175,14 +175,14 @@ async function blockedByDownBrokers(cluster: ClusterClient, id: number): Promise
   return new Set(blockedPartitions.map(partitionName))
 }
 
-/** False if the broker received new partitions in the meantime. */
+/** Unregisters the broker. Returns false if it was assigned new partitions in the meantime. */
 async function unregister(
   cluster: ClusterClient,
   { brokers }: ClusterState,
   { id, isLast }: { readonly id: number; readonly isLast: boolean }
 ): Promise<boolean> {
   const { id: otherId } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
-  // Use another broker: this one shuts down when it is unregistered.
+  // Send the request to another broker, because the decommissioned broker shuts down when it is unregistered.
   const response = await cluster.retry(async () =>
     (await cluster.node(otherId)).send(unregisterBrokerApi, { brokerId: id })
   )
@@ -192,7 +192,7 @@ async function unregister(
   return true
 }
 
-/** Stopping the broker while it is still a voter could cost the quorum its majority. */
+/** Waits until the broker is no longer a voter. Stopping it earlier could cost the quorum its majority. */
 async function awaitVoterRemoval(options: DecommissionOptions, cluster: ClusterClient, id: number): Promise<void> {
   const deadlineMs = cluster.clock.monotonicMs() + VOTER_REMOVAL_TIMEOUT_MS
   while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {

@@ -7,7 +7,7 @@ const NAMES_MAX = 5
 /** Three replicas tolerate one broker failure while another broker is down for an upgrade. */
 const RECOMMENDED_REPLICAS = 3
 
-/** The most severe finding first; empty if the cluster is healthy. */
+/** Returns the cluster's problems, most severe first; empty if the cluster is healthy. */
 export function diagnoseCluster(state: ClusterState): readonly ClusterFinding[] {
   return [
     ...offlinePartitionFindings(state),
@@ -60,7 +60,7 @@ function unreadableFindings(state: ClusterState): ClusterFinding[] {
   })
 }
 
-/** A broker of an earlier release stays the leader while it is live, so it must stop before an unclean election. */
+/** The remedy stops the broker before the unclean election, because in earlier releases a live broker stays leader. */
 export function diskRecoveryRemedy(id: number): string {
   const fallbackRemedy = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
   return `restore the disk of broker ${id} and restart it; ${fallbackRemedy}`

@@ -19,7 +19,7 @@ export interface ElectionResult {
   readonly partition: string
   /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
-  /** Null if the election succeeded. */
+  /** Why the election failed; null if it succeeded. */
   readonly problem: string | null
 }
 
@@ -42,8 +42,8 @@ export async function planElection(
   const selectedPartitions = state.partitions
     .filter(partition => isChosen(partition) && !names.has(partitionName(partition)))
     .filter(({ leader, replicas }) => (isUnclean ? leader < 0 : leader !== replicas[0]))
-  const checksCandidates = isUnclean && selectedPartitions.length > 0
-  const problems = checksCandidates
+  const shouldCheckCandidates = isUnclean && selectedPartitions.length > 0
+  const problems = shouldCheckCandidates
     ? await findEmptyCandidates(cluster, software, state.brokers, selectedPartitions)
     : new Map<string, string>()
   const blocked = [...problems].map(([partition, problem]): ElectionResult => ({ partition, leader: -1, problem }))
@@ -53,10 +53,10 @@ export async function planElection(
 
 export async function electLeaders(
   cluster: ClusterClient,
-  electable: readonly PartitionRef[],
+  electablePartitions: readonly PartitionRef[],
   { isUnclean }: { readonly isUnclean: boolean }
 ): Promise<readonly ElectionResult[]> {
-  const topics = Map.groupBy(electable, ({ topic }) => topic)
+  const topics = Map.groupBy(electablePartitions, ({ topic }) => topic)
   const topicPartitions = [...topics].map(([topic, partitionRefs]) => ({
     topic,
     partitions: partitionRefs.map(({ index }) => index)
@@ -83,7 +83,7 @@ function problemOf({ errorCode, errorMessage }: PartitionResult): string | null 
 }
 
 /** StreamBus's lowest metadata.version. Apache Kafka supports lower levels, and its levels have other meanings. */
-const FIRST_LEVEL = 25
+const METADATA_VERSION_MIN = 25
 
 /**
  * Finds the partitions for which an unclean election below metadata.version 26 would choose an empty replica. Returns
@@ -97,7 +97,7 @@ async function findEmptyCandidates(
 ): Promise<ReadonlyMap<string, string>> {
   const problems = new Map<string, string>()
   const version = (await describeFeatures(cluster, software)).find(({ name }) => name === 'metadata.version')
-  if (version?.minLevel !== FIRST_LEVEL || version.level >= LOG_COMPARISON_LEVEL) return problems
+  if (version?.minLevel !== METADATA_VERSION_MIN || version.level >= LOG_COMPARISON_LEVEL) return problems
   const sizeOf = await readReplicaSizes(cluster, brokers)
   for (const partition of offlinePartitions) {
     const problem = emptyCandidateProblem(partition, brokers, sizeOf)
@@ -106,7 +106,7 @@ async function findEmptyCandidates(
   return problems
 }
 
-/** Without log comparison, the controller elects the first live replica. */
+/** Describes the risk that the first live replica, which is elected without log comparison, is empty. */
 function emptyCandidateProblem(
   partition: PartitionState,
   brokers: readonly BrokerState[],

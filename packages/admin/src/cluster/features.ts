@@ -42,7 +42,7 @@ export interface PendingUpgrade {
   readonly supportedLevel: number
 }
 
-/** Null if there is nothing to finalize, or a broker is down and its release is unknown. */
+/** Finds an unfinalized upgrade. Null if there is none, or if a broker is down and its release is unknown. */
 export async function readPendingUpgrade(
   cluster: ClusterClient,
   software: SoftwareIdentity,

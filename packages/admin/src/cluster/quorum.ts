@@ -26,12 +26,12 @@ export interface QuorumState {
 type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number]
 type Replica = Partition['currentVoters'][number]
 
-const METADATA = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
+const METADATA_TOPIC = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
 
-/** Null if DescribeQuorum is unsupported, as in Kafka before 3.0. Throws BrokerError. */
+/** Reads the quorum's state; null if DescribeQuorum is unsupported, as in Kafka before 3.0. Throws BrokerError. */
 export async function readQuorum(cluster: ClusterClient): Promise<QuorumState | null> {
   try {
-    const response = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA] })
+    const response = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA_TOPIC] })
     check('quorum', response)
     const partition = response.topics[0]?.partitions[0]
     if (partition === undefined) return null

@@ -121,7 +121,7 @@ export async function alterReassignments(
   return { response, failures: results.filter(({ errorCode }) => errorCode !== 0) }
 }
 
-/** Throws BrokerError for the first rejected partition; the other partitions of its request have started. */
+/** Starts the reassignments. Throws BrokerError for a rejected partition; the rest of that request has started. */
 export async function submitReassignments(
   cluster: ClusterClient,
   targets: readonly ReassignmentTarget[]

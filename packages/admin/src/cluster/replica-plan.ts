@@ -1,7 +1,7 @@
 // Plans reassignments of existing partitions, moving as few replicas as possible.
 export interface Candidate {
   readonly nodeId: number
-  /** Null: no rack is configured. */
+  /** Null if no rack is configured. */
   readonly rack: string | null
 }
 
@@ -24,9 +24,9 @@ export interface ReplicaPlanOptions {
   readonly brokers: readonly Candidate[]
   /** Brokers that keep the replicas they have and get no new ones, because they are down. Default: none. */
   readonly down?: readonly Candidate[]
-  /** Null: each partition keeps its replication factor. Capped at the number of brokers. */
+  /** The new replication factor, capped at the number of brokers. If null, each partition keeps its own. */
   readonly replicationFactor: number | null
-  /** Also moves replicas that could stay, until the brokers are balanced. */
+  /** If true, also moves replicas that could stay, until the brokers are balanced. */
   readonly isSpread: boolean
 }
 
@@ -58,9 +58,9 @@ class Planner {
   readonly #downBrokers: ReadonlyMap<number, Candidate>
   readonly #replicationFactor: number | null
   /** Replica counts by broker. */
-  readonly #replicaCounts: Counts = new Map()
+  readonly #replicaCounts: CountsByTopic = new Map()
   /** Preferred leader counts by broker. */
-  readonly #leaderCounts: Counts = new Map()
+  readonly #leaderCounts: CountsByTopic = new Map()
 
   constructor({ partitions, brokers, down = [], replicationFactor }: ReplicaPlanOptions) {
     this.#downBrokers = new Map(down.map(broker => [broker.nodeId, broker]))
@@ -105,7 +105,7 @@ class Planner {
         continue
       const totalGap = this.#replicaCount('', from) - this.#replicaCount('', to)
       const topicGap = this.#replicaCount(topic, from) - this.#replicaCount(topic, to)
-      // Each step narrows the gap in the totals, or else in the topic's counts, so the loop terminates.
+      // Move only if that reduces the total imbalance, or else the topic's, so that rebalancing terminates.
       if (!((totalGap > 1 && topicGap > 0) || (totalGap > 0 && topicGap > 1))) continue
       this.#countReplica(topic, from, -1)
       this.#countReplica(topic, to, 1)
@@ -179,13 +179,13 @@ class Planner {
 }
 
 /** A count per broker for each topic, and under '' for all topics. */
-type Counts = Map<string, Map<number, number>>
+type CountsByTopic = Map<string, Map<number, number>>
 
-function countOf(counts: Counts, topic: string, nodeId: number): number {
+function countOf(counts: CountsByTopic, topic: string, nodeId: number): number {
   return counts.get(topic)?.get(nodeId) ?? 0
 }
 
-function addCount(counts: Counts, topic: string, nodeId: number, delta: number): void {
+function addCount(counts: CountsByTopic, topic: string, nodeId: number, delta: number): void {
   for (const key of ['', topic]) {
     const byBroker = counts.get(key) ?? new Map<number, number>()
     counts.set(key, byBroker.set(nodeId, (byBroker.get(nodeId) ?? 0) + delta))

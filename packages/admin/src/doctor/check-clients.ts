@@ -95,10 +95,10 @@ function checkUnsupportedRequests(metrics: TimedScrape): Finding[] {
   const frameSizeErrors =
     gauge(metrics, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
   if (frameSizeErrors === 0) return findings
-  const what = `${formatCount(frameSizeErrors)} connections since startup were closed for an invalid frame size`
+  const summary = `${formatCount(frameSizeErrors)} connections since startup were closed for an invalid frame size`
   return [
     ...findings,
-    warning(CHECK, what, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
+    warning(CHECK, summary, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
   ]
 }
 

@@ -4,9 +4,9 @@ import type { BrokerFacts, Config, DoctorFacts, FileFacts, Settings, TopicFacts 
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'config'
-/** Kafka's value for "unlimited", which is MAX_SAFE_INTEGER here. */
+/** Java's Long.MAX_VALUE, which means "unlimited" in Kafka. StreamBus uses MAX_SAFE_INTEGER instead. */
 const LONG_MAX_TEXT = '9223372036854775807'
-const AUTHORIZER = 'authorizer.class.name'
+const AUTHORIZER_SETTING = 'authorizer.class.name'
 
 /** Checks the configuration file, if given, and every broker's effective settings. */
 export function checkConfig({ file, brokers }: DoctorFacts): Finding[] {
@@ -19,12 +19,12 @@ export function checkConfig({ file, brokers }: DoctorFacts): Finding[] {
 function checkBroker({ id, settings }: BrokerFacts): Finding[] {
   if (settings === null) return []
   const source = `broker ${id}`
-  // The advertised-listener check reports which broker responded instead.
+  // If the error means that a different broker responded, the advertised-listener check reports that.
   if (settings.error !== null) return [skipped(CHECK, `${source}: DescribeConfigs failed: ${settings.error.message}`)]
   return checkSettings(source, settings.value)
 }
 
-/** Omits `reportedSettings`, which were already reported for the running broker. */
+/** Reports unsafe settings, except `reportedSettings`, which were already reported for the running broker. */
 function checkSettings(source: string, settings: Settings, reportedSettings: readonly UnsafeSetting[] = []): Finding[] {
   const unsafeSettings = findUnsafeSettings(settings).filter(
     ({ found }) => !reportedSettings.some(setting => setting.found === found)
@@ -39,13 +39,13 @@ function checkSettings(source: string, settings: Settings, reportedSettings: rea
 /** ACLs are cluster-wide, but each broker's own setting decides whether it enforces them. */
 function checkAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
   const describedBrokers = brokers.filter(({ settings }) => settings?.value)
-  const hasAuthorizer = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER) ?? '') !== ''
+  const hasAuthorizer = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER_SETTING) ?? '') !== ''
   const enforcingBroker = describedBrokers.find(hasAuthorizer)
   if (enforcingBroker === undefined) return []
   return describedBrokers
     .filter(broker => !hasAuthorizer(broker))
     .map(({ id }) => {
-      const message = `broker ${id} has no ${AUTHORIZER}, unlike broker ${enforcingBroker.id}: ACLs are not enforced for the partitions that broker ${id} leads`
+      const message = `broker ${id} has no ${AUTHORIZER_SETTING}, unlike broker ${enforcingBroker.id}: ACLs are not enforced for the partitions that broker ${id} leads`
       return warning(
         CHECK,
         message,
@@ -59,23 +59,23 @@ function checkFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[])
   const brokerSettings = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
   return [
     ...checkSettings(path, settingsOf(config.value), brokerSettings ? findUnsafeSettings(brokerSettings) : []),
-    ...compare(path, config.value, brokers)
+    ...compareWithBroker(path, config.value, brokers)
   ]
 }
 
-/** The broker's ConfigErrors lists each problem separately. */
+/** The separate problems of a ConfigErrors, or the message of any other error. */
 function problemsOf(error: Error & { readonly problems?: readonly string[] }): readonly string[] {
   return error.problems ?? [error.message]
 }
 
-/** The problem text includes its remedy, if there is one. */
+/** A finding for an error in the configuration file. `problem` already includes any specific remedy. */
 function fileProblem(path: string, problem: string): Finding {
   const message = problem.includes(path) ? problem : `${path}: ${problem}`
   return failed(CHECK, message, 'correct it: a broker cannot start with this file')
 }
 
 /** Compares the file with the running broker that has its node.id. */
-function compare(path: string, config: Config, brokers: readonly BrokerFacts[]): Finding[] {
+function compareWithBroker(path: string, config: Config, brokers: readonly BrokerFacts[]): Finding[] {
   const id = config.values['node.id']
   const brokerSettings = brokers.find(broker => broker.id === id)?.settings?.value
   if (!brokerSettings) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]

@@ -15,9 +15,9 @@ import {
 
 const USAGE_THRESHOLDS: Thresholds = { warning: 0.8, failed: 0.95 }
 /** The share of file descriptors that the broker reserves for files, and the minimum number. */
-const FILES_SHARE = 0.25
-const FILES_MIN = 64
-/** Below this limit a broker works, but has no headroom. */
+const RESERVED_FILES_SHARE = 0.25
+const RESERVED_FILES_MIN = 64
+/** With fewer file descriptors than this, a broker works but has no headroom. */
 const DESCRIPTORS_MIN = 4_096
 
 /** Descriptors, connections, memory and heap of the broker behind the admin port, each against its limit. */
@@ -34,11 +34,11 @@ function checkDescriptors(metrics: TimedScrape): Finding[] {
   if (openCount === null || max === null) return [skipped(check, 'the broker does not report its file descriptors')]
   const wayOut = 'raise the open file limit (ulimit -n, LimitNOFILE=) and restart the broker'
   const usageFinding = findingWithState(check, stateAbove(openCount / max, USAGE_THRESHOLDS), {
-    found: `${formatCount(openCount)} of at most ${formatCount(max)} open (${percent(openCount / max)}; expected below ${percent(USAGE_THRESHOLDS.warning)})`,
+    found: `${formatCount(openCount)} of at most ${formatCount(max)} open (${formatPercent(openCount / max)}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)})`,
     wayOut
   })
   const segments = gauge(metrics, 'streambus_segments') ?? 0
-  const files = Math.max(FILES_MIN, Math.ceil(max * FILES_SHARE)) - FILES_MIN / 2
+  const files = Math.max(RESERVED_FILES_MIN, Math.ceil(max * RESERVED_FILES_SHARE)) - RESERVED_FILES_MIN / 2
   if (max >= DESCRIPTORS_MIN && segments <= files) return [usageFinding]
   const message =
     segments > files
@@ -59,7 +59,7 @@ function checkConnections(metrics: TimedScrape): Finding[] {
       check,
       stateAbove(activeCount / max, { warning: USAGE_THRESHOLDS.warning, failed: 1 }),
       {
-        found: `${listener}: ${formatCount(activeCount)} of at most ${formatCount(max)} (expected below ${percent(USAGE_THRESHOLDS.warning)})`,
+        found: `${listener}: ${formatCount(activeCount)} of at most ${formatCount(max)} (expected below ${formatPercent(USAGE_THRESHOLDS.warning)})`,
         wayOut: 'raise max.connections, or find the client that opens too many connections'
       }
     )
@@ -86,14 +86,14 @@ function checkMemory(metrics: TimedScrape): Finding[] {
   const limit = positiveOrNull(gauge(metrics, 'streambus_memory_limit_bytes'))
   if (rssBytes === null || limit === null) return [skipped(check, 'the broker does not report a memory limit')]
   const usageFinding = findingWithState(check, stateAbove(rssBytes / limit, USAGE_THRESHOLDS), {
-    found: `${formatBytes(rssBytes)} of at most ${formatBytes(limit)} (${percent(rssBytes / limit)}; expected below ${percent(USAGE_THRESHOLDS.warning)})`,
+    found: `${formatBytes(rssBytes)} of at most ${formatBytes(limit)} (${formatPercent(rssBytes / limit)}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)})`,
     wayOut: 'add memory to the container or machine, or lower queued.max.request.bytes and output.bytes.max'
   })
-  const heap = positiveOrNull(gauge(metrics, 'nodejs_heap_limit_bytes')) ?? 0
+  const heapLimitBytes = positiveOrNull(gauge(metrics, 'nodejs_heap_limit_bytes')) ?? 0
   const setting = (name: string): number => gauge(metrics, 'streambus_config_value', ({ key }) => key === name) ?? 0
-  const buffers = setting('queued.max.request.bytes') + setting('output.bytes.max')
-  if (heap + buffers <= limit) return [usageFinding]
-  const message = `heap (${formatBytes(heap)}) and buffers (${formatBytes(buffers)}) together can exceed the memory limit of ${formatBytes(limit)}: the kernel may OOM-kill the broker`
+  const bufferLimitBytes = setting('queued.max.request.bytes') + setting('output.bytes.max')
+  if (heapLimitBytes + bufferLimitBytes <= limit) return [usageFinding]
+  const message = `heap (${formatBytes(heapLimitBytes)}) and buffers (${formatBytes(bufferLimitBytes)}) together can exceed the memory limit of ${formatBytes(limit)}: the kernel may OOM-kill the broker`
   const remedy =
     'lower the heap limit (NODE_OPTIONS=--max-old-space-size=MIB), queued.max.request.bytes or output.bytes.max'
   return [usageFinding, warning(check, message, remedy)]
@@ -103,10 +103,10 @@ function checkHeap(metrics: TimedScrape): Finding {
   const usedBytes = gauge(metrics, 'nodejs_heap_size_used_bytes')
   const limit = positiveOrNull(gauge(metrics, 'nodejs_heap_limit_bytes'))
   if (usedBytes === null || limit === null) return skipped('heap', 'the broker does not report its heap')
-  const message = `${formatBytes(usedBytes)} of at most ${formatBytes(limit)} (${percent(usedBytes / limit)})`
+  const message = `${formatBytes(usedBytes)} of at most ${formatBytes(limit)} (${formatPercent(usedBytes / limit)})`
   if (usedBytes / limit < USAGE_THRESHOLDS.warning) return ok('heap', message)
   return findingWithState('heap', stateAbove(usedBytes / limit, USAGE_THRESHOLDS), {
-    found: `${message}; expected below ${percent(USAGE_THRESHOLDS.warning)}: the process crashes at the limit`,
+    found: `${message}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)}: the process crashes at the limit`,
     wayOut:
       'raise the limit (NODE_OPTIONS=--max-old-space-size=MIB), or take a heap snapshot to find what retains memory'
   })
@@ -117,6 +117,6 @@ function positiveOrNull(value: number | null): number | null {
   return value !== null && value > 0 && Number.isFinite(value) ? value : null
 }
 
-function percent(fraction: number): string {
+function formatPercent(fraction: number): string {
   return `${Math.round(fraction * 100)} %`
 }

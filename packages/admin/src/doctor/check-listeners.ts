@@ -60,7 +60,7 @@ function checkBroker(broker: BrokerFacts, cluster: Cluster): Finding {
   )
 }
 
-/** Null if the expected broker appears to respond at the address. */
+/** Reports a wrong broker at the advertised address; null if the expected broker appears to respond. */
 function checkIdentity(
   { id, identity, settings }: BrokerFacts,
   { clusterId }: Cluster,
@@ -81,7 +81,7 @@ function checkIdentity(
   }
   if (reportedIdentity && !reportedIdentity.ids.includes(id))
     return failed(CHECK, `${messagePrefix}, but the broker that responds there does not list it`, ADVERTISE_REMEDY)
-  // Only a broker itself describes its settings.
+  // A broker responds with INVALID_REQUEST to a DescribeConfigs request for another broker's settings.
   const errorMessage = settings?.error?.message ?? ''
   if (!errorMessage.includes('INVALID_REQUEST')) return null
   return failed(CHECK, `${messagePrefix}, but a different broker responds there: ${errorMessage}`, ADVERTISE_REMEDY)

@@ -102,17 +102,21 @@ function healthFindings({ status, checks }: HealthFacts): Finding[] {
 /** Checks that the admin port belongs to the cluster of --bootstrap. */
 export function checkAdminIdentity({ admin, metadata }: DoctorFacts): Finding[] {
   const cluster = metadata?.value
-  const info = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
-  if (!admin || !cluster || info === undefined) return []
+  const brokerLabels = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
+  if (!admin || !cluster || brokerLabels === undefined) return []
   const endpoint = formatAddress(admin.address)
   const remedy = "pass this cluster's admin port with --admin: all metric-based checks describe that port's broker"
-  if (cluster.clusterId !== null && info['cluster_id'] !== cluster.clusterId) {
-    const message = `${endpoint} belongs to cluster ${info['cluster_id']}, but --bootstrap to cluster ${cluster.clusterId}`
+  if (cluster.clusterId !== null && brokerLabels['cluster_id'] !== cluster.clusterId) {
+    const message = `${endpoint} belongs to cluster ${brokerLabels['cluster_id']}, but --bootstrap to cluster ${cluster.clusterId}`
     return [failed('admin port', message, remedy)]
   }
-  if (cluster.brokers.some(({ id }) => String(id) === info['broker_id'])) return []
+  if (cluster.brokers.some(({ id }) => String(id) === brokerLabels['broker_id'])) return []
   return [
-    failed('admin port', `${endpoint} belongs to broker ${info['broker_id']}, which is not in the metadata`, remedy)
+    failed(
+      'admin port',
+      `${endpoint} belongs to broker ${brokerLabels['broker_id']}, which is not in the metadata`,
+      remedy
+    )
   ]
 }
 
@@ -143,7 +147,7 @@ export function checkOpenPorts({ admin }: DoctorFacts): Finding[] {
   })
 }
 
-/** Notes that the checks of one process do not cover the other brokers. */
+/** Reports that the admin port checks cover only one of the cluster's brokers. */
 export function checkScope({ admin, brokers }: DoctorFacts): Finding[] {
   if (admin === null || brokers.length < 2) return []
   const message =

@@ -27,13 +27,13 @@ export function checkRuntime({ admin }: DoctorFacts): Finding[] {
   const gcShare = rate(interval, 'nodejs_gc_duration_seconds_sum') ?? 0
   const throttleFindings: Finding[] = []
   if (throttledShare > THROTTLED_MAX) {
-    const message = `throttled for ${percent(throttledShare)} of the time ${intervalText}: the cgroup CPU quota is exhausted`
+    const message = `throttled for ${formatPercent(throttledShare)} of the time ${intervalText}: the cgroup CPU quota is exhausted`
     throttleFindings.push(warning('cpu', message, "raise the container's CPU limit"))
   }
   return [
     ...throttleFindings,
     findingWithState('event loop', utilization < UTILIZATION_MAX ? 'ok' : 'warning', {
-      found: `${percent(utilization)} utilization ${intervalText} (expected below ${percent(UTILIZATION_MAX)})`,
+      found: `${formatPercent(utilization)} utilization ${intervalText} (expected below ${formatPercent(UTILIZATION_MAX)})`,
       wayOut: '`streambus top` shows the load; each broker has one event loop, so spread partitions over more brokers'
     }),
     findingWithState('event loop', delay < DELAY_SECONDS_MAX ? 'ok' : 'warning', {
@@ -41,13 +41,13 @@ export function checkRuntime({ admin }: DoctorFacts): Finding[] {
       wayOut: 'the event loop is blocked: take a CPU profile on the admin port'
     }),
     findingWithState('gc', gcShare < GC_SHARE_MAX ? 'ok' : 'warning', {
-      found: `garbage collection took ${percent(gcShare)} of the time ${intervalText} (expected below ${percent(GC_SHARE_MAX)})`,
+      found: `garbage collection took ${formatPercent(gcShare)} of the time ${intervalText} (expected below ${formatPercent(GC_SHARE_MAX)})`,
       wayOut: 'the heap is too small for the load, or memory is leaking: take a heap snapshot on the admin port'
     })
   ]
 }
 
-function percent(share: number): string {
+function formatPercent(share: number): string {
   return `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`
 }
 
@@ -62,8 +62,8 @@ export function checkRequests({ admin }: DoctorFacts): Finding[] {
     ({ value }) => value > 0
   )
   const failureFindings = failures.map(({ labels, value }) => {
-    const found = `${formatCount(value)} ${labels['api']} requests failed since startup and closed their connections`
-    return warning(REQUESTS_CHECK, found, `${READ_LOG_REMEDY}; please report it`)
+    const message = `${formatCount(value)} ${labels['api']} requests failed since startup and closed their connections`
+    return warning(REQUESTS_CHECK, message, `${READ_LOG_REMEDY}; please report it`)
   })
   const errors = (interval.after.scrape.get('streambus_request_errors_total') ?? [])
     .filter(({ labels }) => labels['class'] === 'server')
@@ -78,6 +78,6 @@ export function checkRequests({ admin }: DoctorFacts): Finding[] {
         warning(REQUESTS_CHECK, `${api} fails with ${error} ${errorRate.toFixed(1)} times per second`, READ_LOG_REMEDY)
       ]
     })
-  const found = [...failureFindings, ...errors]
-  return found.length > 0 ? found : [ok(REQUESTS_CHECK, 'no broker-side errors')]
+  const findings = [...failureFindings, ...errors]
+  return findings.length > 0 ? findings : [ok(REQUESTS_CHECK, 'no broker-side errors')]
 }

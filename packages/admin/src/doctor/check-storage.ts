@@ -61,7 +61,7 @@ function checkSpace(location: string, directory: LogDirectoryFacts, settings: Se
     return failed(CHECK, `${location} is offline (${error})`, remedy)
   }
   if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${location}: the broker does not report free space`)
-  const { warnBelow, rejectBelow } = limitsOf(totalBytes, settings)
+  const { warnBelow, rejectBelow } = freeSpaceThresholds(totalBytes, settings)
   const share = Math.round((usableBytes / totalBytes) * 100)
   const message = `${location}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
   if (usableBytes < rejectBelow) {
@@ -75,7 +75,7 @@ function checkSpace(location: string, directory: LogDirectoryFacts, settings: Se
 }
 
 /** The free-space thresholds in bytes, below which the broker warns and rejects writes. */
-function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
+function freeSpaceThresholds(totalBytes: number, settings: Settings | null | undefined) {
   const rejectSetting = settings?.get('log.dir.free.refuse.bytes')
   const warnSetting = settings?.get('log.dir.free.warn.bytes')
   if (rejectSetting === undefined || warnSetting === undefined)
@@ -91,7 +91,7 @@ function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
 function checkMetrics(metrics: TimedScrape): Finding[] {
   return [
     ...checkRejectedWrites(metrics),
-    ...checkSyncs(metrics),
+    ...checkFsyncs(metrics),
     ...checkInodes(metrics),
     ...checkErrors(metrics),
     ...checkCorruption(metrics)
@@ -109,7 +109,7 @@ function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
   )
 }
 
-function checkSyncs({ scrape }: TimedScrape): Finding[] {
+function checkFsyncs({ scrape }: TimedScrape): Finding[] {
   const runningFsyncs = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
   const slowFsyncs = runningFsyncs.filter(({ value }) => value >= SYNC_SECONDS.warning)
   const remedy = 'check the device and its other users (iostat, dmesg)'
@@ -225,7 +225,7 @@ function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Findin
     if (state === 'checking')
       return skipped(STORE_CHECK, `the probe of ${brokerNames} has not finished`, 'run doctor again')
     const message = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
-    // The metadata keeps the store's id after the URL has been removed on purpose.
+    // Only a warning: the URL may have been removed on purpose, and the metadata still keeps the store's id.
     if (state === 'unconfigured') return warning(STORE_CHECK, message, 'set remote.storage.url and restart the broker')
     return failed(STORE_CHECK, message, STORE_REMEDY)
   })

@@ -17,19 +17,19 @@ const MINUTE_MS = 60_000
 /** The Java client closes idle connections after 9 minutes; the broker's timeout should be longer. */
 const IDLE_MS_MIN = 9 * MINUTE_MS
 /** The default session.timeout.ms of Java and librdkafka. */
-const SESSION_MS = 45_000
+const SESSION_TIMEOUT_MS = 45_000
 const DAY_MINUTES = 24 * 60
 const UNLIMITED = '-1'
 
 /** Rules that apply to both a file and a running broker. Missing settings are not checked. */
 const RULES: readonly Rule[] = [
-  openListeners,
-  openAdmin,
-  flushPolicy,
-  autoCreate,
-  retention,
-  replication,
-  requestSizeLimits,
+  checkListenerAuth,
+  checkAdminAuth,
+  checkFlushPolicy,
+  checkAutoCreate,
+  checkRetention,
+  checkMinIsr,
+  checkRequestSize,
   warnIfEquals(
     'unclean.leader.election.enable',
     'true',
@@ -55,11 +55,11 @@ const RULES: readonly Rule[] = [
     'a broker with a stalled disk keeps running, so its partitions do not fail over',
     '60000'
   ),
-  temporaryDirectory,
-  idleConnections,
-  sessionTimeouts,
-  offsetsRetention,
-  lostDirectories
+  checkTemporaryDirectory,
+  checkIdleTimeout,
+  checkSessionTimeouts,
+  checkOffsetsRetention,
+  checkLostDirectories
 ]
 
 export function findUnsafeSettings(settings: Settings): UnsafeSetting[] {
@@ -71,7 +71,7 @@ function warnIfEquals(name: string, value: string, consequence: string, recommen
     settings.get(name) === value ? warn(`${name}=${value}: ${consequence}`, `set it to ${recommendedValue}`) : null
 }
 
-function openListeners(settings: Settings): UnsafeSetting | null {
+function checkListenerAuth(settings: Settings): UnsafeSetting | null {
   const listeners = settings.get('listeners') ?? ''
   const protocols = new Map(
     (settings.get('listener.security.protocol.map') ?? '').split(',').map(entry => {
@@ -87,7 +87,7 @@ function openListeners(settings: Settings): UnsafeSetting | null {
   return warn(message, 'require authentication, or restrict network access (firewall, loopback)')
 }
 
-function openAdmin(settings: Settings): UnsafeSetting | null {
+function checkAdminAuth(settings: Settings): UnsafeSetting | null {
   const listener = settings.get('admin.listener') ?? 'none'
   const host = /^(?:https?:\/\/)?\[?(.*?)\]?:\d+\/?$/i.exec(listener)?.[1]
   const hasUsers = (settings.get('admin.users') ?? '') !== ''
@@ -96,7 +96,7 @@ function openAdmin(settings: Settings): UnsafeSetting | null {
   return warn(message, 'set admin.users, or restrict access to the monitoring network')
 }
 
-function flushPolicy(settings: Settings): UnsafeSetting | null {
+function checkFlushPolicy(settings: Settings): UnsafeSetting | null {
   if (settings.get('log.flush.policy') !== 'os') return null
   const flushIntervalMs = Number(settings.get('log.flush.interval.ms') ?? Number.POSITIVE_INFINITY)
   const lossText =
@@ -106,15 +106,15 @@ function flushPolicy(settings: Settings): UnsafeSetting | null {
 }
 
 /** Topic auto-creation is enabled by default, so it is reported only outside development. */
-function autoCreate(settings: Settings): UnsafeSetting | null {
+function checkAutoCreate(settings: Settings): UnsafeSetting | null {
   const environment = settings.get('environment') ?? 'development'
   if (settings.get('auto.create.topics.enable') !== 'true' || environment === 'development') return null
   const message = `auto.create.topics.enable=true in environment ${environment}: a misspelled name creates a topic`
   return warn(message, 'set it to false and create topics explicitly')
 }
 
-/** The first of the three settings that is set takes precedence, as in Kafka. */
-function retention(settings: Settings): UnsafeSetting | null {
+/** Warns of zero or unlimited retention. As in Kafka, `log.retention.ms` overrides minutes, then hours. */
+function checkRetention(settings: Settings): UnsafeSetting | null {
   const names = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours']
   const name = names.find(each => (settings.get(each) ?? '') !== '')
   const time = name === undefined ? null : settings.get(name)
@@ -133,7 +133,7 @@ function retention(settings: Settings): UnsafeSetting | null {
   return warn(`${name}=-1 and log.retention.bytes=-1: topics grow until the disk is full`, 'set one of them')
 }
 
-function replication(settings: Settings): UnsafeSetting | null {
+function checkMinIsr(settings: Settings): UnsafeSetting | null {
   const [minIsr, replicas] = [
     numberSetting(settings, 'min.insync.replicas'),
     numberSetting(settings, 'default.replication.factor')
@@ -143,7 +143,7 @@ function replication(settings: Settings): UnsafeSetting | null {
   return warn(message, `set default.replication.factor to ${minIsr} or more`)
 }
 
-function requestSizeLimits(settings: Settings): UnsafeSetting | null {
+function checkRequestSize(settings: Settings): UnsafeSetting | null {
   const [maxBatchBytes, maxRequestBytes] = [
     numberSetting(settings, 'message.max.bytes'),
     numberSetting(settings, 'socket.request.max.bytes')
@@ -153,36 +153,36 @@ function requestSizeLimits(settings: Settings): UnsafeSetting | null {
   return { state: 'failed', found, wayOut: 'set socket.request.max.bytes above message.max.bytes' }
 }
 
-function temporaryDirectory(settings: Settings): UnsafeSetting | null {
+function checkTemporaryDirectory(settings: Settings): UnsafeSetting | null {
   const directories = (settings.get('log.dirs') ?? '').split(',').map(each => each.trim())
   const temporaryPath = directories.find(each => /^\/(tmp|var\/tmp|dev\/shm|run)(\/|$)/.test(each))
   if (temporaryPath === undefined) return null
   return warn(`log.dirs contains ${temporaryPath}: its data may not survive a reboot`, 'use persistent storage')
 }
 
-function idleConnections(settings: Settings): UnsafeSetting | null {
+function checkIdleTimeout(settings: Settings): UnsafeSetting | null {
   const idleMs = numberSetting(settings, 'connections.max.idle.ms')
   if (idleMs === null || idleMs > IDLE_MS_MIN) return null
   const message = `connections.max.idle.ms=${idleMs}: the broker closes idle connections before clients do (${IDLE_MS_MIN} ms)`
   return warn(message, 'set it to 600000 or more')
 }
 
-function sessionTimeouts(settings: Settings): UnsafeSetting | null {
+function checkSessionTimeouts(settings: Settings): UnsafeSetting | null {
   const minTimeoutMs = numberSetting(settings, 'group.min.session.timeout.ms') ?? 0
   const maxTimeoutMs = numberSetting(settings, 'group.max.session.timeout.ms') ?? Number.POSITIVE_INFINITY
-  if (minTimeoutMs <= SESSION_MS && maxTimeoutMs >= SESSION_MS) return null
-  const found = `group.min.session.timeout.ms=${minTimeoutMs} and group.max.session.timeout.ms=${maxTimeoutMs} reject the clients' default session timeout of ${SESSION_MS} ms`
-  return { state: 'failed', found, wayOut: `widen the range to include ${SESSION_MS}` }
+  if (minTimeoutMs <= SESSION_TIMEOUT_MS && maxTimeoutMs >= SESSION_TIMEOUT_MS) return null
+  const found = `group.min.session.timeout.ms=${minTimeoutMs} and group.max.session.timeout.ms=${maxTimeoutMs} reject the clients' default session timeout of ${SESSION_TIMEOUT_MS} ms`
+  return { state: 'failed', found, wayOut: `widen the range to include ${SESSION_TIMEOUT_MS}` }
 }
 
-function offsetsRetention(settings: Settings): UnsafeSetting | null {
+function checkOffsetsRetention(settings: Settings): UnsafeSetting | null {
   const minutes = numberSetting(settings, 'offsets.retention.minutes')
   if (minutes === null || minutes >= DAY_MINUTES) return null
   const message = `offsets.retention.minutes=${minutes}: a group that is inactive for longer loses its committed offsets`
   return warn(message, `set it to ${DAY_MINUTES} or more (default ${7 * DAY_MINUTES})`)
 }
 
-function lostDirectories(settings: Settings): UnsafeSetting | null {
+function checkLostDirectories(settings: Settings): UnsafeSetting | null {
   const lostPaths = settings.get('log.dirs.lost') ?? ''
   if (lostPaths === '') return null
   return warn(

@@ -8,13 +8,13 @@ import type { ScrapeInterval } from '../monitoring/metrics.ts'
 export interface DoctorFacts {
   /** Every address of --bootstrap. */
   readonly bootstrap: readonly KafkaPort[]
-  /** Null if no bootstrap address responds. */
+  /** The cluster metadata; null if no bootstrap address responds. */
   readonly metadata: Attempt<ClusterFacts> | null
   /** Every broker in the metadata, probed at its advertised address. */
   readonly brokers: readonly BrokerFacts[]
-  /** Null if there is no admin port. */
+  /** The data from the admin port; null if there is no admin port. */
   readonly admin: AdminFacts | null
-  /** Why there is no admin port, worded to follow 'the admin port'. */
+  /** Why there is no admin port. The text completes a sentence that begins with 'the admin port'. */
   readonly adminMissing?: string | null
   /** The broker's configuration file; null without --config. */
   readonly file: FileFacts | null
@@ -84,7 +84,7 @@ export interface AdminFacts {
   readonly metrics: Attempt<ScrapeInterval>
   /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
   readonly groups?: Attempt<GroupFacts | null>
-  /** The value is null if the cluster has no object store, or for an older release. */
+  /** The object store's status. The value is null if the cluster has no store, or runs an older release. */
   readonly remote?: Attempt<RemoteFacts | null>
 }
 
@@ -96,7 +96,7 @@ export interface RemoteFacts {
 }
 
 export interface GroupFacts {
-  /** In a group's fields, null means unknown. */
+  /** The lag and status of each group; null if unknown. */
   readonly groups: readonly { readonly group: string; readonly lag: number | null; readonly status: string | null }[]
   /** Time until retention may delete unread records, at least for the groups at risk. */
   readonly headrooms: readonly { readonly group: string; readonly topic: string; readonly seconds: number }[]

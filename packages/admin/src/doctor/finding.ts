@@ -1,6 +1,6 @@
 // The result of one `doctor` check (ok, warning, failed or skipped), and helpers to create it.
 
-/** Skipped: the data for the check is unavailable, or the check does not apply. */
+/** The outcome of a check. 'skipped' means that its data is unavailable, or that it does not apply. */
 export type State = 'ok' | 'warning' | 'failed' | 'skipped'
 
 /** One line of the report. */

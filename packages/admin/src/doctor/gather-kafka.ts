@@ -56,7 +56,7 @@ export async function gatherKafka(
   return { bootstrap, metadata: result, brokers }
 }
 
-/** Connects, and runs `run` when the port speaks Kafka; `result` is null when it does not. */
+/** Connects to the port and calls `run`. `result` is null if the port does not speak the Kafka protocol. */
 async function probePort<T>(
   address: Address,
   { clock, limitMs, security = null }: KafkaOptions,
@@ -164,7 +164,7 @@ async function identityOf(connection: Connection) {
   return { clusterId, ids: brokers.map(({ nodeId }) => nodeId) }
 }
 
-/** Throws BrokerError: INVALID_REQUEST if a different broker responds. */
+/** Reads the settings of broker `id`. Throws BrokerError with INVALID_REQUEST if a different broker responds. */
 async function settingsOf(connection: Connection, id: number): Promise<Settings> {
   const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: null }
   const { results } = await connection.send(describeConfigsApi, { resources: [resource] })

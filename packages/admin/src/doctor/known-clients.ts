@@ -12,17 +12,17 @@ export type Version = readonly [major: number, minor: number, patch: number]
 const VERSION = /^v?(\d{1,4})\.(\d{1,4})(?:\.(\d{1,4}))?/
 /** Bindings append librdkafka's version to their own: 2.2.0-rdkafka-2.2.0, 1.4.0-librdkafka-2.11.0. */
 const LIBRDKAFKA_SUFFIX = /-(?:lib)?rdkafka-v?(\d.*)$/
-/** Confluent numbers its builds of the Java client by its platform: 7.5.0-ccs is 3.5. */
+/** Confluent's builds of the Java client have Confluent Platform's version: 7.5.0-ccs is Kafka 3.5. */
 const CONFLUENT_BUILD = /-(?:ccs|ce)$/
 
-/** Null if the version cannot be parsed. */
+/** Identifies a client's library and version; null if the version cannot be parsed. */
 export function softwareOf(name: string, version: string): ClientSoftware | null {
   const librdkafkaVersion = LIBRDKAFKA_SUFFIX.exec(version)?.[1]
-  if (librdkafkaVersion !== undefined) return software('librdkafka', librdkafkaVersion)
-  return CONFLUENT_BUILD.test(version) ? null : software(name.toLowerCase(), version)
+  if (librdkafkaVersion !== undefined) return parseSoftware('librdkafka', librdkafkaVersion)
+  return CONFLUENT_BUILD.test(version) ? null : parseSoftware(name.toLowerCase(), version)
 }
 
-function software(library: string, text: string): ClientSoftware | null {
+function parseSoftware(library: string, text: string): ClientSoftware | null {
   const version = parseVersion(text)
   return version === null ? null : { library, version }
 }
@@ -32,7 +32,7 @@ export function parseVersion(text: string): Version | null {
   return match === null ? null : [Number(match[1]), Number(match[2]), Number(match[3] ?? 0)]
 }
 
-/** Negative, 0 or positive, as for sorting. */
+/** A sort comparator that orders versions from oldest to newest. */
 export function compareVersions(a: Version, b: Version): number {
   return a[0] - b[0] || a[1] - b[1] || a[2] - b[2]
 }

@@ -8,13 +8,13 @@ export interface FailedDeletion {
   readonly error: BrokerError
 }
 
-/** The groups that were not deleted, in the order of `groupIds`. `membersCommand` lists a group's members. */
+/** Returns the failed deletions in `groupIds` order. Errors suggest `membersCommand` for listing the members. */
 export async function deleteGroups(
   cluster: ClusterClient,
   groupIds: readonly string[],
   membersCommand: string
 ): Promise<FailedDeletion[]> {
-  // Shared across retries: a group deleted by the first attempt is unknown in the second.
+  // Retries skip these groups, because deleting a group again would fail with GROUP_ID_NOT_FOUND.
   const deletedIds = new Set<string>()
   const failedDeletions = await fromCoordinators(cluster, groupIds, async (connection, coordinatorGroups) => {
     const remainingIds = coordinatorGroups.keys.filter(groupId => !deletedIds.has(groupId))
@@ -51,7 +51,7 @@ export async function deleteShareGroups(
   cluster: ClusterClient,
   groupIds: readonly string[]
 ): Promise<FailedDeletion[]> {
-  // DeleteGroups would delete a consumer group of that id just as well.
+  // Check the group type first, because DeleteGroups would also delete a consumer group with that id.
   const existingIds = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
   const unknownIds = groupIds.filter(id => !existingIds.includes(id))
   const failures = await deleteGroups(cluster, existingIds, 'streambus queues describe')

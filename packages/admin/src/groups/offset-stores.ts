@@ -19,7 +19,7 @@ interface Member {
 
 /** Access to the offsets of one group type: consumer groups or share groups. */
 export interface OffsetStore {
-  /** Null: the group does not exist. */
+  /** Returns the group's state and members, or null if the group does not exist. */
   find(
     cluster: ClusterClient,
     groupId: string

@@ -20,7 +20,7 @@ import type { TopicPartition } from './offset-stores.ts'
 export interface PartitionLag extends TopicPartition {
   /** The committed offset; null if the group has none. */
   readonly committed: number | null
-  /** Null if the partition is deleted or unavailable. */
+  /** The log end offset; null if the partition is deleted or unavailable. */
   readonly end: number | null
   /** `end` − `committed`, as in Kafka's tools; null if either is missing. */
   readonly lag: number | null
@@ -51,7 +51,7 @@ export async function lagOfGroups(
   // Read the log ends last, or a concurrent commit could appear to be beyond them.
   const offsetsByGroup = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
   const groupPartitions = groups.map(group => groupPartitionsOf(group, offsetsByGroup.get(group.groupId) ?? []))
-  const partitions = union(groupPartitions)
+  const partitions = mergePartitions(groupPartitions)
   const starts = await logOffsets(cluster, partitions, EARLIEST, missingBrokers)
   const ends = await logOffsets(cluster, partitions, LATEST, missingBrokers)
   return groups.map((group, index) => groupLag(group, groupPartitions[index] ?? [], { starts, ends }))
@@ -84,7 +84,7 @@ export function byTopicAndPartition(a: TopicPartition, b: TopicPartition): numbe
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }
 
-function union(groupPartitions: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
+function mergePartitions(groupPartitions: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
   const topics = new Map<string, Set<number>>()
   for (const { topic, partition } of groupPartitions.flat()) {
     const partitions = topics.get(topic)
@@ -131,10 +131,10 @@ export function lagText({ committed, lag }: PartitionLag): string | number {
   return lag ?? (committed === null ? '-' : UNKNOWN)
 }
 
-/** One batch is read from each of at most this many partitions, those with the largest lag. */
+/** `unreadSeconds` reads one batch from at most this many partitions, those with the largest lag. */
 const PARTITIONS_MAX = 50
 
-/** Seconds since the oldest unread record of a group was written; null: not known. */
+/** Seconds since the oldest unread record of a group was written; null if unknown. */
 export async function unreadSeconds(
   cluster: ClusterClient,
   { partitions }: GroupLag,

@@ -44,17 +44,17 @@ export interface PlanOptions {
  */
 export async function planReset(cluster: ClusterClient, options: PlanOptions): Promise<ResetPlan> {
   const { target, partitions, skipsMissing } = options
-  const starts = await logOffsets(cluster, partitions, EARLIEST)
+  const startOffsets = await logOffsets(cluster, partitions, EARLIEST)
   const timestampOffsets = target.kind === 'time' ? await logOffsets(cluster, partitions, target.timestampMs) : null
-  const ends = await logOffsets(cluster, partitions, LATEST)
+  const endOffsets = await logOffsets(cluster, partitions, LATEST)
   const committedOffsets = offsetsOf(options.committed)
   const fromFile = offsetsOf(options.fromFile)
   const rows: ResetRow[] = []
   const warnings: string[] = []
   for (const [topic, partitionIndexes] of partitions) {
     for (const partition of partitionIndexes) {
-      const start = starts.get(topic, partition)
-      const end = ends.get(topic, partition)
+      const start = startOffsets.get(topic, partition)
+      const end = endOffsets.get(topic, partition)
       if (start === null || end === null) {
         if (!skipsMissing) throw missingPartitionError(topic, partition)
         warnings.push(`skipped partition ${partition} of ${topic}: it no longer exists or has no leader`)
@@ -66,7 +66,7 @@ export async function planReset(cluster: ClusterClient, options: PlanOptions): P
       if (offsetTarget === null) continue
       const atTimestamp = timestampOffsets?.get(topic, partition) ?? -1
       const { wanted, offset } = resolveOffsetTarget(offsetTarget, { start, end, committed: old ?? 0, atTimestamp })
-      // Exported offsets are not clamped.
+      // The target `current` exports the committed offsets unchanged, so they are not clamped.
       const row = { topic, partition, start, end, old, wanted, new: target.kind === 'current' ? wanted : offset }
       rows.push(row)
       if (row.new !== wanted) warnings.push(clampText(row))

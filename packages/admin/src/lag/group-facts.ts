@@ -1,12 +1,12 @@
 // The lag, members and events of a consumer group, as its coordinator reports them.
-/** A null value means that the partition's leader did not respond. */
+/** A group's lag in one partition. A null value means that the partition's leader did not respond. */
 export interface PartitionLagFacts {
   readonly topic: string
   readonly partition: number
   readonly committedOffset: number
   /** Wall time of the last commit. */
   readonly commitMs: number
-  /** Also null for a deleted partition. */
+  /** Null if the leader did not respond, or the partition was deleted. */
   readonly logStartOffset: number | null
   readonly endOffset: number | null
   /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */

@@ -1,5 +1,5 @@
 // Derives a group's status from its lag, its members and the broker's evaluation.
-const TEXTS = {
+const STATUS_TEXTS = {
   'up-to-date': 'up to date',
   'no-members': 'inactive: no members',
   stopped: 'stopped: not committing',
@@ -13,7 +13,7 @@ const TEXTS = {
   unknown: 'lag unknown'
 } as const
 
-export type GroupStatus = keyof typeof TEXTS
+export type GroupStatus = keyof typeof STATUS_TEXTS
 
 export interface LagSummary {
   /** Null if the broker does not report the value. */
@@ -35,14 +35,14 @@ export interface LagEvaluation {
 export interface GroupActivity {
   /** Records left to consume; null if unknown. */
   readonly unread: number | null
-  /** Null if the broker does not report the value. */
+  /** The number of members; null if the broker does not report it. */
   readonly members: number | null
   /** Kafka's group state, such as Stable; empty if unknown. */
   readonly state: string
 }
 
 export function statusText(status: GroupStatus): string {
-  return TEXTS[status]
+  return STATUS_TEXTS[status]
 }
 
 /** `evaluation` is null if the admin API is unavailable. */

@@ -35,7 +35,7 @@ type KnownGroup = Omit<GroupFacts, 'partitions'> & {
   readonly partitions: readonly KnownPartition[]
 }
 
-/** A partition or member with this share of the group's lag is its cause. */
+/** A partition or member with this fraction of the group's lag is reported as the cause of the lag. */
 const DOMINANT_LAG_SHARE = 0.8
 /** A group counts as lagging at this time lag or more. */
 export const BEHIND_SECONDS = 10
@@ -44,7 +44,7 @@ const ACTIVE_MS = 60_000
 /** The states of a group that is not rebalancing. */
 export const NON_REBALANCING_STATES: ReadonlySet<string> = new Set(['Stable', 'Empty', 'Dead'])
 
-/** Null for a group without lag. */
+/** Returns the likely reason for a group's lag, or null if it has no lag. */
 export function explainLag(group: GroupFacts, members: readonly MemberFacts[], nowMs: number): LagReason | null {
   if (!hasKnownLag(group)) return unknownLagReason(group)
   if (group.lag === 0) return null

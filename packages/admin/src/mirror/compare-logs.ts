@@ -1,7 +1,7 @@
 // Compares a partition with its mirror, whose offsets differ, and translates offsets from one to the other.
 import type { LogRecord } from './read-records.ts'
 
-/** The mirror of a compacted partition is indexed in memory. */
+/** The record limit for the mirror of a compacted partition, which is indexed in memory. */
 const COMPACTED_RECORDS_MAX = 2_000_000
 
 export interface Logs {
@@ -19,7 +19,7 @@ export interface Comparison {
   readonly records: number
   /** The source offset of the first record that the target lacks. */
   readonly firstMissing: number | null
-  /** Target records after the first match that have no counterpart. In a compacted topic: live keys. */
+  /** The number of target records after the first match that the source lacks; for a compacted topic, of live keys. */
   readonly extra: number
   /** Maps each source offset to a target offset at which a consumer can resume without skipping a record. */
   readonly translated: ReadonlyMap<number, number>
@@ -56,7 +56,7 @@ export async function compareInOrder({ source, target, offsets }: Logs): Promise
  */
 export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Comparison> {
   const { source, target, isTargetPartial, offsets } = logs
-  const { firstOffsets, liveValues, end } = await indexOf(target)
+  const { firstOffsets, liveValues, end } = await buildIndex(target)
   const translated = new Map(offsets.map(offset => [offset, end]))
   const missingOffsets = new Map<string, number>()
   const sourceKeys = new Set<string>()
@@ -68,7 +68,7 @@ export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Compar
       for (const [from, to] of translated) if (from <= offset && targetOffset < to) translated.set(from, targetOffset)
     }
     const id = key ?? digest
-    // The unread part of the target may hold a value that only a copy of the tombstone deletes.
+    // If part of the target was not read, it may still have the key, so the tombstone itself must be on the target.
     const isDeleted = !liveValues.has(id) && (targetOffset !== undefined || !isTargetPartial)
     const isLatest = isTombstone && key !== null ? isDeleted : liveValues.get(id) === digest
     if (isLatest || (!isFinal && targetOffset !== undefined)) missingOffsets.delete(id)
@@ -81,7 +81,7 @@ export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Compar
   return { records, firstMissing, extra: 0, translated: new Map() }
 }
 
-async function indexOf(log: Logs['target']) {
+async function buildIndex(log: Logs['target']) {
   const firstOffsets = new Map<string, number>()
   const liveValues = new Map<string, string>()
   for (;;) {

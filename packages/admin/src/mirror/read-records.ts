@@ -18,7 +18,7 @@ export interface LogRead {
   readonly topic: string
   readonly partition: number
   readonly start: number
-  /** Reading also ends at the last stable offset. */
+  /** Reading stops at this offset or at the last stable offset, whichever is lower. */
   readonly end: number
   readonly isCompacted: boolean
   /** False if the target replaces timestamps (LogAppendTime). */

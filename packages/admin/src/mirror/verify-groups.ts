@@ -40,7 +40,7 @@ export async function groupsOf(cluster: ClusterClient, topics: ReadonlyMap<strin
     offsets,
     active: groups
       .filter(each => consumingGroups.has(each.groupId) && !INACTIVE_STATES.has(each.state))
-      .map(g => g.groupId),
+      .map(group => group.groupId),
     unsupported: groups.filter(each => !hasCommittedOffsets(each)).map(({ groupId }) => groupId)
   }
 }
@@ -58,12 +58,12 @@ export async function verifyGroups(
   const translations = new Map(partitions.map(each => [`${each.topic}-${each.partition}`, each.translated]))
   const translate = ({ topic, partition, offset }: PartitionOffset): number | null =>
     translations.get(`${topic}-${partition}`)?.get(offset) ?? null
-  const compare = async (): Promise<GroupResult[]> => {
+  const compareOffsets = async (): Promise<GroupResult[]> => {
     const targetOffsets = await offsetsOf(target, [...new Set(offsets.map(({ group }) => group))])
     const byKey = new Map(targetOffsets.map(each => [keyOf(each), each.offset]))
     return offsets.map(each => resultOf(each, translate(each), byKey.get(keyOf(each)) ?? null))
   }
-  const results = await compare()
+  const results = await compareOffsets()
   for (const group of new Set(results.filter(({ status }) => status === 'skips').map(each => each.group))) {
     problems.push(`group ${group} has offsets on the target that skip records; delete the group there`)
   }
@@ -73,7 +73,7 @@ export async function verifyGroups(
     const commits = groupOffsets.map(each => ({ ...each, offset: translate(each) as number }))
     for (const { error } of await commitOffsets(target, group, commits)) problems.push(error.message)
   }
-  return compare()
+  return compareOffsets()
 }
 
 function resultOf(sourceOffset: GroupOffset, translated: number | null, target: number | null): GroupResult {

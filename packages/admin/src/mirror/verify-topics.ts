@@ -10,7 +10,7 @@ export interface Mirror {
   readonly target: ClusterClient
   /** True at the cut-over to the target cluster, when the source must no longer change. */
   readonly isFinal: boolean
-  /** Null compares all records. */
+  /** The timestamp at which the comparison starts; null compares all records. */
   readonly sinceMs: number | null
   readonly onFetch: (bytes: number) => void
   /** Collects the reasons why the verification fails. */
@@ -22,16 +22,15 @@ export interface PartitionResult extends Comparison {
   readonly partition: number
 }
 
-/** Partitions by topic. */
-type Topics = ReadonlyMap<string, readonly number[]>
+type PartitionsByTopic = ReadonlyMap<string, readonly number[]>
 type Settings = ReadonlyMap<string, string>
 type Log = Omit<LogRead, 'start' | 'end'>
 
-/** --since always covers the last record, which a transaction marker may follow. */
+/** --since always includes this many offsets at the log end: the last record and a possible transaction marker. */
 const TAIL_OFFSETS = 2
 
 /** Throws BrokerError if a topic cannot be described. */
-export async function topicsOf(cluster: ClusterClient): Promise<Topics> {
+export async function topicsOf(cluster: ClusterClient): Promise<PartitionsByTopic> {
   const { topics } = await cluster.retry(() => cluster.metadata(null))
   const sorted = topics.toSorted((a, b) => ((a.name ?? '') < (b.name ?? '') ? -1 : 1))
   return new Map(sorted.map(({ name, partitions }) => [name ?? '', partitions.map((_, index) => index)]))
@@ -40,11 +39,11 @@ export async function topicsOf(cluster: ClusterClient): Promise<Topics> {
 /** Compares each partition up to the end that it had when this call began, and translates `offsets`. */
 export async function verifyTopics(
   mirror: Mirror,
-  topics: Topics,
+  topics: PartitionsByTopic,
   offsets: readonly PartitionOffset[]
 ): Promise<PartitionResult[]> {
   const { source, target, problems } = mirror
-  const ends = await logOffsets(source, topics, LATEST)
+  const endOffsets = await logOffsets(source, topics, LATEST)
   const targetTopics = await topicsOf(target)
   const offsetsOf = Map.groupBy(offsets, ({ topic, partition }) => `${topic}-${partition}`)
   const results: PartitionResult[] = []
@@ -61,13 +60,13 @@ export async function verifyTopics(
     const comparesTimestamps = targetSettings.get('message.timestamp.type') !== 'LogAppendTime'
     for (const partition of partitions) {
       const log = { topic, partition, isCompacted, comparesTimestamps, onFetch: mirror.onFetch }
-      const end = ends.get(topic, partition)
+      const end = endOffsets.get(topic, partition)
       const groupOffsets = (offsetsOf.get(`${topic}-${partition}`) ?? []).map(({ offset }) => offset)
       if (end === null) problems.push(`${topic}-${partition} is offline on the source`)
       else results.push({ topic, partition, ...(await verifyPartition(mirror, log, end, groupOffsets)) })
     }
   }
-  if (mirror.isFinal) problems.push(...(await lateWrites(source, topics, ends)))
+  if (mirror.isFinal) problems.push(...(await findLateWrites(source, topics, endOffsets)))
   return results
 }
 
@@ -106,17 +105,21 @@ async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: r
   return comparison
 }
 
-/** The log end if no record is as new as `timestampMs`. */
+/** The first offset at or after `timestampMs`, or the log end offset if no record is that recent. */
 async function offsetAt(cluster: ClusterClient, log: Log, timestampMs: number): Promise<number> {
   const offsets = await listOffsets(cluster, log.topic, { partitions: [log.partition], timestampMs })
   const offset = offsets.get(log.partition) ?? -1
   return offset < 0 && timestampMs >= 0 ? offsetAt(cluster, log, LATEST) : offset
 }
 
-async function lateWrites(source: ClusterClient, topics: Topics, before: LogOffsets): Promise<string[]> {
-  const after = await logOffsets(source, topics, LATEST)
+async function findLateWrites(
+  source: ClusterClient,
+  topics: PartitionsByTopic,
+  oldEnds: LogOffsets
+): Promise<string[]> {
+  const newEnds = await logOffsets(source, topics, LATEST)
   return [...topics]
-    .filter(([topic, partitions]) => partitions.some(index => after.get(topic, index) !== before.get(topic, index)))
+    .filter(([topic, partitions]) => partitions.some(index => newEnds.get(topic, index) !== oldEnds.get(topic, index)))
     .map(([topic]) => `topic ${topic} is still written on the source; stop its producers`)
 }
 

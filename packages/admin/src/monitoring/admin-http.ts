@@ -138,7 +138,7 @@ function adminError(address: AdminAddress, error: NodeJS.ErrnoException): Unreac
   if (address.isTls === true && /CERT|SSL|TLS|ISSUER|SELF_SIGNED|VERIFY/.test(error.code ?? '')) {
     return new UnreachableError(`admin port: ${tlsError(address, error).message}`)
   }
-  // A Kafka port closes a connection that does not start with a frame, or responds with frames.
+  // A Kafka listener closes the connection on an HTTP request, or sends a response that is not HTTP.
   if (error.code === 'ECONNRESET' || error.code?.startsWith('HPE_')) {
     return new UnreachableError(
       `${endpoint} does not speak HTTP: it may be the Kafka port (the default admin port is 8080)`

@@ -2,13 +2,13 @@
 import type { LagEvaluation } from '../lag/group-status.ts'
 import { type AdminRequest, getJson } from './admin-http.ts'
 
-/** In a group's fields, null means unknown. */
+/** A consumer group as the admin API reports it. Null values are unknown. */
 export interface AdminGroup extends LagEvaluation {
   readonly group: string
   /** Records that a consumer would receive. */
   readonly lag: number | null
   readonly members: number | null
-  /** Time until retention may delete an unread record; null also if it never will. */
+  /** Time until retention may delete an unread record; null if that is unknown or will never happen. */
   readonly headroomSeconds: number | null
 }
 

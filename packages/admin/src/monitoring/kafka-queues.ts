@@ -57,7 +57,7 @@ function summary({ groupId, groupState, members, offsets }: Group): Queue {
     state: groupState,
     topics: [...new Set(offsets.map(({ topic }) => topic))],
     workers: members.length,
-    // The response omits the topics that the principal may not describe, so no offsets does not mean no jobs.
+    // Without offsets the backlog is unknown, because the response omits topics that the principal may not describe.
     backlog: unknownPartitions === 0 && offsets.length > 0 ? knownBacklog : null,
     ...UNKNOWN_STATS,
     knownBacklog,

@@ -9,15 +9,15 @@ export interface Sample {
 /** Samples by metric name. */
 export type Scrape = ReadonlyMap<string, readonly Sample[]>
 
-const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?[ \t]+(\S+)/
-const LABEL = /([a-zA-Z_]\w*)="((?:\\.|[^"\\])*)"/g
+const SAMPLE_PATTERN = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?[ \t]+(\S+)/
+const LABEL_PATTERN = /([a-zA-Z_]\w*)="((?:\\.|[^"\\])*)"/g
 const ESCAPES: Readonly<Record<string, string>> = { '\\\\': '\\', '\\"': '"', '\\n': '\n' }
 
 /** Parses Prometheus text format 0.0.4, skipping comments and invalid lines. */
 export function parseExposition(text: string): Scrape {
   const scrape = new Map<string, Sample[]>()
   for (const line of text.split('\n')) {
-    const match = line.startsWith('#') ? null : LINE.exec(line)
+    const match = line.startsWith('#') ? null : SAMPLE_PATTERN.exec(line)
     if (match === null) continue
     const [, name = '', labels = '', value = ''] = match
     const sample = { labels: parseLabels(labels), value: parseValue(value) }
@@ -30,7 +30,7 @@ export function parseExposition(text: string): Scrape {
 
 function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {}
-  for (const [, name = '', value = ''] of text.matchAll(LABEL)) {
+  for (const [, name = '', value = ''] of text.matchAll(LABEL_PATTERN)) {
     labels[name] = value.replace(/\\[\\"n]/g, escape => ESCAPES[escape] ?? escape)
   }
   return labels

@@ -1,4 +1,4 @@
-// The state of a job queue, in which null always means unknown, and its reader for the admin API.
+// Reads the state of job queues (share groups) from the admin API. Null values are unknown.
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { unknownQueue } from '../groups/delete-groups.ts'
@@ -12,7 +12,7 @@ export interface QueueStats {
   readonly runnable: number | null
   readonly jobs: Readonly<Record<JobState, number>> | null
   readonly oldestAgeSeconds: number | null
-  /** Also null if retention deletes no unfinished job. */
+  /** Time until retention may delete an unfinished job; null if that is unknown or will never happen. */
   readonly retentionHeadroomSeconds: number | null
   readonly totals: Readonly<Record<JobEvent, number>> | null
 }

@@ -14,7 +14,7 @@ export interface AdminTaskOptions extends Omit<TaskContext, 'isPreview'> {
   readonly bootstrap: string
   /** Resolves with true once `image` has everything that was committed before the call; false without a quorum. */
   readonly catchUp: () => Promise<boolean>
-  /** `message` is the result as the user sees it. */
+  /** Called after a change is applied, with the message that the user sees. */
   readonly onApplied: (change: AdminChange, message: string) => void
 }
 

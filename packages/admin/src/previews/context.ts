@@ -101,7 +101,7 @@ export function requirePermission(
   if (!access.isAllowed(operation, type, name)) throw authorizationError(principal, operation, type, name)
 }
 
-/** A preview shows the current values. ALTER_CONFIGS implies DESCRIBE_CONFIGS, unless an ACL denies that. */
+/** Also requires DESCRIBE_CONFIGS, which an ACL can deny separately, because a preview shows the current values. */
 export function requireConfigAccess(context: TaskContext, type?: ResourceType, name?: string): void {
   requirePermission(context, 'ALTER_CONFIGS', type, name)
   requirePermission(context, 'DESCRIBE_CONFIGS', type, name)

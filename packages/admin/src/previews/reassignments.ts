@@ -35,9 +35,9 @@ import { minIsrWarning } from './topic-warnings.ts'
 
 const ERRORS_SHOWN = 10
 
-type Reassign = ChangeOf<'reassign'>
+type ReassignChange = ChangeOf<'reassign'>
 
-export async function planReassignment(context: TaskContext, change: Reassign): Promise<Plan> {
+export async function planReassignment(context: TaskContext, change: ReassignChange): Promise<Plan> {
   const moves = plannedMoves(context, change)
   if (moves.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
   const partitionsToCopy = moves.map(({ topic, index, replicas, target }) => {
@@ -116,7 +116,7 @@ export async function planThrottle(context: TaskContext, change: ChangeOf<'set-t
   }
 }
 
-/** The cluster-wide throttle in bytes per second. Null: none. */
+/** The cluster-wide throttle in bytes per second; null if there is none. */
 function throttleOf(image: MetadataImage): number | null {
   const value = image.configsOf('broker', '').get(REPLICATION_THROTTLE)
   return value === undefined ? null : Number(value)
@@ -126,7 +126,7 @@ function isReassigning({ adding = [], removing = [] }: PartitionImage): boolean 
   return adding.length + removing.length > 0
 }
 
-/** The replicas from before a reassignment in progress. */
+/** The replicas that the partition had before its current reassignment began. */
 export function originalReplicas({ replicas, adding = [] }: PartitionImage): readonly number[] {
   return replicas.filter(id => !adding.includes(id))
 }
@@ -153,7 +153,7 @@ function topicsOf(
   return { all, chosen: all.filter(({ name }) => names.length === 0 || names.includes(name)) }
 }
 
-function plannedMoves(context: TaskContext, change: Reassign): readonly PlannedMove[] {
+function plannedMoves(context: TaskContext, change: ReassignChange): readonly PlannedMove[] {
   const partitions = topicsOf(context, change.topics).all.flatMap(({ name: topic, partitions: topicPartitions }) =>
     topicPartitions.map(({ index, replicas, adding = [], removing = [] }) => ({
       topic,

@@ -14,12 +14,12 @@ export type ReplicaSizeSource = (
 ) => Promise<readonly (number | null)[] | null>
 
 export interface ReplicaSizes {
-  /** A null value means unknown. */
+  /** The replica's size in bytes; null if unknown. */
   get(partition: PartitionId, brokerId: number): number | null
   readonly missingBrokers: readonly number[]
 }
 
-/** Skips the broker id −1, which is the leader of an offline partition. */
+/** Reads the replicas' sizes. Skips the broker id −1, which stands for the leader of an offline partition. */
 export async function collectSizes(
   source: ReplicaSizeSource,
   requests: readonly (PartitionId & { readonly brokers: readonly number[] })[]
@@ -48,7 +48,7 @@ export async function collectSizes(
   }
 }
 
-/** The total of `copies` times each partition's size on its leader. */
+/** Sums each partition's size on its leader, multiplied by `copies`. */
 export async function measure(
   source: ReplicaSizeSource,
   partitions: readonly (PartitionId & { readonly leader: number; readonly copies: number })[]

@@ -6,7 +6,7 @@ import { authorizationError, type TaskContext } from './context.ts'
 
 const NOT_FOUND = 404
 /** What each compatibility level guarantees. */
-const LEVELS: ReadonlyMap<string, readonly string[]> = new Map([
+const LEVEL_GUARANTEES: ReadonlyMap<string, readonly string[]> = new Map([
   ['NONE', []],
   ['BACKWARD', ['backward']],
   ['BACKWARD_TRANSITIVE', ['backward', 'transitive']],
@@ -56,15 +56,15 @@ export async function planRegisterSchema(context: TaskContext, change: ChangeOf<
 export async function planCompatibility(context: TaskContext, change: ChangeOf<'set-compatibility'>): Promise<Plan> {
   const { subject, level } = change
   await requireWritable(context, 'ALTER_CONFIGS', subject)
-  if (level === null ? subject === null : !LEVELS.has(level)) {
-    throw new ChangeRejected(`The compatibility level must be one of ${[...LEVELS.keys()].join(', ')}.`)
+  if (level === null ? subject === null : !LEVEL_GUARANTEES.has(level)) {
+    throw new ChangeRejected(`The compatibility level must be one of ${[...LEVEL_GUARANTEES.keys()].join(', ')}.`)
   }
   const path = registryPath('config', subject ?? '')
   const configuredLevel = bodyIfFound<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
   if (configuredLevel === level) throw new ChangeRejected('Nothing would change: this level is already set.')
   const oldLevel = configuredLevel ?? (await visibleLevel(context, subject))
   const newLevel = level ?? (await visibleLevel(context, null))
-  const guarantees = (name: string | null): readonly string[] => LEVELS.get(name ?? '') ?? []
+  const guarantees = (name: string | null): readonly string[] => LEVEL_GUARANTEES.get(name ?? '') ?? []
   const lostGuarantees = guarantees(oldLevel).filter(each => !guarantees(newLevel).includes(each))
   const warnings =
     lostGuarantees.length === 0
@@ -119,7 +119,7 @@ export async function planDeleteSchema(context: TaskContext, change: ChangeOf<'d
   }
 }
 
-/** The versions of a subject may reference each other if they are deleted together. */
+/** Throws ChangeRejected if a schema that is not deleted too references one of `versions`. */
 async function requireUnreferenced(
   { registry }: TaskContext,
   { subject, version }: ChangeOf<'delete-schema'>,
@@ -136,7 +136,10 @@ async function requireUnreferenced(
   }
 }
 
-/** The mode is checked only if the caller may describe it. The registry checks it again in any case. */
+/**
+ * Checks the caller's permission and, if the caller may describe the mode, that it is not read-only. The registry
+ * checks the mode again in any case.
+ */
 async function requireWritable(context: TaskContext, operation: Operation, subject: string | null): Promise<void> {
   const unqualifiedSubject = subject?.replace(/^:\.[^:]*:/, '') ?? ''
   const [type, name] =
@@ -152,7 +155,7 @@ interface Config {
   readonly compatibilityLevel?: string
 }
 
-/** The effective level. Null: the caller may not describe it. */
+/** The effective compatibility level; null if the caller may not describe it. */
 async function visibleLevel({ registry }: TaskContext, subject: string | null): Promise<string | null> {
   const result = await registry('GET', `${registryPath('config', subject ?? '')}?defaultToGlobal=true`)
   return result.status === 403 ? null : (bodyOf<Config>(result).compatibilityLevel ?? null)

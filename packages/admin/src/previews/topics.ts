@@ -29,7 +29,7 @@ export async function planCreateTopic(context: TaskContext, requestedChange: Cha
     requireSuccess(topics)
     return topics[0]
   }
-  // The response has the defaults, unless the caller lacks DESCRIBE_CONFIGS.
+  // The response has the default partition count and replication factor, unless the caller lacks DESCRIBE_CONFIGS.
   const validationResult = context.isPreview ? await send(requestedChange, true) : undefined
   const positiveOrNull = (count = -1): number | null => (count > 0 ? count : null)
   const partitions = requestedChange.partitions ?? positiveOrNull(validationResult?.numPartitions)

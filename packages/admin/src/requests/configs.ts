@@ -94,14 +94,14 @@ export async function alterConfigs(
   for (const response of responses) check(configResourceText(resource), response)
 }
 
-/** Only a broker itself can return its own settings. */
+/** Selects the broker for a config request. A broker's settings can be read only from that broker. */
 function connectionFor(cluster: ClusterClient, { type, name }: ConfigResource): Promise<Connection> {
   if (type === ConfigResourceType.broker && name !== '') return cluster.node(Number(name))
   return cluster.controller()
 }
 
 /** Kafka's ConfigSource values. */
-const SOURCES: ReadonlyMap<number, string> = new Map([
+const SOURCE_NAMES: ReadonlyMap<number, string> = new Map([
   [1, 'topic'],
   [2, 'broker'],
   [3, 'all brokers'],
@@ -116,7 +116,7 @@ const BROKER_SOURCES: ReadonlySet<number> = new Set([2, 3, 4])
 
 /** The display name of a ConfigSource. */
 export function sourceName(source: number): string {
-  return SOURCES.get(source) ?? `source ${source}`
+  return SOURCE_NAMES.get(source) ?? `source ${source}`
 }
 
 /** Whether a topic or group overrides the setting. */
@@ -134,7 +134,7 @@ const OVERRIDE_SOURCES = { topic: 1, broker: 3, group: 8 } as const
 export type ConfigKind = keyof typeof ConfigResourceType
 
 export interface ConfigValue {
-  /** Null if it is sensitive or unset. */
+  /** Null if the config is sensitive or unset. */
   readonly value: string | null
   readonly isOwn: boolean
   /** True if the config is not set at any level, so that its built-in default applies. */

@@ -8,7 +8,7 @@ import {
 } from '@streambus/protocol'
 import type { Sender } from './sender.ts'
 
-/** A null name is the default entity. */
+/** One component of a quota entity, such as its user or client id. A null name means the default entity. */
 export interface EntityPart {
   readonly entityType: string
   readonly entityName: string | null

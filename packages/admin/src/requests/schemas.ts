@@ -1,7 +1,7 @@
 // Reads subjects, versions and configs through a schema registry's REST API.
 import type { SchemaReference } from '../changes/changes.ts'
 
-/** One request to a schema registry's REST API. */
+/** Sends one request to a schema registry's REST API. */
 export type Registry = (
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',
   path: string,
@@ -67,7 +67,7 @@ export async function readRegistryConfig(registry: Registry, name: string): Prom
   return { ...(compatibilityLevel !== undefined && { compatibility: compatibilityLevel }), ...rest }
 }
 
-/** An unknown subject has no versions. */
+/** Reads a subject with all its versions. An unknown subject is returned without versions. */
 export async function readSubject(registry: Registry, name: string): Promise<Subject> {
   const path = `${registryPath('subjects', name)}/versions`
   const isContext = /^:\.[^:]*:$/.test(name)
@@ -109,7 +109,7 @@ interface RegistryRequest {
 
 type RegistryHandler = (request: RegistryRequest) => Promise<{ readonly status: number; readonly text: string }>
 
-/** Adapts a handler that takes requests without HTTP. */
+/** Returns a Registry that calls the registry's request handler directly, without HTTP. */
 export function inProcessRegistry(handle: RegistryHandler): Registry {
   return async (method, target, body) => {
     const [path = '', query] = target.split('?')

@@ -37,7 +37,7 @@ export async function readTopics(sender: Sender): Promise<Map<string, Topic>> {
     const { name, partitions, topicAuthorizedOperations: authorizedOperations } = topic
     if (name === null || topic.isInternal || isBrokerManagedTopic(name)) continue
     if (partitions.length === 0) check(`topic ${name}`, topic)
-    // A partition has extra replicas during a reassignment.
+    // Use the lowest replica count, because a partition has extra replicas during a reassignment.
     const replicationFactor = partitions.reduce((min, each) => Math.min(min, each.replicaNodes.length), Infinity)
     topics.set(name, { name, partitions: partitions.length, replicationFactor, authorizedOperations })
   }

@@ -15,7 +15,7 @@ export interface User {
 }
 
 export interface CredentialChange extends User {
-  /** Undefined deletes the credentials of `mechanisms`. */
+  /** The new password. If undefined, the user's credentials for `mechanisms` are deleted. */
   readonly password?: string | undefined
 }
 

@@ -19,7 +19,6 @@ import {
   offlineText
 } from './transactions.ts'
 
-/** Partitions named in one request. */
 const PARTITIONS_PER_REQUEST = 500
 
 /** A transaction as one partition sees it. */
@@ -41,7 +40,6 @@ export interface HangingSearchResult {
   readonly offline: readonly OfflinePartition[]
 }
 
-/** Partitions by topic. */
 export type PartitionsByTopic = ReadonlyMap<string, readonly number[]>
 
 /** Every partition of the cluster, those of internal topics as well. */
@@ -53,7 +51,7 @@ export async function everyPartition(cluster: ClusterClient): Promise<Partitions
   )
 }
 
-/** Throws BrokerError, also if an open transaction may belong to a coordinator that is offline. */
+/** Finds hanging transactions. Throws BrokerError, including when a transaction's coordinator may be offline. */
 export async function findHanging(
   cluster: ClusterClient,
   partitionsToSearch: PartitionsByTopic
@@ -61,7 +59,7 @@ export async function findHanging(
   const { open, offline } = await openTransactions(cluster, partitionsToSearch)
   const suspects = open.length === 0 ? [] : await withoutCoordinator(cluster, open)
   if (suspects.length === 0) return { hanging: [], offline }
-  // A transaction that completed between the two requests has its marker by now.
+  // Check again, to exclude transactions that completed between the requests to the leader and the coordinator.
   const recheck = await openTransactions(cluster, partitionsByTopic(suspects))
   const stillOpen = new Set(recheck.open.map(each => `${producerPartitionKey(each)} ${each.startOffset}`))
   const hanging = suspects.filter(each => stillOpen.has(`${producerPartitionKey(each)} ${each.startOffset}`))
@@ -83,7 +81,7 @@ export function abortHanging(cluster: ClusterClient, transaction: OpenTransactio
   })
 }
 
-/** The open transactions that no coordinator has open in their partition. */
+/** Selects the transactions that are open in a partition although no coordinator lists them as open there. */
 async function withoutCoordinator(
   cluster: ClusterClient,
   candidates: readonly OpenTransaction[]

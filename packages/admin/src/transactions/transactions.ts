@@ -23,7 +23,7 @@ export interface ListedTransaction {
 
 export interface TransactionList {
   readonly transactions: readonly ListedTransaction[]
-  /** Partitions of the transaction state topic whose ids are missing, because no broker coordinates them. */
+  /** The offline partitions of `__transaction_state`. Their transactional ids are missing from the list. */
   readonly offline: readonly OfflinePartition[]
 }
 
@@ -61,7 +61,7 @@ export async function listTransactions(
   const request = { stateFilters: [...states], producerIdFilters: [...producerIds] }
   return cluster.retry(async () => {
     const { topics } = await cluster.metadata([STATE_TOPIC])
-    // A response with topics may still list a broker that was fenced recently.
+    // Request the brokers separately: a Metadata response with topics may still list a recently fenced broker.
     const { brokers } = await cluster.metadata([])
     const entries: ListedTransaction[] = []
     for (const { nodeId: coordinator } of brokers) {
@@ -75,7 +75,7 @@ export async function listTransactions(
   })
 }
 
-/** In no particular order; unknown ids are omitted. Throws BrokerError. */
+/** Describes the transactions in no particular order, and omits unknown ids. Throws BrokerError. */
 export function describeTransactions(
   cluster: ClusterClient,
   transactionalIds: readonly string[]

@@ -5,7 +5,7 @@ import { type Spec, SpecError } from '../spec.ts'
 import { parseSpec } from './parse.ts'
 import type { Inputs } from './yaml-value.ts'
 
-/** `bytes` replaces the file's content, for standard input. Throws SpecError. */
+/** Parses a resource file. For standard input, pass the content as `bytes`. Throws SpecError. */
 export function loadSpec(file: string, env: Inputs['env'], bytes: Uint8Array = read(file)): Spec {
   return parseSpec(bytes, file, {
     env,

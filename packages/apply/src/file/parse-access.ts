@@ -33,7 +33,7 @@ export const ENTITY_KEYS = {
 
 const RESOURCES = Object.keys(RESOURCE_KEYS) as (keyof typeof RESOURCE_KEYS)[]
 const OPERATIONS = Object.keys(OPERATION_CODES) as AclRule['operation'][]
-/** Bounds the product of an entry's principals, resources, hosts and operations. */
+/** Limits the number of ACLs, because an entry expands to principals × resources × hosts × operations. */
 const ACLS_MAX = 200_000
 
 export function parseUsers(users: YamlValue, inputs: Inputs): UserSpec[] {
@@ -50,7 +50,7 @@ export function parseUsers(users: YamlValue, inputs: Inputs): UserSpec[] {
 }
 
 function parsePassword(password: YamlValue, inputs: Inputs): string | undefined {
-  // Unknown keys are not reported by name, because `{secret}` is a mapping too.
+  // Do not print unknown keys: YAML parses a literal password such as `{secret}` as a mapping with that key.
   const source = password.isMapping ? password.entries() : new Map<string, YamlValue>()
   const [env, file] = [source.get('env'), source.get('file')]
   let text: string | undefined
@@ -133,7 +133,7 @@ function parseLimit(key: string, value: YamlValue): number {
   try {
     if (Number.isNaN(limit) && key.endsWith('_byte_rate')) limit = Number(settingInBaseUnit('bytes', text))
   } catch {
-    // Reported below, with the quota's name.
+    // The check below reports the invalid value with the quota's name.
   }
   if (!(Number.isFinite(limit) && limit > 0)) value.fail(`${key} is '${text}'; expected a number greater than 0`)
   return limit

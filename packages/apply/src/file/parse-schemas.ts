@@ -64,7 +64,7 @@ function parseReference(reference: YamlValue): SchemaReference {
   return { name: name?.text() ?? '', subject: subject?.text() ?? '', version: version?.integer() ?? 1 }
 }
 
-/** JSON text keeps the types that the registry expects, which YAML scalars here do not have. */
+/** Parses a quoted JSON object. A YAML mapping would lose the types, because all scalars are read as strings. */
 function parseJson(value: YamlValue): object {
   try {
     const json: unknown = value.isMapping ? null : JSON.parse(value.text())

@@ -21,15 +21,15 @@ export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec
     return specOf(text, file, inputs)
   } catch (error) {
     if (!(error instanceof SpecError)) throw error
-    // Text that is copied from a web page causes errors that do not name the cause.
-    const fence = /^```/m.exec(text)
-    if (fence !== null)
-      throw new SpecError([{ at: positionOf(file, fence), message: 'remove the Markdown code fence' }])
-    const space = UNICODE_SPACE.exec(text)
-    if (space === null) throw error
-    const code = space[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
+    // Text pasted from a web page may have code fences or Unicode spaces, which cause confusing YAML errors.
+    const codeFence = /^```/m.exec(text)
+    if (codeFence !== null)
+      throw new SpecError([{ at: positionOf(file, codeFence), message: 'remove the Markdown code fence' }])
+    const unicodeSpace = UNICODE_SPACE.exec(text)
+    if (unicodeSpace === null) throw error
+    const code = unicodeSpace[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
     const message = `U+${code} is not a space in YAML; replace it with an ordinary space`
-    throw new SpecError([{ at: positionOf(file, space), message }, ...error.problems])
+    throw new SpecError([{ at: positionOf(file, unicodeSpace), message }, ...error.problems])
   }
 }
 
@@ -44,7 +44,7 @@ function specOf(text: string, file: string, inputs: Inputs): Spec {
   const incompleteMarker = /^# INCOMPLETE: /m.exec(text)
   if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
   const sections = root.fields(SECTIONS)
-  // A truncated file or an unfilled template must not prune a whole section.
+  // Treat an empty section as absent, so that a truncated file or an unfilled template does not prune its resources.
   const section = (name: (typeof SECTIONS)[number]): YamlValue | undefined =>
     sections[name]?.isEmpty === false ? sections[name] : undefined
   const parseSection = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {

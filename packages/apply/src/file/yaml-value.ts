@@ -49,7 +49,7 @@ function withoutSource(message: string): string {
   return message.replace(/: \S.*$/s, '')
 }
 
-/** After an error, a reader returns a placeholder, so that one run reports all errors. */
+/** A YAML node with typed accessors. They record errors and return placeholders, so one run reports all errors. */
 export class YamlValue {
   readonly #source: Source
   readonly #node: unknown
@@ -81,7 +81,7 @@ export class YamlValue {
     return isMap(this.#node)
   }
 
-  /** No value, `~` or `null`, without quotes. */
+  /** Whether the value is missing, or is an unquoted `~` or `null`. */
   get isEmpty(): boolean {
     const node = this.#node
     return node == null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/.test(node.source ?? ''))
@@ -111,7 +111,7 @@ export class YamlValue {
     return /^(true|yes|on)$/i.test(text)
   }
 
-  /** Ignores case, hyphens and underscores. */
+  /** Reads one of `words`, ignoring case, hyphens and underscores. */
   oneOf<Word extends string>(words: readonly Word[]): Word {
     const normalize = (word: string): string => word.toLowerCase().replace(/[-_\s]/g, '')
     const text = this.text()

@@ -19,7 +19,7 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const desiredByKey = new Map(supportedAcls.map(acl => [ruleKey(acl.rule), acl]))
   const existingKeys = new Set(currentRules.map(ruleKey))
   const missingAcls = [...desiredByKey].filter(([key]) => !existingKeys.has(key)).map(([, acl]) => acl)
-  // A new ACL can revoke the caller's access, so requests are as large as possible and begin with its own grants.
+  // A new ACL can revoke the caller's access, so create the caller's ALLOW ACLs first, in as few requests as possible.
   const creations = missingAcls
     .sort((a, b) => Number(grantsCaller(plan, b.rule)) - Number(grantsCaller(plan, a.rule)))
     .map(acl => ({ ...acl, change: change('create', 'acl', ruleText(acl.rule)) }))

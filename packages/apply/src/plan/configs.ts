@@ -14,7 +14,7 @@ import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/co
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
-interface Edit extends ConfigChange {
+interface ConfigEdit extends ConfigChange {
   readonly before: string | null
 }
 
@@ -37,9 +37,9 @@ const VENDOR_PREFIXES = [
   'message.downconversion.enable'
 ]
 const GROUP_LIMIT = /^(group|errors\.deadletterqueue)\./
-const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
+const RETENTION_SETTING = /^(log\.)?retention\.(ms|bytes)$/
 
-/** Whether only another product or version has this topic setting. It is skipped, whereas a typo is an error. */
+/** Whether a topic setting belongs to another product or version. Such settings are skipped, but typos are errors. */
 export function isForeignSetting(name: string, knownSettings: ReadonlyMap<string, unknown>): boolean {
   const isStreamBusSetting = name.startsWith('streambus.') && knownSettings.has('streambus.value.schema.validation')
   return !knownSettings.has(name) && !isStreamBusSetting && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
@@ -50,13 +50,13 @@ export function editsOf(
   plan: Plan,
   { config, defaults = new Map(), neverPruned }: DesiredConfigs,
   current: Configs
-): Edit[] {
-  // DescribeConfigs lists every setting only for topics, so only for a topic is an absent setting unsupported.
-  const isComplete = current.has('cleanup.policy')
-  const edits: Edit[] = []
+): ConfigEdit[] {
+  // An absent setting means "unsupported" only for a topic, for which DescribeConfigs lists all settings.
+  const listsAllSettings = current.has('cleanup.policy')
+  const edits: ConfigEdit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
     const currentConfig = current.get(name)
-    if (isComplete && isForeignSetting(name, current)) {
+    if (listsAllSettings && isForeignSetting(name, current)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
@@ -65,7 +65,7 @@ export function editsOf(
       continue
     }
     const before = currentConfig?.value ?? null
-    const isEffective = before !== null && canonical(before) === canonical(value)
+    const isEffective = before !== null && normalizeValue(before) === normalizeValue(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
     if (!isEffective || (needsOverride && currentConfig?.isOwn !== true)) edits.push({ name, before, value })
   }
@@ -85,7 +85,7 @@ export function editsOf(
 }
 
 /** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
-function canonical(value: string): string {
+function normalizeValue(value: string): string {
   const text = value.trim().replace(/\s*,\s*/g, ',')
   if (/^[+-]?\d+$/.test(text)) return String(BigInt(text))
   if (/^[+-]?\d*\.?\d+(e[+-]?\d+)?$/i.test(text)) return String(Number(text))
@@ -102,25 +102,29 @@ function wordsOf(message: string): ReadonlySet<string> {
   return new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
 }
 
-function dataLoss({ name, before, value: after }: Edit): string[] {
-  if (RETENTION.test(name)) {
+function dataLoss({ name, before, value: after }: ConfigEdit): string[] {
+  if (RETENTION_SETTING.test(name)) {
     if (after === null) return [`the default of ${name} may be lower and delete records`]
     if (before === null) return Number(after) < 0 ? [] : [`${name} deletes records if it is below the current default`]
     const isLower = Number(after) >= 0 && (Number(before) < 0 || Number(after) < Number(before))
     return isLower ? [`a lower ${name} deletes the records beyond the new limit`] : []
   }
-  if (name === 'remote.storage.enable' && before === 'true' && canonical(after ?? '') !== 'true')
+  if (name === 'remote.storage.enable' && before === 'true' && normalizeValue(after ?? '') !== 'true')
     return [`disabling ${name} deletes the records that are only in the object store`]
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
   if (after === null) return [`the default of ${name} may delete records`]
-  const addedPolicies = canonical(after)
+  const addedPolicies = normalizeValue(after)
     .split(',')
     .filter(policy => before?.includes(policy) !== true)
   return addedPolicies.map(policy => `${name} ${policy} removes records that are kept now`)
 }
 
 /** Returns the planned edits. */
-export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly DesiredConfigs[]): Promise<Edit[]> {
+export async function planConfigs(
+  plan: Plan,
+  kind: ConfigKind,
+  resources: readonly DesiredConfigs[]
+): Promise<ConfigEdit[]> {
   const byName = new Map(resources.map(desired => [desired.name, desired]))
   const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
     plan.errors.push({ at: byName.get(name)?.at ?? '', message })
@@ -157,7 +161,7 @@ export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file:
     ...groups,
     ...undeclaredGroups.map(name => ({ name, at: file, config: new Map() }))
   ])
-  // The broker has validated against limits that this plan replaces before it changes the groups.
+  // The broker validated against its current limits. An error about a limit that this plan changes becomes a note.
   for (const error of plan.errors.splice(errorCount)) {
     const words = wordsOf(error.message)
     const limit = plan.changingGroupLimits.find(

@@ -30,16 +30,16 @@ export interface PlanOptions {
 
 /** One resource in a batched request. */
 export interface Item extends Located {
-  /** Null if the request is not known to change anything. */
+  /** The change to report; null if the request is not known to change anything. */
   readonly change: Change | null
   /** The number of metadata records that the change writes. Default: 1. */
   readonly records?: number
-  /** A more exact position for the broker's error message. */
+  /** Returns the position in the file that a broker's error message refers to, more precisely than `at`. */
   readonly locate?: (message: string) => string
 }
 
 /** Returns one result per item, in the order of the items. */
-type Send<T> = (items: readonly T[], validateOnly: boolean) => Promise<readonly (ResourceResult | undefined)[]>
+type SendBatch<T> = (items: readonly T[], validateOnly: boolean) => Promise<readonly (ResourceResult | undefined)[]>
 
 const ITEMS_PER_REQUEST = 100
 /** Kafka's controller rejects a request that causes more than 10,000 records. */
@@ -74,7 +74,7 @@ export class Plan {
     return this.steps.flatMap(({ changes }) => changes)
   }
 
-  /** Returns `unlisted` when pruning, and otherwise only counts it. */
+  /** Returns the resources to delete: all of `unlisted` when pruning. Otherwise only counts them. */
   pruned<T>(unlisted: readonly T[]): readonly T[] {
     if (this.options.prune === true) {
       this.isPruning ||= unlisted.length > 0
@@ -85,12 +85,12 @@ export class Plan {
   }
 
   /** Adds requests that the broker can check with `validateOnly`, and checks them. */
-  async addValidated<T extends Item>(items: readonly T[], send: Send<T>): Promise<void> {
+  async addValidated<T extends Item>(items: readonly T[], send: SendBatch<T>): Promise<void> {
     for (const batch of batches(items)) for (const error of await this.#send(batch, send, true)) this.errors.push(error)
     this.add(items, send)
   }
 
-  add<T extends Item>(items: readonly T[], send: Send<T>, itemsMax = ITEMS_PER_REQUEST): void {
+  add<T extends Item>(items: readonly T[], send: SendBatch<T>, itemsMax = ITEMS_PER_REQUEST): void {
     for (const batch of batches(items, itemsMax)) {
       const run = async (): Promise<void> => {
         const [error] = await this.#send(batch, send, false)
@@ -101,7 +101,7 @@ export class Plan {
   }
 
   /** Resends the items that fail with a retriable error, for example during a controller failover. */
-  async #send<T extends Item>(items: readonly T[], send: Send<T>, validateOnly: boolean): Promise<Problem[]> {
+  async #send<T extends Item>(items: readonly T[], send: SendBatch<T>, validateOnly: boolean): Promise<Problem[]> {
     const errorsByItem = new Map<T, Error>()
     let pendingItems = items
     const attempt = async (): Promise<void> => {
@@ -161,12 +161,12 @@ function batches<T extends Item>(items: readonly T[], itemsMax = ITEMS_PER_REQUE
   return requestBatches
 }
 
-const SIGNS = { create: '+', update: '~', delete: '-' } as const
+const ACTION_SYMBOLS = { create: '+', update: '~', delete: '-' } as const
 
-/** Names come from users and clusters; the caller escapes control characters. */
+/** Formats a change for display. The caller must escape control characters, because names are untrusted. */
 export function changeLines(plannedChange: Change): string[] {
   return [
-    `${SIGNS[plannedChange.action]} ${titleOf(plannedChange)}`,
+    `${ACTION_SYMBOLS[plannedChange.action]} ${titleOf(plannedChange)}`,
     ...plannedChange.details.map(detail => `    ${detail}`),
     ...plannedChange.warnings.map(warning => `    warning: ${warning}`)
   ]
@@ -174,7 +174,7 @@ export function changeLines(plannedChange: Change): string[] {
 
 /** Counts the changes by action, such as `2 to create, 1 to update, 0 to delete`. */
 export function summaryOf(changes: readonly Change[]): string {
-  return Object.keys(SIGNS)
+  return Object.keys(ACTION_SYMBOLS)
     .map(action => `${changes.filter(plannedChange => plannedChange.action === action).length} to ${action}`)
     .join(', ')
 }

@@ -24,14 +24,14 @@ interface DryRunSource {
 }
 
 export async function dryRunSteps(steps: readonly SchemaStep[], source: DryRunSource): Promise<Problem[]> {
-  const copy = await copyOf(source)
+  const copy = await copyRegistry(source)
   const problems: Problem[] = []
   for (const { at, run } of steps) await run(copy).catch(({ message }: Error) => problems.push({ at, message }))
   return problems
 }
 
 /** Copies the changed subjects, those that they reference, and those that own an id to be imported. */
-async function copyOf({ registry, globalConfig, current, added }: DryRunSource): Promise<Registry> {
+async function copyRegistry({ registry, globalConfig, current, added }: DryRunSource): Promise<Registry> {
   const names = new Set(current.keys())
   for (const { subject, id, references } of added) {
     for (const reference of references) names.add(referencedSubject(subject, reference.subject))

@@ -18,7 +18,7 @@ export interface SchemaStep extends Located {
 
 export type SubjectVersion = SchemaVersion & { readonly subject: string }
 
-/** A version with an id needs IMPORT mode, which lasts only for this request. */
+/** Registers a schema version. If it has an id, the subject is switched to IMPORT mode for this request. */
 export async function register(registry: Registry, subject: string, schemaVersion: SchemaVersion): Promise<void> {
   const { id, version, schemaType, schema, references, metadata, ruleSet } = schemaVersion
   const body = { id, version, schemaType, schema, references, metadata, ruleSet }
@@ -32,27 +32,28 @@ export async function register(registry: Registry, subject: string, schemaVersio
   try {
     await post()
   } finally {
-    // An IMPORT mode that was already set belongs to a concurrent or interrupted apply.
+    // Restore the previous mode, unless it was IMPORT, which a concurrent or interrupted apply has left behind.
     if (mode === undefined || mode === 'IMPORT') await findInRegistry(registry, 'DELETE', path)
     else registryBody(await registry('PUT', path, { mode }))
   }
 }
 
-/** Keeps the order, except that referenced versions move forward, with the earlier versions of their subject. */
+/** Moves each referenced version, with its subject's earlier versions, ahead of the versions that reference it. */
 export function withReferencesFirst<T extends SubjectVersion>(versions: readonly T[]): T[] {
   const pendingBySubject = Map.groupBy(versions, ({ subject }) => subject)
   const orderedVersions: T[] = []
-  const emit = (subject: string, isDue: (next: T) => boolean): void => {
+  const appendWhile = (subject: string, shouldAppend: (next: T) => boolean): void => {
     const queue = pendingBySubject.get(subject) ?? []
-    while (queue[0] !== undefined && isDue(queue[0])) {
+    while (queue[0] !== undefined && shouldAppend(queue[0])) {
       const next = queue.shift() as T
       for (const reference of next.references) {
         const referencedName = referencedSubject(subject, reference.subject)
-        if (referencedName !== subject) emit(referencedName, ({ version = 0 }) => version <= reference.version)
+        if (referencedName !== subject) appendWhile(referencedName, ({ version = 0 }) => version <= reference.version)
       }
       orderedVersions.push(next)
     }
   }
-  for (const each of versions) emit(each.subject, () => pendingBySubject.get(each.subject)?.includes(each) === true)
+  for (const each of versions)
+    appendWhile(each.subject, () => pendingBySubject.get(each.subject)?.includes(each) === true)
   return orderedVersions
 }

@@ -60,10 +60,10 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
     const registration = change(action, 'subject', subject, [version.deleted ? `${detail}, soft-deleted` : detail])
     return { at: version.at, change: registration, run: (target: Registry) => register(target, subject, version) }
   })
-  // A version must be live while its referrers are registered.
-  const tombstones = orderedVersions.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))
+  // Soft-delete after the registrations, because a new schema cannot reference a deleted version.
+  const softDeletes = orderedVersions.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))
   const subjectDeletions = schemas.subjects === undefined ? [] : await pruneSteps(plan, registry, current, at)
-  const allSteps = [...steps, ...registrations, ...tombstones.reverse(), ...deletions.reverse(), ...subjectDeletions]
+  const allSteps = [...steps, ...registrations, ...softDeletes.reverse(), ...deletions.reverse(), ...subjectDeletions]
   if (allSteps.length === 0) return
   for (const error of await dryRunSteps(allSteps, { registry, globalConfig, current, added: orderedVersions }))
     plan.errors.push(error)
@@ -106,7 +106,7 @@ async function compareVersions(
   for (const desiredVersion of versions) {
     const { at, version, id } = desiredVersion
     const storedVersion =
-      id === undefined ? await lookUp(registry, name, desiredVersion, storedSubject) : byNumber.get(version)
+      id === undefined ? await findVersion(registry, name, desiredVersion, storedSubject) : byNumber.get(version)
     if (storedVersion === undefined) missing.push({ ...desiredVersion, subject: name })
     else if (id !== undefined && storedVersion.id !== id) {
       plan.conflicts.push({
@@ -115,7 +115,7 @@ async function compareVersions(
       })
     } else if (
       id !== undefined &&
-      (await lookUp(registry, name, desiredVersion, { ...storedSubject, versions: [storedVersion] }))?.id !== id
+      (await findVersion(registry, name, desiredVersion, { ...storedSubject, versions: [storedVersion] }))?.id !== id
     ) {
       plan.conflicts.push({ at, message: `version ${version} of subject ${name} is another schema; add a new version` })
     } else if (storedVersion.deleted && !desiredVersion.deleted) missing.push({ ...desiredVersion, subject: name })
@@ -126,8 +126,8 @@ async function compareVersions(
   return { missing, deletions }
 }
 
-/** The version with this schema, preferably a live one. Only the registry can tell whether two spellings are equal. */
-async function lookUp(registry: Registry, subject: string, desiredVersion: SchemaVersion, { versions }: Subject) {
+/** Finds the version with this schema, preferably an undeleted one. Only the registry can compare schema texts. */
+async function findVersion(registry: Registry, subject: string, desiredVersion: SchemaVersion, { versions }: Subject) {
   if (versions.length === 0) return undefined
   const contentOf = ({ schemaType, schema, references, metadata, ruleSet }: SchemaVersion) => {
     return { schemaType, schema, references, metadata, ruleSet }
@@ -136,7 +136,7 @@ async function lookUp(registry: Registry, subject: string, desiredVersion: Schem
   let matchingVersions = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
   if (matchingVersions.length === 0) {
     const { status, json } = await registry('POST', `${registryPath('subjects', subject)}?deleted=true`, content)
-    // An invalid schema, or one whose references are not registered yet, is not stored either.
+    // HTTP 422 also means "not registered": the schema is invalid, or its references are not registered yet.
     const id = status === 404 || status === 422 ? null : registryBody<StoredVersion>({ status, json }).id
     matchingVersions = versions.filter(each => each.id === id)
   }

@@ -87,7 +87,7 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
 export function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): void {
   const items = plan.pruned(undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
     const { name, authorizedOperations } = topic
-    // DeleteTopics has no validateOnly.
+    // Check the permission here, because DeleteTopics has no validateOnly flag.
     if (!isAuthorized(authorizedOperations, 'DELETE'))
       plan.errors.push({ at, message: `not authorized to delete topic ${name}` })
     return { name, at, change: { ...change('delete', 'topic', name), warnings: ['all its records are deleted'] } }

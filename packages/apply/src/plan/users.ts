@@ -13,9 +13,9 @@ export async function planUsers(plan: Plan, users: readonly UserSpec[], file: st
     const userChange = await changeOf(plan, user, currentUsers.get(user.name) ?? [])
     if (userChange !== 'none') upserts.push({ ...user, change: userChange })
   }
-  plan.add(upserts, batch => alter(plan, batch))
+  plan.add(upserts, batch => alterUsers(plan, batch))
 
-  // Without a password, a deleted credential could not be replaced.
+  // A user without a password in the file keeps all credentials, because they could not be recreated.
   const declaredMechanisms = new Map(
     users.map(({ name, mechanisms, password }) => [name, password === undefined ? currentUsers.get(name) : mechanisms])
   )
@@ -34,10 +34,10 @@ export async function planUsers(plan: Plan, users: readonly UserSpec[], file: st
     if (isCaller) plan.notes.add(`user ${name} is not pruned, because you are connected as that user`)
     return !isCaller
   })
-  plan.add(deletions, batch => alter(plan, batch))
+  plan.add(deletions, batch => alterUsers(plan, batch))
 }
 
-/** Null: the password cannot be compared, so it is set without counting as a change. */
+/** The change that a user needs. Null if the password cannot be compared; it is then set but not reported. */
 async function changeOf(
   plan: Plan,
   user: UserSpec,
@@ -66,7 +66,7 @@ async function changeOf(
 }
 
 /** Returns one result per user, in order. */
-async function alter({ target }: Plan, users: readonly UserItem[]) {
+async function alterUsers({ target }: Plan, users: readonly UserItem[]) {
   const failures: { readonly user: string; readonly errorCode: number }[] = []
   for (const batch of splitByMechanism(users)) {
     const results = await alterCredentials(target, batch)

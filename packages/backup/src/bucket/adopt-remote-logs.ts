@@ -12,7 +12,7 @@ import { withStore } from './store-access.ts'
 export interface ReconcileOptions {
   /** The log directories of the copy. */
   readonly directories: readonly string[]
-  /** The URL of the original broker's store. Undefined if every segment already has an origin. */
+  /** The URL of the original broker's object store. Undefined if every segment already names its store in `origin`. */
   readonly url: string | undefined
   readonly metadata: CopiedMetadata
   readonly onBytes: OnBytes
@@ -74,7 +74,7 @@ async function truncateRemoteLog(
   const segments = log.segments.filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
   const lastSegment = segments.at(-1)
   if (lastSegment !== undefined && lastSegment.endOffset > endOffset) {
-    // After an unclean election, a leader discards its log if this epoch differs from its own.
+    // `lastEpoch` must be exact: after an unclean election, a leader discards its log if its own epoch differs.
     const segment = { ...lastSegment, endOffset }
     segments[segments.length - 1] = { ...segment, lastEpoch: await readLastEpoch({ partition, segment }, stores) }
   }

@@ -30,8 +30,8 @@ export async function requireOwner(store: ObjectStore): Promise<Owner> {
 
 /** Lists the store's restore points, oldest first. Rejects with BackupUsageError if there are none. */
 export async function requireCuts(store: ObjectStore): Promise<readonly ListedCut[]> {
-  const cuts = await listCuts(store)
-  if (cuts.length > 0) return cuts
+  const restorePoints = await listCuts(store)
+  if (restorePoints.length > 0) return restorePoints
   const owner = await requireOwner(store)
   const reason = 'remote.backup.interval.ms was 0, or no cut was completed'
   throw new BackupUsageError(

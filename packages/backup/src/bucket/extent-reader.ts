@@ -14,22 +14,22 @@ const GAP_BYTES = 512 * 1024
 interface Download {
   readonly extent: Extent
   readonly bytes: Buffer
-  /** The error of a request for a part of the extent. */
+  /** The error from downloading any part of the extent, or null. */
   corruption: StoreError | null
 }
 
 /** One byte range of an extent. `target` receives the object's bytes from `position` on. */
-interface Part {
+interface ExtentPart {
   readonly download: Download
   readonly position: number
   readonly target: Buffer
 }
 
-interface Request {
+interface RangeRequest {
   readonly key: string
   readonly start: number
   end: number
-  readonly parts: Part[]
+  readonly parts: ExtentPart[]
 }
 
 /**
@@ -44,7 +44,7 @@ export async function* readExtents(
   const windows = windowsOf(extents, windowBytes)
   const start = (): Promise<Download[]> => {
     const windowDownload = download(store, windows.shift() ?? [])
-    // The caller may stop before it awaits this window.
+    // Avoid an unhandled rejection if the caller stops before it awaits this download.
     windowDownload.catch(() => {})
     return windowDownload
   }
@@ -87,20 +87,20 @@ async function download(store: ObjectStore, extents: readonly Extent[]): Promise
 }
 
 /** A large extent takes several requests, which run in parallel. */
-function partsOf(extentDownload: Download): Part[] {
+function partsOf(extentDownload: Download): ExtentPart[] {
   const { extent, bytes } = extentDownload
-  const parts: Part[] = []
-  for (let at = 0; at < bytes.length; at += REQUEST_BYTES)
+  const parts: ExtentPart[] = []
+  for (let offset = 0; offset < bytes.length; offset += REQUEST_BYTES)
     parts.push({
       download: extentDownload,
-      position: extent.position + at,
-      target: bytes.subarray(at, at + REQUEST_BYTES)
+      position: extent.position + offset,
+      target: bytes.subarray(offset, offset + REQUEST_BYTES)
     })
   return parts
 }
 
-function requestsOf(key: string, parts: readonly Part[]): Request[] {
-  const requests: Request[] = []
+function requestsOf(key: string, parts: readonly ExtentPart[]): RangeRequest[] {
+  const requests: RangeRequest[] = []
   for (const part of parts.toSorted((a, b) => a.position - b.position)) {
     const end = part.position + part.target.length
     const lastRequest = requests.at(-1)

@@ -1,4 +1,4 @@
-// Checks that the remote segments of a restored cluster are in the stores that their origins name.
+// Checks that a restored cluster's remote segments exist at their origin: the object stores of earlier clusters.
 import {
   type OpenStore,
   parseSegmentIndex,
@@ -34,7 +34,7 @@ export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check
     const originProblems = await findCorruptSegments(origin, segments, check).then(
       corruptSegments => corruptSegments.map(describe),
       (error: unknown) => {
-        // The other partitions can be restored without an earlier cluster's store.
+        // Report the error and continue, because the other partitions can be restored without this store.
         if (!(error instanceof StoreError) || error.kind === 'unavailable') throw error
         return [`${segments.length} remote segments in ${origin} cannot be read: ${error.message}`]
       }
@@ -50,7 +50,7 @@ export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyM
   return Map.groupBy(segments, ({ segment }) => segment.origin as string)
 }
 
-/** The segments that are intact in none of the origin's stores. Rejects with StoreError if one cannot be read. */
+/** The segments that have no valid copy in the origin's stores. Rejects with StoreError if a store is unreadable. */
 export async function findCorruptSegments(
   origin: string,
   segments: readonly LocatedSegment[],

@@ -29,9 +29,9 @@ export interface SavedCutOptions extends CutChoice {
  */
 export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> {
   const { store, openStore: openOrigin = openStore } = options
-  const cuts = await requireCuts(store)
-  const selectedCut = chooseCut(cuts, options)
-  const [name, alternatives] = [cutName(selectedCut), alternativesTo(selectedCut, cuts)]
+  const restorePoints = await requireCuts(store)
+  const selectedCut = chooseCut(restorePoints, options)
+  const [name, alternatives] = [cutName(selectedCut), alternativesTo(selectedCut, restorePoints)]
   const cut = await store
     .get(selectedCut.key)
     .then(decodeCut)
@@ -105,7 +105,7 @@ function logReader(
 /** Whether the batches span the extent's offsets. Compaction may have left a gap at the start. */
 function hasOffsetsOf({ baseOffset, endOffset }: Extent, batches: Buffer): boolean {
   let lastBatchPosition = -1
-  const wholeBytes = walkBatches(batches, at => void (lastBatchPosition = at))
+  const wholeBytes = walkBatches(batches, position => void (lastBatchPosition = position))
   if (lastBatchPosition < 0 || wholeBytes !== batches.length) return false
   return readBaseOffset(batches, 0) >= baseOffset && readLastOffset(batches, lastBatchPosition) + 1 === endOffset
 }

@@ -22,7 +22,7 @@ function rethrow(cause: unknown): never {
   throw cause.kind === 'corrupt' ? new CorruptBackupError(cause.message, { cause }) : cause
 }
 
-/** Starts no further item after a failure, and rejects when the running ones have settled. */
+/** Calls `run` for the items in parallel. After a failure, starts no more calls and rejects once all have settled. */
 export async function forEachParallel<T>(items: readonly T[], run: (item: T) => Promise<void>): Promise<void> {
   let next = 0
   await mapConcurrently(Array.from({ length: PARALLEL_REQUESTS }), async (_, hasFailed) => {
@@ -30,7 +30,7 @@ export async function forEachParallel<T>(items: readonly T[], run: (item: T) => 
   })
 }
 
-/** Returns the error of a missing or corrupt object. Throws any other, since it says nothing about the backup. */
+/** Returns the error if it means a missing or corrupt object, and rethrows any other error. */
 export function asCorruption(error: unknown): StoreError {
   if (error instanceof StoreError && (error.kind === 'not-found' || error.kind === 'corrupt')) return error
   throw error

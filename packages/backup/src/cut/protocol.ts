@@ -28,9 +28,9 @@ interface TopicEpochs {
   readonly partitions: readonly { readonly leaderEpoch: number }[]
 }
 
-/** The requests of one attempt at a cut. During a hold, a transaction coordinator delays the markers of new commits. */
+/** The requests of one attempt to get consistent end offsets. A hold makes coordinators delay new commit markers. */
 export interface CutRequests<Partition, End, Metadata> {
-  /** What error messages call the attempt. */
+  /** The name of the operation in error messages. */
   readonly label: string
   /** Makes each broker delay new transaction commits, and checks the responses with `requireLoaded`. */
   hold(coordinatorsByBroker: ReadonlyMap<number, readonly Partition[]>): Promise<void>
@@ -117,8 +117,8 @@ async function readInOrder<Partition extends PartitionLeader, End, Metadata>(
 }
 
 /**
- * Describes a metadata change that invalidates the cut, or returns null. A deposed leader may have reported a stale end
- * offset, and a new coordinator did not hold its commits.
+ * Describes a metadata change that invalidates the end offsets, or returns null. A former leader may have reported a
+ * stale end offset, and a new coordinator was not asked to delay its commits.
  */
 function findChange(
   initialPartitions: readonly PartitionLeader[],

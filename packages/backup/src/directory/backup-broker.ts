@@ -28,19 +28,19 @@ export async function backupBroker(
   const { target, clock, metadata } = options
   requireOutside(target, directories)
   requireDiskSpace(target, directories)
-  const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
-  const targets = copies.map(({ to }) => to)
+  const directoryPairs = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
+  const targets = directoryPairs.map(({ to }) => to)
   if (!makePrivate(target)) for (const each of targets) makeDirectory(each, OWNER_ONLY_MODE)
   const createdAt = new Date(clock.wallMs()).toISOString()
   return options.withProgress(async onBytes => {
-    const copy = new LogsCopy(copies, onBytes)
+    const copy = new LogsCopy(directoryPairs, onBytes)
     await copy.refresh()
     const cut = await cutTransactions(copy, clock)
     const totals = await copy.finish()
     // Verify first, because opening a log repairs it.
     const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
     cut?.abortOpenTransactions(() => onBytes(0))
-    const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
+    const logDirs = directoryPairs.map(({ from, to }) => ({ name: path.basename(to), path: from }))
     const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
     const clusterId = clusterIdOf(directories[0] as string) ?? ''
     const tieredFields = tieredPartitions.length > 0 && { tieredPartitions }

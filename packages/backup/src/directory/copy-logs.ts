@@ -10,9 +10,11 @@ import type { OnBytes } from '../host.ts'
 import { copySecure } from '../log-directories.ts'
 import { type Change, PartitionMirror } from './partition-mirror.ts'
 
-const SNAPSHOTS = 'snapshots'
-const VOTE = 'vote'
-/** A new snapshot deletes the old ones, which rarely interrupts a copy. */
+const SNAPSHOT_DIR = 'snapshots'
+const VOTE_FILE = 'vote'
+/**
+ * Limits the attempts to copy the snapshots. An attempt fails if a new snapshot deletes the old ones, which is rare.
+ */
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 20
 
@@ -151,12 +153,12 @@ async function copyMetadataState(from: string, to: string): Promise<number> {
   if (!fs.existsSync(source)) return 0
   let bytes = 0
   // A new broker has no snapshot yet.
-  if (fs.existsSync(`${source}/${SNAPSHOTS}`)) {
-    makeDirectory(`${target}/${SNAPSHOTS}`, modeOf(`${source}/${SNAPSHOTS}`))
-    bytes += await copySnapshots(`${source}/${SNAPSHOTS}`, `${target}/${SNAPSHOTS}`)
+  if (fs.existsSync(`${source}/${SNAPSHOT_DIR}`)) {
+    makeDirectory(`${target}/${SNAPSHOT_DIR}`, modeOf(`${source}/${SNAPSHOT_DIR}`))
+    bytes += await copySnapshots(`${source}/${SNAPSHOT_DIR}`, `${target}/${SNAPSHOT_DIR}`)
   }
-  // Copied last, because its term must not be older than any other copied term.
-  if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyFile(`${source}/${VOTE}`, `${target}/${VOTE}`)
+  // Copy the vote file last, because its term must not be older than any other copied term.
+  if (fs.existsSync(`${source}/${VOTE_FILE}`)) bytes += copyFile(`${source}/${VOTE_FILE}`, `${target}/${VOTE_FILE}`)
   for (const directory of [target, to]) syncPath(directory)
   return bytes
 }

@@ -31,7 +31,7 @@ export function closeAll(files: readonly OpenFile[]): void {
   for (const { descriptor } of files) fs.closeSync(descriptor)
 }
 
-/** Which files of a partition belong into a copy of it. Null: segments are being replaced at this moment. */
+/** Selects the partition's files to copy. Null if segments are being replaced right now. */
 export function filesToCopy(names: readonly string[]): readonly string[] | null {
   const activeBaseOffset = Math.max(
     ...names.map(name => parseLogFileName(name)).map(file => (file?.kind === 'log' ? file.baseOffset : -1))
@@ -78,7 +78,7 @@ function openAll(directory: string, names: readonly string[]): readonly OpenFile
   return null
 }
 
-/** Only segments are checked. Other files are replaced atomically, and any version of them is valid. */
+/** Whether the path still names the open segment. Other files always pass, because they are replaced atomically. */
 function isSameFile(directory: string, { name, descriptor }: OpenFile): boolean {
   if (!name.endsWith('.log')) return true
   return fs.statSync(`${directory}/${name}`).ino === fs.fstatSync(descriptor).ino

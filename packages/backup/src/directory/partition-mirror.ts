@@ -10,7 +10,7 @@ const CHUNK_BYTES = 1024 * 1024
 /** If this many bytes at the end of a segment's copy match the original, the segment has only grown. */
 const COMPARED_BYTES = 256
 
-/** `replaced`: compaction or retention has replaced or removed a segment that was copied before. */
+/** How a refresh changed the copy. 'replaced' means that compaction or retention affected a copied segment. */
 export type Change = 'none' | 'grown' | 'replaced' | 'deleted'
 
 export interface MirroredBatch {
@@ -154,7 +154,7 @@ async function copyRange(
   return position
 }
 
-/** Stops at a truncated or corrupt batch. */
+/** Yields a segment's batches from position `scanned` on, and stops at a truncated or corrupt batch. */
 function* batchesOf(path: string, { scanned, sizeBytes }: CopiedFile): Generator<MirroredBatch, void> {
   const descriptor = fs.openSync(path, 'r')
   try {

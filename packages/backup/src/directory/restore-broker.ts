@@ -25,11 +25,11 @@ export interface RestoredBroker<Cluster> {
   /** One message for each corruption in the copy. */
   readonly damage: readonly string[]
   readonly cluster: Cluster | null
-  /** Null if only the local segments were restored, and tiering is disabled. */
+  /** The restored remote logs; null if only the local segments were restored, and tiering is disabled. */
   readonly remote: Awaited<ReturnType<typeof restoredRemoteLogs>>
 }
 
-/** After a failure, the target directories are empty again. */
+/** Restores the backup into the target directories, and empties them again after a failure. */
 export async function restoreBroker<Cluster>(
   source: string,
   manifest: BrokerManifest,
@@ -37,11 +37,11 @@ export async function restoreBroker<Cluster>(
 ): Promise<RestoredBroker<Cluster>> {
   const targets = targetsOf(manifest, options.logDirs)
   const sources = manifest.logDirs.map(({ name }) => `${source}/${name}`)
-  const copies = sources.map((from, index) => ({ from, to: targets[index] as string }))
+  const directoryPairs = sources.map((from, index) => ({ from, to: targets[index] as string }))
   requireDiskSpace(targets[0] as string, sources)
   const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
   const restoreTask = options.withProgress(async onBytes => {
-    const copy = new LogsCopy(copies, onBytes)
+    const copy = new LogsCopy(directoryPairs, onBytes)
     await copy.refresh()
     const copied = await copy.finish()
     const damage = await verifyLogDirs(targets, onBytes)
@@ -51,13 +51,13 @@ export async function restoreBroker<Cluster>(
       damage.push(`metadata: ${(error as Error).message}`)
       return null
     })
-    for (const each of copies) keepMetadataModes(each)
+    for (const each of directoryPairs) keepMetadataModes(each)
     return { targets, copied, damage, cluster, remote }
   })
   return emptyOnFailure(targets, restoreTask)
 }
 
-/** The metadata, which contains credentials, and meta.properties were rewritten with this process's umask. */
+/** Restores the file modes of the rewritten metadata, which contains credentials, and of meta.properties. */
 function keepMetadataModes({ from, to }: CopiedDirectory): void {
   for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy']) {
     if (!fs.existsSync(`${from}/${name}`)) continue

@@ -40,7 +40,7 @@ export async function requireStoreChoice(manifest: BrokerManifest, url?: string)
   )
 }
 
-/** The remote logs that the restored broker keeps. Null: none, and tiering is disabled. */
+/** The remote logs that the restored broker keeps; null if it keeps none and tiering is disabled. */
 export async function restoredRemoteLogs(
   options: ReconcileOptions
 ): Promise<(ReconciledRemoteLogs & { hadStore: boolean }) | null> {
@@ -51,7 +51,7 @@ export async function restoredRemoteLogs(
   return { ...(await reconcileRemoteLogs(logs, options)), hadStore }
 }
 
-/** Null if the metadata is unreadable, which the checks of the backup and of the restore report. */
+/** Reads the remote logs from the metadata. Null if it is unreadable, which other checks report. */
 function readRemote(directories: readonly string[], metadata: CopiedMetadata) {
   return metadata.readRemote(directories).catch(() => null)
 }

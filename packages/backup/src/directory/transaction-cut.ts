@@ -37,7 +37,7 @@ const COMMIT = 1
 const PREPARE_COMMIT = 2
 
 /** The abort marker that replaces a commit marker in the copy. */
-type Replacement = MirroredBatch
+type AbortMarker = MirroredBatch
 
 export interface TransactionCut {
   /** Aborts the open transactions in the finished copy, deletes all transactional ids, and fsyncs the logs. */
@@ -45,8 +45,8 @@ export interface TransactionCut {
 }
 
 /**
- * Call it right after a refresh. Aborts, in the copy, the transactions that committed after one moment. Returns null if
- * no coordinator has written since the refresh: the copy is then as consistent as the files after a crash.
+ * Aborts, in the copy, the transactions that committed after a cutoff time. Call right after `copy.refresh`. Returns
+ * null if no coordinator has written since: the copy is then as consistent as the files after a crash.
  */
 export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<TransactionCut | null> {
   const states = new TransactionStates(copy)
@@ -64,10 +64,10 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
 }
 
 /** Returns the markers to replace, or null if the attempt has failed. Always ends with a refresh of the whole copy. */
-async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Replacement[] | null> {
+async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<AbortMarker[] | null> {
   const dataPartitions = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
   const lockHolders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
-  const isDrained = async (): Promise<boolean> => {
+  const awaitMarkers = async (): Promise<boolean> => {
     const deadlineMs = clock.monotonicMs() + MARKERS_MS_MAX
     for (let isDone: (() => boolean) | undefined; clock.monotonicMs() < deadlineMs; await sleep(clock, POLL_MS)) {
       await copy.refresh(TRANSACTIONS_TOPIC)
@@ -83,15 +83,15 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
     await copy.refresh()
     for (const { mirror } of dataPartitions()) mirror.skipBatches()
   }
-  // A commit is acknowledged before its markers are written.
-  const hasEarlierMarkers = await isDrained()
+  // Wait for pending markers before choosing the cutoff, because their commits may already be acknowledged.
+  const hasEarlierMarkers = await awaitMarkers()
   const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
   await sleep(clock, POLL_MS)
-  const hasAllMarkers = hasEarlierMarkers && (await isDrained())
+  const hasAllMarkers = hasEarlierMarkers && (await awaitMarkers())
   const changes = await copy.refresh()
   states.read()
   const isClockSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
-  // After a restart the coordinator writes markers again, with another timestamp.
+  // A new lock holder means a broker restart, after which markers are written again with another timestamp.
   if (!hasAllMarkers || isClockSetBack || lockHolders() !== holdersBefore) return null
   const replacementsByPartition = dataPartitions().map(partition =>
     lateCommitsIn(partition, changes.get(partition), cutMs)
@@ -103,8 +103,8 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
  * Returns abort markers for the commits after `cutMs`. Null if compaction may have replaced earlier records with
  * records of such a commit.
  */
-function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): Replacement[] | null {
-  const replacements: Replacement[] = []
+function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): AbortMarker[] | null {
+  const replacements: AbortMarker[] = []
   let isCompacted = change === 'replaced'
   let nextOffset: number | undefined
   for (const { bytes, ...location } of mirror.newBatches()) {
@@ -114,7 +114,7 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
     isCompacted ||= readRecordCount(bytes, 0) !== nextOffset - baseOffset
     const abortMarker = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
     if (abortMarker === null) continue
-    // Compaction rewrites a marker to give it a delete horizon.
+    // A different size means that compaction has rewritten the marker to add a delete horizon.
     isCompacted ||= abortMarker.length !== bytes.length
     replacements.push({ ...location, bytes: abortMarker })
   }
@@ -136,7 +136,7 @@ function abortFor(marker: Buffer): Buffer | null {
   return abortMarker
 }
 
-function replaceMarker({ path, position, bytes }: Replacement): void {
+function replaceMarker({ path, position, bytes }: AbortMarker): void {
   const descriptor = fs.openSync(path, 'r+')
   try {
     fs.writeSync(descriptor, bytes, 0, bytes.length, position)
@@ -169,7 +169,7 @@ function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock:
       }
       log.closeClean()
     } catch (error) {
-      // The verification reports a corrupt partition, and a broker keeps it offline.
+      // Skip a corrupt partition: the verification reports it, and a broker keeps it offline.
       if (!(error instanceof LogCorrupt)) throw error
     }
     restrictTree(directory, fileMode)
@@ -192,7 +192,7 @@ class TransactionStates {
     this.#copy = copy
   }
 
-  /** Returns a test of whether all commits that are in progress now have completed, as of a later `read`. */
+  /** Returns a predicate that is true once `read` has seen all currently pending commits complete. */
   pendingCommits(): () => boolean {
     const preparedCommits = [...this.#byPartition.values()].flatMap(states =>
       [...states].filter(([, { status }]) => status === PREPARE_COMMIT).map(([id, state]) => ({ states, id, state }))
@@ -213,7 +213,7 @@ class TransactionStates {
         if (readRecordCount(bytes, 0) === 0) continue
         forEachRecord(bytes, {}, ({ key, value, offset }) => {
           const record = key === null ? null : decodeTransactionRecord(key, value)
-          // A compacted segment is read again.
+          // Skip records that were seen before, because a segment is read again after compaction.
           if (record === null || offset <= (states.get(record.transactionalId)?.offset ?? -1)) return
           states.set(record.transactionalId, { offset, status: record.value?.transactionStatus ?? null })
         })

@@ -23,7 +23,7 @@ const SPACE_CHECK_BYTES = 64 * 1024 * 1024
 
 export interface ClusterBackup {
   readonly manifest: ClusterManifest
-  /** The backup includes the keys and passwords of `start --secure`, which only a broker's own machine can read. */
+  /** Whether the backup has the keys and passwords of `start --secure`, which are readable only on a broker's host. */
   readonly hasSecure: boolean
 }
 
@@ -58,8 +58,8 @@ export async function backupCluster(cluster: ClusterClient, options: ClusterBack
       onRetry,
       onBytes
     }).catch(rethrowWithRemedy)
-    const hasSecure = localDirectories.some(directory => copyReadableSecure(directory, target))
-    if (options.shouldVerify) await verify(target, manifest, report)
+    const hasSecure = localDirectories.some(directory => copySecureIfReadable(directory, target))
+    if (options.shouldVerify) await verifyBackup(target, manifest, report)
     restrictTree(target, 0)
     writeManifest(target, manifest)
     return { manifest, hasSecure }
@@ -67,7 +67,7 @@ export async function backupCluster(cluster: ClusterClient, options: ClusterBack
 }
 
 /** Copies the secure directory if it is readable, which it may not be for a user other than the broker's. */
-function copyReadableSecure(directory: string, target: string): boolean {
+function copySecureIfReadable(directory: string, target: string): boolean {
   try {
     return copySecure(directory, target) > 0
   } catch (error) {
@@ -86,7 +86,7 @@ function rethrowWithRemedy(error: unknown): never {
   throw new Error(`no backup was made: ${error.message}; ${remedy}`, { cause: error })
 }
 
-async function verify(backup: string, manifest: ClusterManifest, onBytes: OnBytes): Promise<void> {
+async function verifyBackup(backup: string, manifest: ClusterManifest, onBytes: OnBytes): Promise<void> {
   const [problem] = await verifyLogs(savedDirectory(nodeDisk, backup, manifest), onBytes)
   if (problem !== undefined) throw new CorruptBackupError(problem)
 }

@@ -38,17 +38,17 @@ export class Copier {
   readonly #firstFetchMs = new WeakMap<PartitionCopy, number>()
   /** The leader epoch in which each copy was last known to be a prefix of the log. */
   readonly #checkedEpochs = new WeakMap<PartitionCopy, number>()
-  /** The end offsets of the first pass. */
-  #firstEnds: ReadonlyMap<PartitionCopy, number> | null = null
+  /** The end offsets that the first `catchUp` call read. */
+  #initialEndOffsets: ReadonlyMap<PartitionCopy, number> | null = null
 
   constructor(options: CopierOptions) {
     this.#options = options
   }
 
-  /** How many offsets of the first pass are still to be copied; Infinity before it. New records do not change it. */
+  /** The number of offsets left to copy up to the initial end offsets; Infinity before the first `catchUp`. */
   get backlog(): number {
-    if (this.#firstEnds === null) return Infinity
-    return [...this.#firstEnds].reduce((sum, [copy, end]) => sum + Math.max(0, end - copy.nextOffset), 0)
+    if (this.#initialEndOffsets === null) return Infinity
+    return [...this.#initialEndOffsets].reduce((sum, [copy, end]) => sum + Math.max(0, end - copy.nextOffset), 0)
   }
 
   /** Requests the high watermarks, as the offsets to copy up to. Discards copies that no longer match the log. */
@@ -73,7 +73,7 @@ export class Copier {
    */
   async catchUp(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
     const targets = await this.targets(partitions)
-    this.#firstEnds ??= new Map(targets.map(({ copy, endOffset }) => [copy, endOffset]))
+    this.#initialEndOffsets ??= new Map(targets.map(({ copy, endOffset }) => [copy, endOffset]))
     await this.#copy(targets, false)
     return targets
   }
@@ -83,7 +83,7 @@ export class Copier {
     return this.#copy(targets, true)
   }
 
-  /** Removes the copies of all other partitions: their topics were deleted. */
+  /** Removes the copies of partitions that are not in `targets`, because their topics were deleted. */
   keepOnly(targets: readonly CopyTarget[]): void {
     const neededCopies = new Set(targets.map(({ copy }) => copy))
     for (const copy of this.#copies.values()) if (!neededCopies.has(copy)) copy.restartAt(0)

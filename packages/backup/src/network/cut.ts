@@ -6,9 +6,9 @@ import { type CutRequests, RetriableCutError, requireLoaded, TRANSACTIONS_TOPIC,
 import { Copier, type CopierOptions, type CopyTarget, mapConcurrently } from './copier.ts'
 import type { ClusterMetadata, SourcePartition } from './source.ts'
 
-/** An attempt that has copied for so long was probably making progress, whatever ended it. */
-const PROGRESS_MS = 60_000
-/** How many such attempts extend the timeout. Producers could otherwise keep a failing backup running forever. */
+/** A failed attempt that copied data and ran longer than this counts as progress. */
+const LONG_ATTEMPT_MS = 60_000
+/** How many long attempts extend the timeout. Producers could otherwise keep a failing backup running forever. */
 const LONG_ATTEMPTS_MAX = 5
 
 export interface CutOptions extends CopierOptions {
@@ -49,7 +49,7 @@ export async function copyCut(options: CutOptions): Promise<CopiedCut> {
       if (!(error instanceof RetriableCutError)) throw error
       const nowMs = clock.monotonicMs()
       const { backlog } = copier
-      const isLong = nowMs - attemptStart.atMs > PROGRESS_MS && bytes > attemptStart.bytes
+      const isLong = nowMs - attemptStart.atMs > LONG_ATTEMPT_MS && bytes > attemptStart.bytes
       if (lastProgressMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX))
         lastProgressMs = nowMs
       leastBacklog = Math.min(leastBacklog, backlog)
@@ -62,7 +62,7 @@ export async function copyCut(options: CutOptions): Promise<CopiedCut> {
 }
 
 async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promise<CopiedCut> {
-  // Catch up twice, so that little is left to read while commits are held.
+  // Catch up twice, so that little is left to read while transaction commits are delayed.
   await copier.catchUp(copiedPartitionsOf(await source.metadata(false)))
   const initialMetadata = await source.metadata(false)
   await copier.catchUp(copiedPartitionsOf(initialMetadata))

@@ -20,14 +20,16 @@ export class CorruptBatchError extends RetriableCutError {}
 
 export interface AppendResult {
   readonly bytes: number
-  /** Compaction has removed records, perhaps because of records that the copy does not have yet. */
+  /** Whether compaction has removed records. The records that replaced them may not be in the copy yet. */
   readonly hasGap: boolean
 }
 
 export interface AppendLimits {
   /** Batches from this offset on are left out. */
   readonly untilOffset: number
-  /** The copy is older than `delete.retention.ms`, so a gap may hide a tombstone or marker of a copied record. */
+  /**
+   * Whether the copy is older than `delete.retention.ms`, so that compaction may have removed tombstones or markers.
+   */
   readonly isOld: boolean
 }
 
@@ -46,7 +48,7 @@ export class PartitionCopy {
   /** The copy may lack a tombstone or transaction marker that compaction has removed, so it must be fetched again. */
   mayLackTombstones = false
   #recordCount = 0
-  /** Where the previous pass ended. An equal record count at that offset shows that compaction has removed nothing. */
+  /** Where the copy ended before its restart. The same record count there proves that compaction removed nothing. */
   #previousPass: { readonly nextOffset: number; readonly recordCount: number } | null = null
 
   constructor(disk: Disk, path: string, name: string) {
@@ -78,13 +80,13 @@ export class PartitionCopy {
     walkBatches(batches, (position, sizeBytes) => {
       if (this.nextOffset >= untilOffset) return false
       const batch = batches.subarray(position, position + sizeBytes)
-      if (this.bytes + end > 0 && readBaseOffset(batch, 0) < this.nextOffset) this.#trim(batch)
+      if (this.bytes + end > 0 && readBaseOffset(batch, 0) < this.nextOffset) this.#trimOverlap(batch)
       const isCompacted = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
       if (isCompacted || readBaseOffset(batch, 0) > this.nextOffset) {
         hasGap = true
         this.mayLackTombstones ||= isOld && this.bytes > 0
       }
-      this.#count(batch)
+      this.#advancePast(batch)
       end = position + sizeBytes
       return true
     })
@@ -92,8 +94,8 @@ export class PartitionCopy {
     return { bytes: end, hasGap }
   }
 
-  /** Replicas fill gaps with empty batches, so after a failover a batch may begin below the end of the copy. */
-  #trim(batch: Buffer): void {
+  /** Trims an empty batch that overlaps the copy. Replicas fill gaps with such batches, which a failover exposes. */
+  #trimOverlap(batch: Buffer): void {
     const lastOffset = readLastOffset(batch, 0)
     if (readRecordCount(batch, 0) > 0 || lastOffset < this.nextOffset) {
       // The copy has an empty batch where this leader still has records. Only the first batch of a response overlaps.
@@ -105,7 +107,7 @@ export class PartitionCopy {
     recomputeCrc(batch, 0, batch.length)
   }
 
-  #count(batch: Buffer): void {
+  #advancePast(batch: Buffer): void {
     this.nextOffset = readLastOffset(batch, 0) + 1
     this.lastEpoch = readLeaderEpoch(batch, 0)
     this.#recordCount += readRecordCount(batch, 0)
@@ -114,7 +116,7 @@ export class PartitionCopy {
       this.mayLackTombstones = false
   }
 
-  /** No file stays open: a cluster may have more partitions than this process has descriptors. */
+  /** Opens the file for each write, because there may be more partitions than available file descriptors. */
   #write(bytes: Buffer): void {
     const file = this.#disk.open(this.#path, { create: this.bytes === 0 })
     try {

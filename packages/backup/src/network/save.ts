@@ -7,16 +7,16 @@ import { type CutOptions, copyCut } from './cut.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 
 export const METADATA_FILE = 'metadata.msgpack'
-const PARTITIONS = 'partitions'
+const PARTITIONS_DIRECTORY = 'partitions'
 
 export function partitionPath(backup: string, topicId: string, index: number): string {
-  return `${backup}/${PARTITIONS}/${fileNameOf(topicId, index)}`
+  return `${backup}/${PARTITIONS_DIRECTORY}/${fileNameOf(topicId, index)}`
 }
 
-/** `options.directory` is the backup. Its files are durable when this resolves; the caller writes the manifest. */
+/** Writes and fsyncs the backup in `options.directory`. Returns the manifest, which the caller must write. */
 export async function saveCluster(options: CutOptions): Promise<ClusterManifest> {
   const { disk, directory: backup, onBytes } = options
-  const directory = `${backup}/${PARTITIONS}`
+  const directory = `${backup}/${PARTITIONS_DIRECTORY}`
   disk.makeDirectory(directory)
   const { metadata, atMs, targets } = await copyCut({ ...options, directory })
   const copies = new Map<string, PartitionCopy>()

@@ -22,7 +22,7 @@ export interface FetchPosition {
 }
 
 export interface FetchResult extends Bounds {
-  /** Null: the log does not continue at that position, after retention or an unclean election. */
+  /** Null if the fetch position is no longer in the log, after retention or an unclean election. */
   readonly batches: Buffer | null
 }
 

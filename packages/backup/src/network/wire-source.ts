@@ -59,15 +59,15 @@ export class WireSource implements BackupSource {
   bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]> {
     return withRetriableErrors(async () => {
       // Read the log start first, so that it cannot exceed the end offset.
-      const starts = await this.#listOffsets(leaderId, partitions, EARLIEST)
-      const ends = await this.#listOffsets(leaderId, partitions, LATEST)
+      const startOffsets = await this.#listOffsets(leaderId, partitions, EARLIEST)
+      const endOffsets = await this.#listOffsets(leaderId, partitions, LATEST)
       const epochStarts = await this.#epochStarts(leaderId, partitions)
-      return partitions.map((partition, at) => {
-        const highWatermark = ends[at] as number
+      return partitions.map((partition, i) => {
+        const highWatermark = endOffsets[i] as number
         // A new leader's high watermark may be lower than its predecessor's, until its followers have fetched.
-        if (highWatermark < (epochStarts[at] as number))
+        if (highWatermark < (epochStarts[i] as number))
           throw new RetriableCutError(`${nameOf(partition)} has a new leader and too few in-sync replicas`)
-        return { logStartOffset: starts[at] as number, highWatermark }
+        return { logStartOffset: startOffsets[i] as number, highWatermark }
       })
     })
   }
@@ -77,23 +77,23 @@ export class WireSource implements BackupSource {
     // A leader returns no records of a remote segment until it has downloaded them.
     const isDownloading =
       results.every(({ batches }) => batches?.length === 0) &&
-      results.some(({ highWatermark }, at) => highWatermark > (positions[at] as FetchPosition).offset)
+      results.some(({ highWatermark }, i) => highWatermark > (positions[i] as FetchPosition).offset)
     return isDownloading ? this.#fetch(leaderId, positions, DOWNLOAD_WAIT_MS) : results
   }
 
   #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly FetchResult[]> {
     return withRetriableErrors(async () => {
       const topics = positions.map(({ partition: { topic, index, leaderEpoch }, offset, lastEpoch }) => {
-        const at = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
-        const partitions = [{ partition: index, ...at, partitionMaxBytes: PARTITION_BYTES_MAX }]
+        const position = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
+        const partitions = [{ partition: index, ...position, partitionMaxBytes: PARTITION_BYTES_MAX }]
         return { topic: topic.name, topicId: topic.topicId, partitions }
       })
       const request = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, topics, forgottenTopicsData: [] }
       const response = await this.#send(leaderId, fetchApi, request)
       check(`a fetch from broker ${leaderId}`, response)
       const results = response.responses.flatMap(({ partitions }) => partitions)
-      return positions.map(({ partition }, at) => {
-        const result = resultOf(partition, results[at], Errors.OFFSET_OUT_OF_RANGE.code)
+      return positions.map(({ partition }, i) => {
+        const result = resultOf(partition, results[i], Errors.OFFSET_OUT_OF_RANGE.code)
         const { errorCode, divergingEpoch, records, logStartOffset, highWatermark } = result
         const isPositionInvalid = errorCode !== 0 || divergingEpoch.epoch >= 0
         return { logStartOffset, highWatermark, batches: isPositionInvalid ? null : (records ?? EMPTY) }
@@ -116,7 +116,7 @@ export class WireSource implements BackupSource {
     }))
     const response = await this.#send(leaderId, listOffsetsApi, { replicaId: -1, topics })
     const results = response.topics.flatMap(topic => topic.partitions)
-    return partitions.map((partition, at) => resultOf(partition, results[at]).offset)
+    return partitions.map((partition, i) => resultOf(partition, results[i]).offset)
   }
 
   /** Where each log ended when its leader was elected; −1 when the leader does not know. */
@@ -127,7 +127,7 @@ export class WireSource implements BackupSource {
     }))
     const response = await this.#send(leaderId, offsetForLeaderEpochApi, { replicaId: -1, topics })
     const results = response.topics.flatMap(topic => topic.partitions)
-    return partitions.map((partition, at) => resultOf(partition, results[at]).endOffset)
+    return partitions.map((partition, i) => resultOf(partition, results[i]).endOffset)
   }
 
   async #send<Req, Res>(brokerId: number, api: ApiSchema<Req, Res>, body: Input<Req>): Promise<Res> {

@@ -58,7 +58,7 @@ export async function verifyCluster(
   return { plan, damage }
 }
 
-/** After a failure, the target directories are empty again. */
+/** Restores the cluster into the target directories, and empties them again after a failure. */
 export async function restoreCluster<Plan extends RestorePlan>(
   saved: SavedCluster,
   options: ClusterRestoreOptions,
@@ -95,13 +95,16 @@ export async function restoreCluster<Plan extends RestorePlan>(
   return { saved, plan, layout, bytes, damage, skipped }
 }
 
-/** Several brokers get a directory each, named by the id, as `start --brokers` expects. Throws BackupUsageError. */
+/**
+ * Assigns the log directories. With several brokers, each gets a directory named by its id, as `start --brokers`
+ * expects. Throws BackupUsageError.
+ */
 function layoutOf(backup: SavedCluster, options: ClusterRestoreOptions): Layout {
   const { brokers, nodeId, restoreId } = options
   const roots = namedDirectories(options.logDirs ?? '')
   if (roots.length === 0 || new Set(roots).size < roots.length)
     throw new BackupUsageError('--log-dirs: the restore of a cluster requires target directories, without duplicates')
-  const brokerIds = brokers === undefined ? backup.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
+  const brokerIds = brokers === undefined ? backup.brokerIds : Array.from({ length: brokers }, (_, index) => index + 1)
   if ((nodeId === undefined) !== (restoreId === undefined)) {
     const requirement = 'the same for all brokers of one restore, and different for each restore'
     throw new BackupUsageError(`--node-id and --restore-id require each other; the restore id must be ${requirement}`)
@@ -116,7 +119,7 @@ function layoutOf(backup: SavedCluster, options: ClusterRestoreOptions): Layout 
 
 /** Whether one `start --brokers N` command can run the restored brokers, which requires the ids 1 to N. */
 export function startsTogether({ brokerIds, logDirs }: Layout): boolean {
-  return logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1)
+  return logDirs.size > 1 && brokerIds.every((id, index) => id === index + 1)
 }
 
 /** The --log-dirs of each start command. `start --secure` looks for its files in the first one. */

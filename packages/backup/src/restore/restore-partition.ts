@@ -18,7 +18,7 @@ export interface RestorePartitionOptions {
   /** The timestamp of the markers that end open transactions; the same for all replicas. */
   readonly cutMs: number
   readonly onBytes: OnBytes
-  /** Receives each offset range that cannot be read, whose offsets become a gap. Default: such a part is an error. */
+  /** Called for each unreadable offset range, which is then skipped. Without this callback, the restore fails. */
   readonly onSkipped?: ((error: CorruptBackupError) => void) | undefined
 }
 
@@ -73,9 +73,9 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
  */
 function withoutDeleted(batches: Buffer, startOffset: number): Buffer {
   let startPosition = 0
-  walkBatches(batches, (at, sizeBytes) => {
-    if (readLastOffset(batches, at) >= startOffset) return false
-    startPosition = at + sizeBytes
+  walkBatches(batches, (position, sizeBytes) => {
+    if (readLastOffset(batches, position) >= startOffset) return false
+    startPosition = position + sizeBytes
     return true
   })
   return batches.subarray(startPosition)

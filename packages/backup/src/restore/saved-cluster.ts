@@ -8,7 +8,7 @@ export interface SavedLog extends Omit<SavedPartition, 'checksum'> {
   readonly topicId: string
   readonly index: number
   readonly segmentBytes: number
-  /** The producers whose open transaction is committed. */
+  /** The producers whose committed transaction has no marker in this log yet. A restore writes the markers. */
   readonly unmarkedProducerIds?: readonly number[]
 }
 
@@ -23,7 +23,7 @@ export type ReadLog = (log: SavedLog, visitor: BatchVisitor) => Promise<void>
 
 export interface RemoteCheck {
   readonly plan: RestorePlan
-  /** Download and verify each segment. False: only compare its size. */
+  /** If true, downloads and verifies each segment. Otherwise only compares its size. */
   readonly isDeep: boolean
   readonly onBytes: OnBytes
 }
@@ -31,7 +31,7 @@ export interface RemoteCheck {
 export interface SavedCluster {
   /** The backup's directory, or the object store's URL. */
   readonly location: string
-  /** Differs between backups, so that brokers from different ones never form a cluster. */
+  /** Identifies the backup, so that brokers restored from different backups never form a cluster. */
   readonly id: string
   /** The time of the backup, in RFC 3339 format. */
   readonly createdAt: string

@@ -19,10 +19,10 @@ export async function verifyLogs(backup: SavedCluster, onBytes: OnBytes): Promis
     const countBefore = problems.length
     await read(log, {
       onBatches(batches) {
-        walkBatches(batches, (at, sizeBytes) => {
-          const problem = checkBatch(batches.subarray(at, at + sizeBytes), position, log)
+        walkBatches(batches, (batchStart, sizeBytes) => {
+          const problem = checkBatch(batches.subarray(batchStart, batchStart + sizeBytes), position, log)
           if (problem !== null)
-            problems.push(`${nameOfLog(log)}: the batch at offset ${readBaseOffset(batches, at)} ${problem}`)
+            problems.push(`${nameOfLog(log)}: the batch at offset ${readBaseOffset(batches, batchStart)} ${problem}`)
           return problem === null
         })
         onBytes(batches.length)

@@ -30,12 +30,12 @@ function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'EUNKNOWN'
 }
 
-function messageOf(operationText: string, code: string, reason = meaningOf(code)): string {
+function messageOf(operationText: string, code: string, reason = explainErrorCode(code)): string {
   return reason === null ? `${operationText}: ${code}` : `${operationText}: ${code}: ${reason}`
 }
 
 /** Explains the error codes that an operator can act on. */
-function meaningOf(code: string): string | null {
+function explainErrorCode(code: string): string | null {
   if (code === 'ENOSPC') return 'the disk is full'
   if (code === 'EDQUOT') return `the disk quota of ${userName()} is exceeded`
   if (code === 'EROFS') return 'the file system is read-only'
@@ -78,7 +78,7 @@ function makeDirectories(path: string): void {
     // Another process or thread created the directory first.
     if (isDirectory(path)) return
     const code = codeOf(error)
-    const message = messageOf(`mkdir ${path}`, code, mkdirFailureReason(path, code) ?? meaningOf(code))
+    const message = messageOf(`mkdir ${path}`, code, mkdirFailureReason(path, code) ?? explainErrorCode(code))
     throw new DiskError({ code, operation: 'mkdir', path, cause: error, message })
   }
 }
@@ -177,8 +177,8 @@ const SYNC_FREE_BYTES_MAX = 1024 * 1024
  * Keeps a file open while `run` unlinks or replaces it. Closing it in the thread pool then frees its blocks without
  * blocking the event loop.
  */
-function freeLater(path: string, run: () => void): void {
-  // On Windows the descriptor would make a rename fail.
+function freeInBackground(path: string, run: () => void): void {
+  // On Windows, keeping the file open would make a rename fail.
   if (isWindows()) return retryTransient(run)
   let fd: number
   try {
@@ -208,7 +208,7 @@ function removeFiles(directory: string): void {
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     const path = `${directory}/${entry.name}`
     if (entry.isDirectory()) removeFiles(path)
-    else freeLater(path, () => fs.unlinkSync(path))
+    else freeInBackground(path, () => fs.unlinkSync(path))
   }
 }
 
@@ -226,7 +226,7 @@ function lacksDirectorySync(error: unknown): boolean {
 /** FlushFileBuffers needs a handle with write access; POSIX cannot open a directory for writing. */
 const syncFlags = (): string => (isWindows() ? 'r+' : 'r')
 
-/** False if the file system cannot fsync a directory. */
+/** Fsyncs a directory. Returns false if the file system does not support that. */
 function syncDirectory(path: string): boolean {
   let fd: number | undefined
   try {
@@ -290,10 +290,10 @@ export const nodeDisk: Disk = {
   },
   rename(from, to) {
     const rename = (): void => fs.renameSync(from, to)
-    attempt('rename', from, () => (isBlockedByOwnHandle(from, to) ? rename() : freeLater(to, rename)))
+    attempt('rename', from, () => (isBlockedByOwnHandle(from, to) ? rename() : freeInBackground(to, rename)))
   },
   unlink(path) {
-    attempt('unlink', path, () => freeLater(path, () => fs.unlinkSync(path)))
+    attempt('unlink', path, () => freeInBackground(path, () => fs.unlinkSync(path)))
   },
   removeDirectory(path) {
     attempt('rmdir', path, () => {
@@ -324,7 +324,7 @@ const DELAYS_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
  * Retries an operation that fails on Windows while a virus scanner or the search indexer has the file open. Blocks the
  * thread between attempts, because callers rely on renames and deletions being synchronous.
  */
-export function retryTransient<T>(run: () => T, sleep: (ms: number) => void = block): T {
+export function retryTransient<T>(run: () => T, sleep: (ms: number) => void = sleepSync): T {
   for (const delayMs of DELAYS_MS) {
     try {
       return run()
@@ -336,7 +336,7 @@ export function retryTransient<T>(run: () => T, sleep: (ms: number) => void = bl
   return run()
 }
 
-function block(ms: number): void {
+function sleepSync(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 

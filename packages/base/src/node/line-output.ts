@@ -54,7 +54,7 @@ class BufferedLineOutput implements LineOutput {
     }
   }
 
-  /** The rest of a partly written line stays at the front, so that lines are never interleaved. */
+  /** Writes the buffered lines. The rest of a partly written line stays first, so that lines never interleave. */
   #flush(): void {
     try {
       for (let line = this.#pendingLines[0]; line !== undefined; line = this.#pendingLines[0]) {
@@ -76,11 +76,11 @@ class BufferedLineOutput implements LineOutput {
   #scheduleRetry(): void {
     if (this.#isRetryScheduled) return
     this.#isRetryScheduled = true
-    const retry = setTimeout(() => {
+    const retryTimer = setTimeout(() => {
       this.#isRetryScheduled = false
       this.#flush()
     }, RETRY_MS)
-    retry.unref()
+    retryTimer.unref()
   }
 }
 

@@ -27,7 +27,7 @@ export function lockFile(path: string): { release(): void } {
     return { release: () => database.isOpen && database.close() }
   } catch (error) {
     database.close()
-    throw isBusy(error) ? lockHeldError(path, kernelHolder(path)) : lockFailedError(path, error)
+    throw isBusy(error) ? lockHeldError(path, describeHolder(path)) : lockFailedError(path, error)
   }
 }
 
@@ -40,7 +40,7 @@ export function lockHolder(path: string): string | null {
     database.exec('SELECT 1 FROM sqlite_schema')
     return null
   } catch (error) {
-    if (isBusy(error)) return kernelHolder(path)
+    if (isBusy(error)) return describeHolder(path)
     throw lockFailedError(path, error)
   } finally {
     database.close()
@@ -107,7 +107,7 @@ function lockFailedError(path: string, cause: unknown): DiskError {
 }
 
 /** Describes the process that holds a lock. On Linux, /proc/locks lists those in this PID namespace. */
-function kernelHolder(path: string): string {
+function describeHolder(path: string): string {
   if (process.platform !== 'linux') return 'another process'
   const { ino } = fs.statSync(path)
   const lines = readText('/proc/locks').split('\n')
@@ -120,14 +120,14 @@ function kernelHolder(path: string): string {
 /** Describes the process named in a legacy lock file; null if it has exited. */
 function legacyHolder(path: string): string | null {
   const [pid = '', startTime = ''] = readText(path).trim().split(' ')
-  return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === startTime ? `process ${pid}` : null
+  return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && processStartTime(pid) === startTime ? `process ${pid}` : null
 }
 
 /**
  * A process's start time in clock ticks, from field 22 of /proc/PID/stat; empty without /proc. A zombie counts as
  * exited, because it keeps its PID but no files.
  */
-function startedAt(pid: string): string {
+function processStartTime(pid: string): string {
   const stat = readText(`/proc/${pid}/stat`)
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return fields[0] === 'Z' || fields[0] === 'X' ? 'ended' : (fields[19] ?? '')

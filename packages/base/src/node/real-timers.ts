@@ -14,7 +14,7 @@ const {
 /** The scheduler's methods call Node's internal timers. node:test replaces `wait` only on the instance. */
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
-/** Sinon's fakes, which Vitest and Jest use, refer to their clock. Those of node:test are bound methods. */
+/** Whether a function is not a fake. Sinon's fakes (Vitest, Jest) have a `clock`; node:test's are bound methods. */
 function isOriginal(candidate: object & { readonly name: string }, name: string): boolean {
   return candidate.name === name && !('clock' in candidate)
 }
@@ -46,12 +46,12 @@ export function nextTurn(): Promise<void> {
   return SCHEDULER.yield.call(scheduler)
 }
 
-/** Bun has `now` only on the instance, and must load this module to reach the unsupported-runtime error. */
+/** The default is for Bun, whose prototype lacks `now`. Bun must get as far as the unsupported-runtime error. */
 const { now = performance.now } = Object.getPrototypeOf(performance) as Partial<typeof performance>
-/** Fake timers replace the global `performance`, and spies shadow the method on the instance. */
+/** The real `performance.now`, even if a test replaces the global `performance` or spies on the method. */
 export const monotonicMs: () => number = now.bind(performance)
 
-/** A new context has its own Date, which costs a millisecond and is needed only if the global one is a fake. */
+/** The real `Date.now`. If the global is a fake, it is taken from a new VM context, which costs a millisecond. */
 export const wallMs: () => number =
   isOriginal(Date, 'Date') && !('isMock' in Date) && !('mock' in Date.now)
     ? Date.now

@@ -1,4 +1,4 @@
-// Defers work to the end of the event loop turn: the clock's turn, or by default Node's.
+// Defers work to the end of the current event loop turn, which an injected clock may simulate.
 import type { Clock } from '../clock.ts'
 import { inNextTurn } from '../node/real-timers.ts'
 

@@ -31,7 +31,7 @@ export class Sleeper {
     return this.#isStopped
   }
 
-  /** Resolves early on `stop`, and at once after it. */
+  /** Sleeps for `ms`, or until `stop` is called. Resolves immediately if already stopped. */
   async sleep(ms: number): Promise<void> {
     if (this.#isStopped) return
     const { promise, resolve } = Promise.withResolvers<void>()

@@ -8,7 +8,7 @@ const BUDGET_MS = 20
 /** The budget per turn for the steps between fsyncs. */
 const STEP_MS = 5
 /** The limit on concurrent fsyncs, which leaves half of the thread pool available for producers. */
-const SYNCS_MAX = 8
+const CONCURRENT_FSYNCS_MAX = 8
 
 /**
  * Runs `work` synchronously for `budgetMs`, and the rest in later turns of the event loop. A turn ends with the step
@@ -17,21 +17,21 @@ const SYNCS_MAX = 8
 export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = BUDGET_MS): Promise<void> | null {
   if (isDoneInOneTurn(clock, work, budgetMs)) return null
   return new Promise((resolve, reject) => {
-    const turn = (): void => {
+    const runSlice = (): void => {
       try {
         if (isDoneInOneTurn(clock, work, budgetMs)) resolve()
-        else clock.after(0, turn)
+        else clock.after(0, runSlice)
       } catch (error) {
         reject(error)
       }
     }
-    clock.after(0, turn)
+    clock.after(0, runSlice)
   })
 }
 
 /**
- * For asynchronous work: call the result between steps. It returns null while the turn has time left, and otherwise a
- * promise for the next turn.
+ * Returns a function to call between the steps of asynchronous work. That function returns null while the time budget
+ * lasts, and then a promise for the next event loop turn.
  */
 export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> | null {
   let deadlineMs = clock.monotonicMs() + budgetMs
@@ -47,12 +47,12 @@ export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> 
 }
 
 /**
- * Runs all `works` in lockstep: each takes one step (time-sliced), then their disk waits run concurrently, and so on.
- * Rejects with the error of any of them.
+ * Runs all `tasks` in lockstep: each takes one step (time-sliced), then their fsyncs run concurrently, and so on.
+ * Rejects if any task fails.
  */
-export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
+export async function runInLockstep(clock: Clock, tasks: Iterable<DiskWork>): Promise<void> {
   const pause = timeSlicer(clock, STEP_MS)
-  let unfinishedWork: PendingSync[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
+  let unfinishedWork: PendingSync[] = Array.from(tasks, work => ({ work, wait: () => Promise.resolve(), error: null }))
   while (unfinishedWork.length > 0) {
     const pendingSyncs: PendingSync[] = []
     for (const { work, error } of unfinishedWork) {
@@ -65,7 +65,7 @@ export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Pr
     const runSyncs = async (): Promise<void> => {
       for (const each of queue) await each.wait().catch((error: unknown) => (each.error = error))
     }
-    await Promise.all(Array.from({ length: SYNCS_MAX }, runSyncs))
+    await Promise.all(Array.from({ length: CONCURRENT_FSYNCS_MAX }, runSyncs))
     unfinishedWork = pendingSyncs
   }
 }
@@ -73,7 +73,7 @@ export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Pr
 interface PendingSync {
   readonly work: DiskWork
   readonly wait: () => Promise<void>
-  /** The error of the wait, or null. */
+  /** The error of the fsync, or null. */
   error: unknown
 }
 
@@ -150,23 +150,23 @@ export class BackgroundTasks {
   #schedule(delayMs: number): void {
     this.#timer = this.#options.clock.after(delayMs, () => {
       this.#timer = null
-      this.#slice()
+      this.#runSlice()
       if (this.#queue.size > 0 && this.#timer === null) this.#schedule(BACKGROUND_PAUSE_MS)
     })
   }
 
-  #slice(): void {
+  #runSlice(): void {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
     for (const [key, work] of this.#queue) {
-      while (this.#step(work)) if (clock.monotonicMs() >= deadlineMs) return
+      while (this.#runStep(work)) if (clock.monotonicMs() >= deadlineMs) return
       this.#queue.delete(key)
       if (clock.monotonicMs() >= deadlineMs) return
     }
   }
 
   /** Runs one step of a task. Returns true if the task has more steps. */
-  #step(work: Generator<void, void>): boolean {
+  #runStep(work: Generator<void, void>): boolean {
     try {
       return work.next().done !== true
     } catch (error) {

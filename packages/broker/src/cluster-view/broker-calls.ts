@@ -9,7 +9,7 @@ import type { RpcName } from '../rpc/table.ts'
 export const PAGE_ROWS = 4_000
 const ROW_TEXT_LENGTH = 256
 
-/** How many rows an entry with this much text counts as. Ids can have 32 KiB, and commit metadata 4 KiB. */
+/** An entry's weight against PAGE_ROWS, by its text length. Ids can have 32 KiB, and commit metadata 4 KiB. */
 export function rowsOf(textLength: number): number {
   return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
 }
@@ -22,7 +22,7 @@ export interface BrokerCallsOptions<Services> {
   /** This broker's implementation. */
   readonly local: Services
   readonly others: Pick<OtherBrokers, 'call'>
-  /** A broker that takes longer counts as missing. */
+  /** The RPC timeout. A broker that exceeds it is reported as missing. */
   readonly timeoutMs: number
 }
 
@@ -33,7 +33,7 @@ export class BrokerCalls<Services extends Handlers<Services>> {
     this.#options = options
   }
 
-  /** Null: the broker is down, starting or too slow, or runs a release without this RPC. */
+  /** Calls a broker's service. Null if the broker is down, starting or too slow, or its release lacks this RPC. */
   async call<Name extends keyof Services & RpcName>(
     brokerId: number,
     name: Name,
@@ -98,12 +98,12 @@ function* pagesOf(positions: readonly number[], rowsAt: (index: number) => numbe
 
 /** The brokers to blame for missing results: each partition's leader, or its replicas if it has none. Sorted. */
 export function ownersOf(image: TopicLookup, partitions: Iterable<PartitionId>): number[] {
-  const owners = new Set<number>()
+  const brokerIds = new Set<number>()
   for (const id of partitions) {
     const { leader = -1, replicas = [] } = partitionIn(image, id) ?? {}
-    for (const owner of leader < 0 ? replicas : [leader]) owners.add(owner)
+    for (const owner of leader < 0 ? replicas : [leader]) brokerIds.add(owner)
   }
-  return [...owners].sort((a, b) => a - b)
+  return [...brokerIds].sort((a, b) => a - b)
 }
 
 export function partitionIn(image: TopicLookup, { topic, partition }: PartitionId): Placement | undefined {

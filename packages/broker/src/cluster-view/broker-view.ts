@@ -40,7 +40,7 @@ export interface OpenPort {
 export interface LogView extends LogFacts {
   readonly endOffset: number
   readonly segments: number
-  /** Only if the partition is tiered. `sizeBytes` and `segments` cover the local log. */
+  /** The remote log of a tiered partition. `sizeBytes` and `segments` cover only the local log. */
   readonly remote?: RemoteLogView
 }
 
@@ -106,7 +106,7 @@ export interface ReplicaCounts {
   /** The partitions whose preferred leader is this broker, and how many of them it leads. */
   readonly preferred: number
   readonly preferredLed: number
-  /** The partitions with another leader in which this broker's replica is outside the ISR. */
+  /** The number of partitions in which this broker is a follower outside the ISR. */
   readonly behind: number
   /** The brokers with a replica outside the ISR, apart from offline partitions and replicas that are being added. */
   readonly laggingBrokers: ReadonlySet<number>
@@ -162,7 +162,7 @@ export interface BrokerCounts {
  */
 export interface BrokerView extends BrokerFacts {
   readonly rack: string | null
-  /** Comma separated: `broker`, `controller`. */
+  /** The process roles, separated by commas: `broker`, `controller`. */
   readonly roles: string
   /** Wall clock and monotonic time at which the broker began to start. */
   readonly startedWallMs: number
@@ -179,12 +179,12 @@ export interface BrokerView extends BrokerFacts {
   quorum(): QuorumView
   replicas(): ReplicaCounts
   partitionHealth(): PartitionHealth
-  /** Null if neither this broker nor the cluster has an object store. */
+  /** The object store's state; null if neither this broker nor the cluster has an object store. */
   remote(): RemoteView | null
   topic(name: string): TopicView | null
   /** Null unless this broker leads the partition. */
   leaderLog(id: PartitionId): LogView | null
-  /** The partitions of the two internal topics that the coordinators here have loaded. */
+  /** The partitions of __consumer_offsets and __transaction_state that this broker has loaded as coordinator. */
   loadedShards(): { readonly groups: readonly number[]; readonly transactions: readonly number[] }
   /** Whether this broker has loaded the group's __consumer_offsets partition. The group need not exist. */
   coordinatesGroup(groupId: string): boolean
@@ -192,7 +192,7 @@ export interface BrokerView extends BrokerFacts {
   groups(): Promise<readonly GroupLagView[]>
   group(groupId: string): Promise<GroupView | null>
   groupDetails(groupId: string): Promise<GroupDetails | null>
-  /** Also works for a group that this broker no longer coordinates. */
+  /** The group's events that this broker recorded, even if it no longer coordinates the group. */
   groupEvents(groupId: string): readonly TimelineEvent[]
   /** The share groups that are coordinated here and loaded. */
   queues(): Promise<readonly QueueView[]>

@@ -22,7 +22,7 @@ import {
 } from './remote-view.ts'
 import type { BrokerReport } from './view-services.ts'
 
-/** A result is complete only if `missingBrokers` is empty. */
+/** A result that was gathered from several brokers. It is complete only if `missingBrokers` is empty. */
 export interface GatheredResult<T> {
   readonly value: T
   /** Brokers whose part is missing, because they are down, too slow or still loading it. Sorted. */
@@ -30,7 +30,7 @@ export interface GatheredResult<T> {
 }
 
 export interface ClusterPartition extends PartitionView {
-  /** The leader's log. Null: the partition is offline, or its leader is missing. */
+  /** The leader's log; null if the partition is offline or its leader did not respond. */
   readonly log: LogView | null
 }
 
@@ -45,7 +45,7 @@ export interface ClusterTransactions {
 
 /** Each method queries the brokers that own the data. No method rejects because a broker is missing. */
 export interface ClusterView {
-  /** Sorted by id; the lag is at most a few seconds old. */
+  /** The consumer groups, sorted by id. Their lag is at most a few seconds old. */
   groups(): Promise<GatheredResult<readonly GroupLagView[]>>
   /**
    * A null value means that the group does not exist or, with `missingBrokers`, that its coordinator is unavailable.
@@ -55,20 +55,20 @@ export interface ClusterView {
   groupDetails(groupId: string): Promise<GatheredResult<GroupDetails | null>>
   /** The share groups, which `groups` omits. Sorted by id. */
   queues(): Promise<GatheredResult<readonly QueueView[]>>
-  /** A null value has the same meaning as for `group`. */
+  /** One share group. The value is null if the group does not exist or its coordinator is unavailable. */
   queue(groupId: string): Promise<GatheredResult<QueueDetails | null>>
   /** Names of topics that do not exist are skipped. */
   topics(names: readonly string[]): Promise<GatheredResult<readonly ClusterTopic[]>>
   /** Sorted by transactional id. */
   transactions(): Promise<GatheredResult<ClusterTransactions>>
-  /** Sorted by id. Fenced brokers are missing. */
+  /** The brokers' reports, sorted by id. Fenced brokers count as missing. */
   brokers(options: { readonly withChecks: boolean }): Promise<GatheredResult<readonly BrokerReport[]>>
-  /** Null: tiered storage and the continuous backup are off. */
+  /** The value is null if tiered storage and the continuous backup are both off. */
   remoteStorage(): Promise<GatheredResult<RemoteStatus | null>>
 }
 
 export interface RemoteStatus extends RemoteSize {
-  /** The active controller's URL, or else any broker's. Null: no responding broker has one, or the ACLs hide it. */
+  /** The store URL of the active controller, or else of any broker. Null if none reports one, or the ACLs hide it. */
   readonly url: string | null
   /** The brokers that responded, sorted by id. */
   readonly brokers: readonly (RemoteReport & { readonly id: number })[]

@@ -18,7 +18,7 @@ import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import type { BrokerReport, CoordinatorPage, ViewServices } from './view-services.ts'
 
-/** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
+/** The RPC timeout. It allows for a coordinator that waits for a slow leader, or a health check on a slow disk. */
 const TIMEOUT_MS = 4_500
 /** The timeout for fetching a group's events from its former coordinators. It is short because they are optional. */
 const EVENTS_TIMEOUT_MS = 500
@@ -34,7 +34,7 @@ export class GatheringView implements ClusterView {
   readonly #options: GatheringViewOptions
   readonly #brokers: BrokerCalls<ViewServices>
   readonly #formerCoordinators: BrokerCalls<ViewServices>
-  /** Concurrent callers share one round of RPCs. The coordinators cache the lag itself. */
+  /** Concurrent callers share one round of RPCs. The result is not cached, because the coordinators cache the lag. */
   readonly #groups: SharedResult<GatheredResult<readonly GroupLagView[]>>
 
   constructor(options: GatheringViewOptions) {
@@ -56,11 +56,11 @@ export class GatheringView implements ClusterView {
     const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupLag', groupId))
     if (result.value === null) return result
     const missingBrokers = this.#missingLeaders([result.value.lag])
-    return { value: { ...result.value, events: await this.#timeline(groupId, result.value.events) }, missingBrokers }
+    return { value: { ...result.value, events: await this.#mergeEvents(groupId, result.value.events) }, missingBrokers }
   }
 
   /** Merges the group's events from all brokers, because each has only the events that it recorded as coordinator. */
-  async #timeline(groupId: string, currentEvents: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
+  async #mergeEvents(groupId: string, currentEvents: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
     const { value } = await this.#fromBrokers(id => this.#formerCoordinators.call(id, 'listGroupEvents', groupId))
     const byId = new Map([...value.flat(), ...currentEvents].map(event => [event.id, event]))
     return [...byId.values()].sort((a, b) => a.id - b.id).slice(-TIMELINE_LIMITS.eventsPerGroup)
@@ -108,7 +108,7 @@ export class GatheringView implements ClusterView {
       ...topic,
       partitions: topic.partitions.map(partition => ({ ...partition, log: logs[logIndex++] ?? null }))
     })
-    const unreportedPartitions = ids.filter((_, at) => logs[at] === null)
+    const unreportedPartitions = ids.filter((_, i) => logs[i] === null)
     return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unreportedPartitions) }
   }
 
@@ -151,21 +151,21 @@ export class GatheringView implements ClusterView {
     const unreportedPartitions = groups.flatMap(({ lag, partitions }) =>
       lag === null ? partitions.filter(each => each.lag === null) : []
     )
-    return ownersOf(this.#lookup(), unreportedPartitions)
+    return ownersOf(this.#cachedLookup(), unreportedPartitions)
   }
 
   #unmeasuredLeaders(queues: readonly QueueView[]): number[] {
     const unreportedPartitions = queues.flatMap(({ partitions }) =>
       partitions.filter(({ measure }) => measure === null)
     )
-    return ownersOf(this.#lookup(), unreportedPartitions)
+    return ownersOf(this.#cachedLookup(), unreportedPartitions)
   }
 
   async #fromCoordinator<T>(
     groupId: string,
     request: (brokerId: number) => Promise<{ readonly found: T | null } | null>
   ): Promise<GatheredResult<T | null>> {
-    const lookup = this.#lookup()
+    const lookup = this.#cachedLookup()
     const partitions = lookup.topicByName(OFFSETS_TOPIC)?.partitions ?? []
     const partition = partitionFor(groupId, partitions.length)
     const leader = partitions[partition]?.leader
@@ -181,7 +181,7 @@ export class GatheringView implements ClusterView {
     request: (brokerId: number, cursor: string | null) => Promise<CoordinatorPage<Item> | null>,
     idOf: (item: Item) => string
   ): Promise<GatheredResult<Item[]>> {
-    const lookup = this.#lookup()
+    const lookup = this.#cachedLookup()
     const leaders = (lookup.topicByName(topic)?.partitions ?? []).map(({ leader }) => leader)
     const missingShards = new Set(Array.from(leaders.keys()).filter(shard => leaders[shard] === -1))
     const items: Item[] = []
@@ -209,7 +209,7 @@ export class GatheringView implements ClusterView {
     const responses = await Promise.all(ids.map(async id => (liveIds.includes(id) ? request(id) : null)))
     return {
       value: responses.filter(response => response !== null),
-      missingBrokers: ids.filter((_, at) => responses[at] === null)
+      missingBrokers: ids.filter((_, i) => responses[i] === null)
     }
   }
 
@@ -219,7 +219,7 @@ export class GatheringView implements ClusterView {
   }
 
   /** Caches topic lookups, so that one request sees consistent metadata. */
-  #lookup(): TopicLookup {
+  #cachedLookup(): TopicLookup {
     const topicCache = new Map<string, TopicView | null>()
     return {
       topicByName: name => {

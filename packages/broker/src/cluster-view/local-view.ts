@@ -65,9 +65,9 @@ export interface LocalParts {
   readonly remote: { readonly source: RemoteSource } | null
 }
 
-type Identity = 'brokerId' | 'rack' | 'version' | 'revision' | 'environment' | 'startedWallMs' | 'startedMonotonicMs'
+type IdentityKey = 'brokerId' | 'rack' | 'version' | 'revision' | 'environment' | 'startedWallMs' | 'startedMonotonicMs'
 
-export interface LocalViewOptions extends Pick<BrokerView, Identity> {
+export interface LocalViewOptions extends Pick<BrokerView, IdentityKey> {
   readonly clock: Clock
   readonly disk: Disk
   readonly listeners: () => readonly (ListenerView & { readonly pendingCount: number })[]
@@ -106,7 +106,7 @@ const NO_REPLICAS: ReplicaCounts = {
 const NO_CLUSTER: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
 
 /** The length of a time slice. */
-const MEASURE_MS = 5
+const SLICE_MS = 5
 
 export class LocalView implements BrokerView {
   readonly brokerId: number
@@ -121,7 +121,7 @@ export class LocalView implements BrokerView {
   #status: BrokerStatus = 'starting'
   #parts: LocalParts | null = null
   #recovery: () => readonly RecoveryView[] = () => []
-  readonly #spaces = new Map<string, SpaceResult>()
+  readonly #diskSpaceByPath = new Map<string, SpaceResult>()
 
   constructor(options: LocalViewOptions) {
     this.#options = options
@@ -254,7 +254,7 @@ export class LocalView implements BrokerView {
       let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
       for (const { log } of partitions.in(directory)) usedBytes += log.sizeBytes + log.indexFiles.indexFileBytes
       const { rejection, failing, warning, isStalled } = diskWatch.stateOf(directory)
-      const { space, error } = this.#spaceOf(directory.path, isStalled)
+      const { space, error } = this.#diskSpaceOf(directory.path, isStalled)
       const { path } = directory
       const state = { refusal: rejection ?? failing, warning, isStalled }
       return { path, isNew: newPaths.has(path), usedBytes, space, error, ...state }
@@ -266,7 +266,7 @@ export class LocalView implements BrokerView {
   }
 
   async measureFiles(): Promise<void> {
-    if (this.#parts !== null) await runSliced(this.#options.clock, measureSteps(this.#parts), MEASURE_MS)
+    if (this.#parts !== null) await runSliced(this.#options.clock, measureSteps(this.#parts), SLICE_MS)
   }
 
   /** The logs of all local replicas. */
@@ -304,7 +304,7 @@ export class LocalView implements BrokerView {
     const { metadata, quorum, peers } = this.#parts
     const { voters, lastIndex, entryCount: entries, pendingCount: pending } = quorum.status
     const { unappliedSinceMs } = metadata
-    // The store never sees Raft's own entries, so its index stays behind after an election.
+    // Use Raft's index unless metadata is unapplied: the store's index omits Raft's own entries after an election.
     const appliedIndex = unappliedSinceMs === null ? quorum.status.appliedIndex : metadata.appliedIndex
     const lagMs = unappliedSinceMs === null ? 0 : this.#options.clock.monotonicMs() - unappliedSinceMs
     return {
@@ -358,11 +358,11 @@ export class LocalView implements BrokerView {
   }
 
   /** statfs can block while the device hangs, so a stalled directory reports its last result. */
-  #spaceOf(path: string, isStalled: boolean): SpaceResult {
-    const cachedResult = this.#spaces.get(path)
+  #diskSpaceOf(path: string, isStalled: boolean): SpaceResult {
+    const cachedResult = this.#diskSpaceByPath.get(path)
     if (isStalled && cachedResult !== undefined) return cachedResult
     const result = spaceOf(this.#options.disk, path)
-    this.#spaces.set(path, result)
+    this.#diskSpaceByPath.set(path, result)
     return result
   }
 

@@ -5,7 +5,7 @@ import type { Replica } from '../replica/replica.ts'
 import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
 
 /** A backup is overdue after two intervals plus this grace period. The alert BackupStale uses the same limit. */
-const CUT_GRACE_MS = 60_000
+const BACKUP_GRACE_MS = 60_000
 
 /** The data that is due for upload and not committed, and how long the oldest of it has been due. */
 export interface UploadLag {
@@ -28,7 +28,7 @@ export interface StoreView {
   readonly url: string | null
   /** The error of the last check, which may contain the URL. */
   readonly problem: string | null
-  /** 0: the continuous backup is off. Null: the broker has no URL. */
+  /** The interval of the continuous backup; 0 if it is off, and null if the broker has no store URL. */
   readonly backupIntervalMs: number | null
   readonly cacheBytes: number
   readonly requests: readonly RequestCounts[]
@@ -43,17 +43,17 @@ export interface RemoteSize {
 
 export interface RemoteLogView extends RemoteSize {
   readonly localStartOffset: number
-  /** Null: unknown, because the broker has no URL or is a follower. */
+  /** Null if unknown, because the broker has no store URL or is a follower. */
   readonly uploadLag: UploadLag | null
 }
 
 export interface RemoteReport extends StoreView {
-  /** The total of the partitions that the broker leads. Null: unknown. */
+  /** The total upload lag of the partitions that the broker leads; null if unknown. */
   readonly uploadLag: UploadLag | null
 }
 
 export interface BackupView {
-  /** 0: the continuous backup is off. Null: unknown. */
+  /** The interval of the continuous backup; 0 if it is off, and null if unknown. */
   readonly intervalMs: number | null
   /** The time of the backup's latest restore point; null if there is none. */
   readonly lastCutMs: number | null
@@ -71,10 +71,10 @@ export interface RemoteView {
   backup(intervalMs: number | null, startedWallMs: number): BackupView
 }
 
-/** Implemented by the code that is loaded only with `remote.storage.url`. */
+/** The state of tiered storage, whose implementation is loaded only if `remote.storage.url` is set. */
 export interface RemoteSource {
   store(): StoreView
-  /** Null: the partition is not tiered. */
+  /** Null if the partition is not tiered. */
   uploadLagOf(replica: Replica): UploadLag | null
 }
 
@@ -110,13 +110,13 @@ export function remoteViewOf({ image, source, ledReplicas, wallMs }: RemoteViewO
       const { store } = image.remote
       const lastCutMs = store?.isCutExpired === true ? null : (store?.lastCutMs ?? null)
       const waitedMs = Math.max(0, wallMs() - (lastCutMs ?? startedWallMs))
-      const isOverdue = intervalMs !== null && intervalMs > 0 && waitedMs > 2 * intervalMs + CUT_GRACE_MS
+      const isOverdue = intervalMs !== null && intervalMs > 0 && waitedMs > 2 * intervalMs + BACKUP_GRACE_MS
       return { intervalMs, lastCutMs, ageMs: lastCutMs === null ? null : waitedMs, isOverdue }
     }
   }
 }
 
-/** Null: the partition is not tiered and has no remote segments. */
+/** Describes a partition's remote log; null if it is not tiered and has no remote segments. */
 export function remoteLogViewOf(
   replica: Replica,
   source: RemoteSource | null,
@@ -155,16 +155,16 @@ export function totalLag(lags: readonly (UploadLag | null)[]): UploadLag | null 
 }
 
 /** A remote log is immutable, so its segments are counted once rather than at every scrape. */
-const SIZES = new WeakMap<RemoteLog, RemoteSize>()
+const SIZE_CACHE = new WeakMap<RemoteLog, RemoteSize>()
 
 function sizeOf(log: RemoteLog): RemoteSize {
   const { sizeBytes, segments } = log
-  const size = SIZES.get(log) ?? {
+  const size = SIZE_CACHE.get(log) ?? {
     sizeBytes,
     segments: segments.length,
     originSegments: segments.filter(({ origin }) => origin !== undefined).length
   }
-  SIZES.set(log, size)
+  SIZE_CACHE.set(log, size)
   return size
 }
 

@@ -21,7 +21,7 @@ export function countReplicas(
   observer: Observer
 ): ReplicaCounts {
   const { nodeId, isController, exitedWithoutController = null } = observer
-  const isOffline = offlineTest(partitions, observer)
+  const isOffline = offlinePredicate(partitions, observer)
   const countsOthers = isController || exitedWithoutController !== null
   // Offline replicas are counted separately.
   const corrupt = [...partitions.corruptPartitions()].filter(({ replica }) => replica?.corruption != null).length
@@ -59,13 +59,13 @@ export function countReplicas(
   return counts
 }
 
-/** All partitions of the cluster. An offline partition is in no other count. */
+/** Counts the cluster's partitions by health. An offline partition counts only in `total` and `offline`. */
 export function countPartitions(
   topics: Iterable<TopicImage>,
   partitions: ReplicaManager,
   observer: Observer & { readonly minInSyncOf: (topic: TopicImage) => MinInSyncSetting }
 ): PartitionHealth {
-  const isOffline = offlineTest(partitions, observer)
+  const isOffline = offlinePredicate(partitions, observer)
   const counts = { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
   for (const topic of topics) {
     counts.total += topic.partitions.length
@@ -82,7 +82,7 @@ export function countPartitions(
   return counts
 }
 
-function offlineTest(
+function offlinePredicate(
   partitions: ReplicaManager,
   { nodeId, exitedWithoutController }: Observer
 ): (topic: TopicImage, partition: PartitionImage) => boolean {

@@ -16,12 +16,12 @@ import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { type RemoteReport, remoteReportOf } from './remote-view.ts'
 
-/** Items of one coordinator in the order of their ids. */
+/** One page of a coordinator's groups or transactions, sorted by id. */
 export interface CoordinatorPage<Item> {
   /** The partitions of the internal topic that are loaded here. */
   readonly shards: readonly number[]
   readonly items: readonly Item[]
-  /** Request the next page with this id; null: this is the last one. */
+  /** The id after which the next page starts; null on the last page. */
   readonly nextAfter: string | null
 }
 
@@ -33,15 +33,15 @@ export interface Traffic extends Omit<Totals, 'connections'> {
 }
 
 export interface BrokerReport extends BrokerReportFacts {
-  /** Null: metrics are disabled. */
+  /** The broker's traffic counters; null if metrics are disabled. */
   readonly traffic: Traffic | null
-  /** Only if the broker or the cluster has an object store. */
+  /** The object store's state. Set only if the broker or the cluster has an object store. */
   readonly remote?: RemoteReport
 }
 
-/** The response of a coordinator that has loaded the group's shard. */
+/** The response of a coordinator that has loaded the group's __consumer_offsets partition. */
 interface GroupLookup<T> {
-  /** Null: there is no such group. */
+  /** The group's description; null if the group does not exist. */
   readonly found: T | null
 }
 
@@ -69,9 +69,9 @@ export interface ViewServicesOptions {
 export function viewServices(options: ViewServicesOptions): ViewServices {
   const { view } = options
   const whileRunning =
-    <Request extends unknown[], Response>(serve: (...request: Request) => Response | Promise<Response>) =>
+    <Request extends unknown[], Response>(handler: (...request: Request) => Response | Promise<Response>) =>
     async (...request: Request): Promise<Response | null> =>
-      view.status() === 'running' ? serve(...request) : null
+      view.status() === 'running' ? handler(...request) : null
   const ifCoordinator = <T>(describe: (groupId: string) => Promise<T | null>) =>
     whileRunning(async (groupId: string) => {
       const found = await describe(groupId)

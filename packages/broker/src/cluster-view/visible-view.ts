@@ -8,7 +8,7 @@ import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import type { StoreView } from './remote-view.ts'
 
-/** As on the Kafka port, what the caller may not describe looks absent. Without `access` nothing is hidden. */
+/** Hides the resources that the caller may not describe, as the Kafka APIs do. Without `access`, hides nothing. */
 export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefined): ClusterView {
   if (access === undefined) return cluster
   const filters = filtersOf(access)
@@ -94,7 +94,7 @@ function filtersOf(access: HttpAccess) {
     seesSettings,
     inTopics,
     details,
-    // The URL is a broker setting, and the store's errors quote it.
+    // The store's URL, and the errors that quote it, need the same permission as broker settings.
     store: <Store extends StoreView>(store: Store): Store =>
       seesSettings() ? store : { ...store, url: null, problem: null },
     topic: <Topic extends TopicView>(topic: Topic): Topic =>

@@ -6,7 +6,7 @@ import type { IsrChange } from '../controller/cluster-commands.ts'
 /** A response that takes longer may be lost, so the next batch does not wait for it. */
 const RESPONSE_TIMEOUT_MS = 500
 
-type Send = (changes: readonly IsrChange[]) => Promise<readonly ErrorName[]>
+type SendBatch = (changes: readonly IsrChange[]) => Promise<readonly ErrorName[]>
 
 interface PendingChange {
   readonly change: IsrChange
@@ -20,12 +20,12 @@ interface PendingChange {
  */
 export class AlterPartitionBatcher {
   readonly #clock: Pick<Clock, 'after'>
-  readonly #request: Send
+  readonly #request: SendBatch
   #pendingChanges: PendingChange[] = []
-  /** Set until the last request has a response or has timed out. */
+  /** The timeout of the request in flight; null once it has a response or has timed out. */
   #timeout: Timer | null = null
 
-  constructor(clock: Pick<Clock, 'after'>, request: Send) {
+  constructor(clock: Pick<Clock, 'after'>, request: SendBatch) {
     this.#clock = clock
     this.#request = request
   }
@@ -59,7 +59,7 @@ export class AlterPartitionBatcher {
     }
     this.#request(batch.map(({ change }) => change)).then(
       responses => {
-        for (const [at, { resolve }] of batch.entries()) resolve(responses[at] as ErrorName)
+        for (const [index, { resolve }] of batch.entries()) resolve(responses[index] as ErrorName)
         sendNext()
       },
       error => {

@@ -9,19 +9,19 @@ import type { RoutedCluster } from './peers.ts'
 
 /** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
 const JOIN_TIMEOUT_MS = 5_000
-/** A new controller needs time to expire the old registration of this node id. */
+/** How long a duplicate node id is retried, because a new controller needs time to expire the old registration. */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
 const RETRY_BACKOFF_MS = 250
 const LINK_POLL_MS = 2
 /** How often a broker without a quorum leader checks that it is still a member. */
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
-/** A decommissioned broker without a leader for this long may have been removed without learning of it. */
+/** After this long without a quorum leader, a decommissioned broker may have been removed without being notified. */
 const LEADERLESS_MS_MAX = 30_000
 
 export interface BrokerLifecycleOptions extends MemberContext {
   readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
-  /** This broker was decommissioned, and the quorum no longer needs its vote. */
+  /** Called when this broker has been decommissioned, and the quorum no longer needs its vote. */
   readonly onLeft: () => void
 }
 
@@ -129,17 +129,18 @@ export class BrokerLifecycle {
   fence(): void {
     const { nodeId, store, routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
-    // A starting broker may not know the registration of its previous process, which its connections keep alive.
-    const registration = this.#isRegistered && { brokerEpoch }
+    // Omit the broker epoch before registration. The previous process's registration, which this broker's connections
+    // keep alive, may have an epoch that this broker does not know.
+    const epochField = this.#isRegistered && { brokerEpoch }
     // A failure is harmless: without an active controller, this broker cannot be elected as a leader.
-    routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
+    routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...epochField }).catch(() => {})
   }
 
   stop(): void {
     this.#sleeper.stop()
   }
 
-  /** A request and its response use different connections, so both must be open. Waits for one backoff at most. */
+  /** Waits, for one backoff at most, until both the request and the response connection to the peer are open. */
   async #untilConnected(id: PeerId): Promise<void> {
     const { clock, network } = this.#options
     const deadlineMs = clock.monotonicMs() + RETRY_BACKOFF_MS

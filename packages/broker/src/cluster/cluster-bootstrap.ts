@@ -5,14 +5,14 @@ import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from
 import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from '../controller/node-ids.ts'
 import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from '../controller/quorum/bootstrap.ts'
 
-/** The first retries come sooner, because a seed that was started together with this broker is about to listen. */
+/** The maximum retry backoff. It starts lower, because a seed that started with this broker will listen soon. */
 const RETRY_MS_MAX = 250
 /**
  * How long a rejection is retried: a broker that has just exited still holds its id, and a port may just be opening.
  */
 const REJECTION_RETRY_MS = 5_000
 /** Waiting is logged only after this long. Brokers that are started together find each other sooner. */
-const QUIET_MS = 2_000
+const LOG_DELAY_MS = 2_000
 /** Once a seed has responded as a member, an unreachable seed delays the join no longer than this. */
 const OTHER_SEEDS_MS = 250
 
@@ -24,7 +24,7 @@ export interface ClusterBootstrapOptions {
   readonly seeds: readonly string[]
   readonly seedSetting?: string
   readonly mappedAddress?: string
-  /** This broker's inter-broker address; null: not known yet. */
+  /** This broker's inter-broker address; null if it is not known yet. */
   readonly listen: string | null
   /** The configured node id, or null to let the cluster assign one. */
   readonly nodeId: number | null
@@ -119,13 +119,13 @@ class ClusterBootstrap {
 
   async #attempt(): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
-    const mappingError = await this.#mappingProblem()
+    const mappingError = await this.#checkOwnAddress()
     if (mappingError !== null) return mappingError
     const seedResponses = await this.#handshakeSeeds()
     const [member, ...otherMembers] = membersIn(seedResponses)
     if (member !== undefined) {
       const foreignMember = otherMembers.find(({ cluster }) => cluster !== member.cluster)
-      if (foreignMember === undefined) return this.#admission(member)
+      if (foreignMember === undefined) return this.#requestAdmission(member)
       const detail = `${member.address} belongs to ${member.cluster}, and ${foreignMember.address} to ${foreignMember.cluster}`
       throw new Error(`${seedSetting} names brokers of two clusters: ${detail}; name those of one`)
     }
@@ -138,7 +138,7 @@ class ClusterBootstrap {
     const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
     this.#vote = vote
     if (obstacle !== null) return { obstacle }
-    // In Kafka's settings a single entry is how the first node names itself.
+    // Only cluster.join must name another broker. In Kafka's settings, the first node lists just itself.
     if (seeds.length === 1 && survey.size === 1 && seedSetting === 'cluster.join') {
       const remedy = 'remove it to create a cluster, or list the other brokers'
       throw new Error(`cluster.join names ${seeds[0]}, which is this broker itself: ${remedy}`)
@@ -167,7 +167,7 @@ class ClusterBootstrap {
   }
 
   /** Checks that this broker's own entry in the seed list leads to it. Otherwise the other brokers cannot reach it. */
-  async #mappingProblem(): Promise<JoinError | null> {
+  async #checkOwnAddress(): Promise<JoinError | null> {
     const { mappedAddress, seedSetting, listen } = this.#options
     if (mappedAddress === undefined) return null
     const response = await this.#request(mappedAddress).catch(() => null)
@@ -178,7 +178,7 @@ class ClusterBootstrap {
   }
 
   /** Requests a node id from the active controller. Any other member redirects the request. */
-  async #admission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
+  async #requestAdmission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
     const requestNodeId = async (memberAddress: string): Promise<Admission> => {
       const response = await identifyPeer(memberAddress, sockets, nodeIdRequest(nodeId)).catch(() => null)
@@ -195,7 +195,7 @@ class ClusterBootstrap {
     return { clusterId, nodeId: admission.nodeId }
   }
 
-  /** Under a new id, a broker that has lost its disk would leave its former replicas and its vote offline. */
+  /** Throws if this empty broker has an absent member's address. A new id would leave its replicas and vote offline. */
   async #throwIfFormerMember(absentMembers: readonly AbsentMember[]): Promise<void> {
     if (absentMembers.length === 0) return
     const checks = absentMembers.map(async ({ nodeId, address }) => {
@@ -215,7 +215,7 @@ class ClusterBootstrap {
 
   #logWaitReason(reason: string): void {
     const { clock, onWaiting } = this.#options
-    if (reason === this.#loggedReason || clock.monotonicMs() - this.#startMs < QUIET_MS) return
+    if (reason === this.#loggedReason || clock.monotonicMs() - this.#startMs < LOG_DELAY_MS) return
     this.#loggedReason = reason
     onWaiting(reason)
   }

@@ -10,14 +10,14 @@ const RETRY_POLL_MS = 1_000
 /** A response that takes longer gives too imprecise a time, and is ignored. */
 const RESPONSE_TIMEOUT_MS = 5_000
 /** How long startup waits for a peer's time. A live broker responds immediately. */
-const START_MS_MAX = 500
+const STARTUP_TIMEOUT_MS = 500
 
 export interface ClusterClockOptions {
   /** The local clock. */
   readonly clock: Clock
   /** All other registered brokers, live or not. */
   readonly others: () => readonly number[]
-  /** Fetches a broker's wall clock time. Null: it does not respond, or its release lacks the RPC. */
+  /** Fetches a broker's wall clock time; null if the broker does not respond, or its release lacks the RPC. */
   readonly fetchWallClock: (brokerId: number) => Promise<number | null>
   /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
@@ -31,17 +31,17 @@ export interface ClusterClockOptions {
  */
 export class ClusterClock implements Clock {
   /**
-   * The clock for logs: corrected if it is behind, but not if it is ahead, which only keeps records longer. If most
-   * brokers were wrong, a clock that was set back would reject correct client timestamps as being in the future.
+   * The clock for partition logs. It is only corrected forward, because a fast clock merely keeps records longer. If
+   * most brokers were wrong, setting it back would reject correct client timestamps as being in the future.
    */
   readonly logClock: Clock
   readonly skips: TimeSkips
   readonly #options: ClusterClockOptions
-  readonly #offsets = new Map<number, number>()
+  readonly #clockOffsets = new Map<number, number>()
   /** The bounds of the clock offset according to a majority of brokers. */
   #minOffsetMs = Number.NEGATIVE_INFINITY
   #maxOffsetMs = Number.POSITIVE_INFINITY
-  /** The offset that a majority has reached. While too few peers are known, the lowest known offset. */
+  /** The clock offset for retention, which a majority's clocks have reached; the lowest if too few peers are known. */
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #timer: Timer | null = null
@@ -58,7 +58,7 @@ export class ClusterClock implements Clock {
       nextTurn: run => afterTurn(clock, run),
       wallMs: () => {
         const localMs = clock.wallMs()
-        return Math.max(localMs, this.#agreedMs(localMs))
+        return Math.max(localMs, this.#correctSkew(localMs))
       }
     }
   }
@@ -66,7 +66,7 @@ export class ClusterClock implements Clock {
   /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
     const timeout = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(START_MS_MAX, timeout.resolve)
+    const timer = this.#options.clock.after(STARTUP_TIMEOUT_MS, timeout.resolve)
     await Promise.race([this.#poll(), timeout.promise])
     timer.cancel()
   }
@@ -88,19 +88,19 @@ export class ClusterClock implements Clock {
     afterTurn(this.#options.clock, run)
   }
 
-  /** Two brokers that disagree have no majority, so each uses its own clock. */
+  /** The local wall time, corrected if a majority disagrees with it. In a two-broker cluster, it is never corrected. */
   wallMs(): number {
-    return this.#agreedMs(this.#options.clock.wallMs())
+    return this.#correctSkew(this.#options.clock.wallMs())
   }
 
-  /** The time by which records age, given the local `wallMs`. If two brokers disagree, the earlier time counts. */
+  /** The current time for retention, given the local `wallMs`. If two brokers disagree, the earlier time is used. */
   retentionTimeMs(wallMs: number): number {
-    const ms = this.#agreedMs(wallMs)
+    const ms = this.#correctSkew(wallMs)
     const limitMs = this.#retentionOffsetMs + this.monotonicMs()
     return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
-  #agreedMs(ms: number): number {
+  #correctSkew(ms: number): number {
     if (this.#maxOffsetMs === Number.POSITIVE_INFINITY && this.#minOffsetMs === Number.NEGATIVE_INFINITY) return ms
     const atMs = this.monotonicMs()
     if (ms - atMs > this.#maxOffsetMs + SKEW_MS_MAX) return Math.floor(this.#maxOffsetMs + atMs)
@@ -111,9 +111,9 @@ export class ClusterClock implements Clock {
   async #poll(): Promise<void> {
     if (this.#isStopped) return
     const peerIds = this.#options.others()
-    for (const id of this.#offsets.keys()) if (!peerIds.includes(id)) this.#offsets.delete(id)
+    for (const id of this.#clockOffsets.keys()) if (!peerIds.includes(id)) this.#clockOffsets.delete(id)
     this.#computeBounds(peerIds)
-    const isComplete = peerIds.every(id => this.#offsets.has(id))
+    const isComplete = peerIds.every(id => this.#clockOffsets.has(id))
     this.#timer = this.#options.clock.after(isComplete ? POLL_MS : RETRY_POLL_MS, () => void this.#poll())
     await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
@@ -125,13 +125,13 @@ export class ClusterClock implements Clock {
     const roundTripMs = this.monotonicMs() - sentMs
     if (wallMs === null || roundTripMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')
-    this.#offsets.set(id, wallMs - sentMs - roundTripMs / 2)
+    this.#clockOffsets.set(id, wallMs - sentMs - roundTripMs / 2)
     this.#computeBounds(others())
   }
 
   #computeBounds(peerIds: readonly number[]): void {
-    const peerOffsets = peerIds.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
-    // One more than this is a majority of all brokers, including this one.
+    const peerOffsets = peerIds.flatMap(id => this.#clockOffsets.get(id) ?? []).toSorted((a, b) => b - a)
+    // A majority of all brokers, including this one, is `half + 1`.
     const half = Math.floor((peerIds.length + 1) / 2)
     this.#minOffsetMs = peerOffsets[half] ?? Number.NEGATIVE_INFINITY
     this.#maxOffsetMs = peerOffsets.at(-1 - half) ?? Number.POSITIVE_INFINITY

@@ -17,7 +17,7 @@ export interface CommandRouteOptions {
   readonly clock: Clock
   /** This broker is the active controller. */
   readonly isLocalController: () => boolean
-  /** The remote controller; null: none is known. */
+  /** Returns the remote active controller, or null if none is known. */
   readonly leader: () => PeerId | null
   readonly call: (
     controllerId: PeerId,
@@ -41,7 +41,7 @@ export class CommandRoute {
     this.#sleeper = new Sleeper(options.clock)
   }
 
-  /** Commands that are waiting for a controller are rejected. */
+  /** Rejects the commands that are waiting for a controller. */
   stop(): void {
     this.#sleeper.stop()
   }

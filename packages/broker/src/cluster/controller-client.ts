@@ -21,9 +21,9 @@ import { CommandRoute } from './command-route.ts'
 import type { RoutedCluster, RoutedCommands } from './peers.ts'
 
 const COMMAND_TIMEOUT_MS = 30_000
-/** Read-only requests do not wait for an election. */
+/** The timeout of read-only requests, which do not wait for a controller election. */
 const READ_TIMEOUT_MS = 1_500
-/** A leader's ISR cannot change while its proposal has no response, and it may repeat the proposal. */
+/** A short timeout, because a pending AlterPartition request blocks further ISR changes, and can be retried. */
 const ALTER_PARTITION_TIMEOUT_MS = 2_000
 const RETRY_BACKOFF_MS = 250
 
@@ -42,7 +42,7 @@ export class ControllerClient {
   /** For request handlers: failures are returned as errors in the response, as by a local controller. */
   readonly routed: RoutedCommands
   readonly #options: ControllerClientOptions
-  readonly #reads: Pick<MemberCommands, 'catchUp'>
+  readonly #readCommands: Pick<MemberCommands, 'catchUp'>
   readonly #routes: readonly CommandRoute[]
   readonly #sleeper: Sleeper
 
@@ -58,21 +58,21 @@ export class ControllerClient {
         reached: index => store.reached(index),
         timeoutMs: () => timeoutMs
       })
-    const commands = routeFor(COMMAND_TIMEOUT_MS)
-    const reads = routeFor(READ_TIMEOUT_MS)
-    const proposals = routeFor(ALTER_PARTITION_TIMEOUT_MS)
-    this.#routes = [commands, reads, proposals]
+    const commandRoute = routeFor(COMMAND_TIMEOUT_MS)
+    const readRoute = routeFor(READ_TIMEOUT_MS)
+    const isrRoute = routeFor(ALTER_PARTITION_TIMEOUT_MS)
+    this.#routes = [commandRoute, readRoute, isrRoute]
     this.#sleeper = new Sleeper(clock)
-    this.#reads = reads.wrap(apis, ['catchUp'])
+    this.#readCommands = readRoute.wrap(apis, ['catchUp'])
     this.cluster = {
-      ...commands.wrap(options.cluster, CLUSTER_COMMANDS),
-      ...proposals.wrap(options.cluster, ['alterPartition'])
+      ...commandRoute.wrap(options.cluster, CLUSTER_COMMANDS),
+      ...isrRoute.wrap(options.cluster, ['alterPartition'])
     }
-    this.member = commands.wrap(apis, MEMBER_COMMANDS)
-    const { describeQuorum } = reads.wrap(quorumAdmin, ['describeQuorum'])
-    const { changeVoter } = commands.wrap(quorumAdmin, ['changeVoter'])
+    this.member = commandRoute.wrap(apis, MEMBER_COMMANDS)
+    const { describeQuorum } = readRoute.wrap(quorumAdmin, ['describeQuorum'])
+    const { changeVoter } = commandRoute.wrap(quorumAdmin, ['changeVoter'])
     this.routed = {
-      controller: this.#controllerCommands(commands),
+      controller: this.#controllerCommands(commandRoute),
       cluster: {
         ...this.cluster,
         register: registration => this.#retry(() => this.cluster.register(registration)),
@@ -83,7 +83,7 @@ export class ControllerClient {
         reassign: reassignments =>
           this.cluster.reassign(reassignments).catch(onRejected(rejection => errorsFor(reassignments, rejection))),
         unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(rejection => rejection)),
-        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(rejection => rejection))
+        raiseVersion: request => this.cluster.raiseVersion(request).catch(onRejected(rejection => rejection))
       },
       quorumAdmin: {
         // Without a controller, this broker describes what it knows itself.
@@ -99,15 +99,15 @@ export class ControllerClient {
     for (const route of this.#routes) route.stop()
   }
 
-  /** See Peers.isUpToDate. */
+  /** Resolves with true once this broker has caught up with the active controller. See Peers.isUpToDate. */
   async isUpToDate(): Promise<boolean> {
     const { store } = this.#options
-    // The controller may know of entries that it has not applied, and CommandRoute waits only for applied entries.
-    const confirmation = this.#reads.catchUp().then(
+    // Wait for `index` too: CommandRoute waits only for the entries that the controller has already applied.
+    const confirmation = this.#readCommands.catchUp().then(
       index => store.reached(index).then(() => true),
       onRejected(() => false)
     )
-    // A local controller waits for its quorum without a time limit.
+    // Add a timeout, because a local controller would wait for its quorum indefinitely.
     const timeout = Promise.withResolvers<boolean>()
     const timer = this.#options.clock.after(READ_TIMEOUT_MS, () => timeout.resolve(false))
     return Promise.race([confirmation, timeout.promise]).finally(() => timer.cancel())
@@ -158,7 +158,7 @@ export class ControllerClient {
     return commands
   }
 
-  /** CommandQueue.run for any broker: decides on the local image, and again if that image was stale. */
+  /** Like CommandQueue.run, on any broker. Runs `decide` on the local metadata image, and retries if it was stale. */
   async #execute<T>(event: ControllerEvent, decide: Decide<T>): Promise<T> {
     const { queue, store } = this.#options
     for (;;) {

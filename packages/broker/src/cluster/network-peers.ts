@@ -36,22 +36,22 @@ export interface NetworkPeersOptions
     Pick<ReplicationOptions, 'limits' | 'events'> {
   readonly pool: BufferPool
   readonly directoryId: string
-  /** The port in `listen` is a default. If it is in use, a single broker runs without it. */
+  /** Whether the port in `listen` is the default. If that port is in use, a single broker runs without it. */
   readonly isDefaultPort: boolean
   readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
-  /** Startup is waiting for a controller, which needs some of the voters in `others`. */
+  /** Called when startup is waiting for a controller, whose election needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
-  /** Another step of the startup is waiting for the cluster. */
+  /** Called when any other startup step is waiting for the cluster. */
   readonly onSlowStep: (description: string) => void
   /** Inter-broker addresses of cluster members. */
   readonly seeds: readonly string[]
   readonly isJoining: boolean
-  /** Called at most once. A running broker must stop; a starting one fails by itself. */
+  /** Called once if this broker has formed a second cluster. A running broker must stop; a startup fails by itself. */
   readonly onSecondCluster: (problem: string) => void
   readonly probe: ReplicationProbe
-  /** This broker was decommissioned. */
+  /** Called when this broker has been decommissioned. */
   readonly onLeft: () => void
-  /** This broker cannot apply committed metadata, and rejects clients until it can. */
+  /** Called when this broker cannot apply committed metadata. It rejects clients until it can. */
   readonly onMetadataStalled: () => void
   /** Called when clock skew begins, with how far the local clock is ahead, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
@@ -99,7 +99,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   ])
   #beforeRetry = (): void => {}
   /** Watches the startup steps; null before `start` and after `ready`. */
-  #waits: StartupWaits | null = null
+  #startupWaits: StartupWaits | null = null
   #firstHandshakeUntilMs = 0
   #secondClusterError: Error | null = null
   #isStopped = false
@@ -226,7 +226,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       const seedsText = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
       const description = `no active controller has admitted this broker yet, ${seedsText}; a majority of the voters must be running`
       await this.#startupStep(description, lifecycle.join(seeds))
-      // The log may have arrived meanwhile, and `join` keeps a connection to one seed only.
+      // Connect to all members if the metadata log has arrived, because `join` stays connected to only one seed.
       if (quorum.members.length > 0) this.network.follow(quorum.members)
     }
     void lifecycle.rejoinWhenLeaderless(seeds)
@@ -246,7 +246,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   #watchStartup(checkCancelled: () => void): void {
     const { clock, onSlowStep } = this.#options
     this.#firstHandshakeUntilMs = clock.monotonicMs() + FIRST_HANDSHAKE_TIMEOUT_MS
-    this.#waits = new StartupWaits({
+    this.#startupWaits = new StartupWaits({
       clock,
       check: () => {
         checkCancelled()
@@ -262,7 +262,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** Awaits one startup step under the watch of StartupWaits, which reports a slow step. */
   #startupStep<T>(description: string | null, work: Promise<T>): Promise<T> {
-    return this.#waits?.during(description, work) ?? work
+    return this.#startupWaits?.during(description, work) ?? work
   }
 
   #onSecondCluster(problem: string): void {
@@ -336,14 +336,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   lastContactMs(brokerId: number): number | null {
     const id = this.#memberOf(brokerId)
-    const contact = this.network.lastContactOf(id)
-    return contact === 'gone' ? this.network.lostSinceMs(id) : contact
+    const lastContact = this.network.lastContactOf(id)
+    return lastContact === 'gone' ? this.network.lostSinceMs(id) : lastContact
   }
 
   isInContact(brokerId: number): boolean {
-    const contact = this.network.lastContactOf(this.#memberOf(brokerId))
+    const lastContact = this.network.lastContactOf(this.#memberOf(brokerId))
     const { clock, sessionTimeoutMs } = this.#options
-    return typeof contact === 'number' && clock.monotonicMs() - contact <= sessionTimeoutMs()
+    return typeof lastContact === 'number' && clock.monotonicMs() - lastContact <= sessionTimeoutMs()
   }
 
   mayBeFenced(): boolean {
@@ -377,8 +377,8 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     }
     await this.#startupStep('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
     this.#throwIfSecondCluster()
-    this.#waits?.stop()
-    this.#waits = null
+    this.#startupWaits?.stop()
+    this.#startupWaits = null
   }
 
   /** A quorum can start without some members, which may know that this broker is a duplicate or was declared lost. */
@@ -413,7 +413,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       if (!(error instanceof PeerCallFailed)) throw error
       const isLost = error.reason === 'unreachable' || error.reason === 'unknown'
       const failure = new CoordinatorError(isLost ? 'COORDINATOR_NOT_AVAILABLE' : error.reason, error.message)
-      // The cause shows whether the request was sent.
+      // Callers can tell from `cause` whether the request was sent.
       throw Object.assign(failure, { cause: error })
     }
   }
@@ -437,7 +437,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
-  /** `metadataIndex`: an index at which the partitions were leaderless. */
+  /**
+   * Describes the local logs after applying metadata up to `metadataIndex`, at which the partitions were leaderless.
+   */
   async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
     const { store } = this.#localMetadata as LocalMetadata
     await store.reached(metadataIndex)
@@ -468,7 +470,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   stop(): void {
     this.#isStopped = true
-    this.#waits?.stop()
+    this.#startupWaits?.stop()
     this.clock.stop()
     this.#components?.lifecycle.stop()
     this.#components?.membership.stop()
@@ -495,7 +497,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
     if (RETRIABLE_ISR_ERRORS.has(error)) {
       if (proposal.isRetry !== true) return { kind: 'refused' }
-      // The leader counts both ISRs until it sees a new partition epoch. If the bump fails, its next retry repeats it.
+      // Bump the partition epoch: until then the leader waits for the old and the proposed ISR. A retry bumps again.
       this.#proposalFences.submit({ ...proposal, nodeId }).catch(() => {})
       throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
     }

@@ -22,8 +22,8 @@ export function subjectFieldOf(certificate: Buffer): DerElement {
 
 /** Null if the certificate has no subject key identifier. */
 export function keyIdentifierOf(certificate: Buffer): Buffer | null {
-  const wrapper = partsOf(certificate).fields.find(({ tag }) => tag === EXTENSIONS_TAG)
-  const [list] = wrapper === undefined ? [] : elementsOf(wrapper.content)
+  const extensionsField = partsOf(certificate).fields.find(({ tag }) => tag === EXTENSIONS_TAG)
+  const [list] = extensionsField === undefined ? [] : elementsOf(extensionsField.content)
   const extensions = list === undefined ? [] : elementsOf(list.content).map(({ content }) => elementsOf(content))
   const value = extensions.find(([id]) => id?.whole.equals(SUBJECT_KEY_IDENTIFIER))?.at(-1)
   return value === undefined ? null : (elementsOf(value.content)[0]?.content ?? null)

@@ -27,7 +27,7 @@ export interface CertificateOptions {
   readonly authority: KeyAndCertificate | null
   /** The DNS names and IP addresses for the subject alternative name extension. */
   readonly hosts?: readonly string[]
-  /** With `authority`: the certificate is an intermediate CA. */
+  /** Creates an intermediate CA. Applies only if `authority` is set. */
   readonly isIntermediate?: boolean
   readonly fromMs: number
   readonly days: number
@@ -56,8 +56,8 @@ export function makeCertificate(options: CertificateOptions): KeyAndCertificate 
   const { authority, commonName, fromMs, days } = options
   const subject = nameOf(commonName)
   const issuer = authority === null ? null : new X509Certificate(authority.certificate)
-  const signer: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
-  const { algorithm, hash = null } = SIGNATURES[signer.asymmetricKeyType ?? ''] ?? {}
+  const signingKey: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
+  const { algorithm, hash = null } = SIGNATURES[signingKey.asymmetricKeyType ?? ''] ?? {}
   if (algorithm === undefined) throw new Error('the key of the CA must be an RSA, EC or EdDSA key')
   const tbsCertificate = sequence(
     der(0xa0, integer(Buffer.from([2]))),
@@ -70,27 +70,27 @@ export function makeCertificate(options: CertificateOptions): KeyAndCertificate 
     der(
       0xa3,
       sequence(
-        ...extensions(options, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) })
+        ...encodeExtensions(options, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) })
       )
     )
   )
-  const certificate = sequence(tbsCertificate, algorithm, bits(sign(hash, tbsCertificate, signer)))
+  const certificate = sequence(tbsCertificate, algorithm, bits(sign(hash, tbsCertificate, signingKey)))
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: new X509Certificate(certificate).toString()
   }
 }
 
-function extensions(
+function encodeExtensions(
   { authority, hosts = [], isIntermediate = false }: CertificateOptions,
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
   const isCa = authority === null || isIntermediate
   // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
-  const usage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
+  const keyUsage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
   const encodedExtensions = [
     extension('2.5.29.19', isCa ? sequence(yes()) : sequence(), true),
-    extension('2.5.29.15', usage, true),
+    extension('2.5.29.15', keyUsage, true),
     extension('2.5.29.14', octets(keys.own))
   ]
   if (keys.issuer !== null) encodedExtensions.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))

@@ -8,7 +8,7 @@ export { type KeyEntry, type Keystore, KeystoreError } from './keystore.ts'
 const JKS_MAGIC = 'feedfeed'
 const JCEKS_MAGIC = 'cececece'
 
-/** The content decides the format, as in Java. Throws KeystoreError. */
+/** Reads a keystore, and detects its format from the content, as Java does. Throws KeystoreError. */
 export function readKeystore(bytes: Buffer, password: string): Keystore {
   const magic = bytes.toString('hex', 0, 4)
   if (magic === JCEKS_MAGIC) {

@@ -56,14 +56,14 @@ export function readJks(bytes: Buffer, password: string): Keystore {
 function decryptKey(encryptedPrivateKeyInfo: Buffer, password: string): string {
   const [, content] = forge.asn1.fromDer(encryptedPrivateKeyInfo.toString('latin1')).value as forge.asn1.Asn1[]
   const data = Buffer.from(content?.value as string, 'latin1')
-  const secret = utf16(password)
+  const passwordBytes = utf16(password)
   const key = Buffer.from(data.subarray(DIGEST_BYTES, -DIGEST_BYTES))
   let block: Buffer = data.subarray(0, DIGEST_BYTES)
   for (let position = 0; position < key.length; position++) {
-    if (position % DIGEST_BYTES === 0) block = sha1(secret, block)
+    if (position % DIGEST_BYTES === 0) block = sha1(passwordBytes, block)
     key[position] = (key[position] as number) ^ (block[position % DIGEST_BYTES] as number)
   }
-  if (!sha1(secret, key).equals(data.subarray(-DIGEST_BYTES))) {
+  if (!sha1(passwordBytes, key).equals(data.subarray(-DIGEST_BYTES))) {
     throw new KeystoreError('has a private key that cannot be decrypted: check ssl.key.password')
   }
   return createPrivateKey({ key, format: 'der', type: 'pkcs8' }).export({ type: 'pkcs8', format: 'pem' }).toString()

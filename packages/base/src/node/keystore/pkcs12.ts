@@ -44,7 +44,7 @@ function bagsOf(pfx: forge.asn1.Asn1, password: string): readonly forge.pkcs12.B
       throw new KeystoreError('uses an unsupported PKCS12 algorithm or entry type: export it again with keytool')
     }
     if (/^\p{ASCII}*$/u.test(password)) throw /decrypt/i.test(message) ? new KeystoreError(WRONG_PASSWORD) : error
-    // The MAC has been verified with the password as UTF-16. PBES2 takes it as UTF-8, which node-forge does not do.
+    // node-forge does not encode the password as UTF-8 for PBES2. Retry with UTF-8, without the already verified MAC.
     const withoutMac = { ...pfx, value: (pfx.value as forge.asn1.Asn1[]).slice(0, 2) }
     return open(withoutMac, forge.util.encodeUtf8(password))
   }
@@ -55,7 +55,7 @@ function privateKeyOf({ key, asn1: asn1Value }: forge.pkcs12.Bag): KeyObject {
   return createPrivateKey(key ? pki.privateKeyToPem(key) : { key: derOf(asn1Value), format: 'der', type: 'pkcs8' })
 }
 
-/** Reassembled from the signed part, because node-forge does not encode all signature parameters as it read them. */
+/** Rebuilds a certificate from its signed part, because node-forge alters some signature parameters when encoding. */
 function certificateOf({ cert, asn1: asn1Value }: forge.pkcs12.Bag): X509Certificate {
   if (!cert) return new X509Certificate(derOf(asn1Value))
   const tbsCertificate = cert.tbsCertificate

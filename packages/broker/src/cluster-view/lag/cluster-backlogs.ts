@@ -24,7 +24,7 @@ export interface ClusterBacklogsOptions extends Omit<BrokerCallsOptions<BacklogS
   readonly local: Pick<LocalBacklogs, 'measure' | 'bounds'>
 }
 
-/** Every result is null while the partition has no leader, or its leader does not respond. */
+/** Queries partition leaders. A result is null if the partition has no leader, or its leader does not respond. */
 export class ClusterBacklogs {
   /** The RPC handlers that serve the other brokers. */
   readonly services: BacklogServices

@@ -1,4 +1,4 @@
-// Records each commit in its window, with the lag right after it and the records that it skipped.
+// Adds each offset commit to the window of recent commits, with the lag after it and the records that it skipped.
 import type { Clock, Timer } from '@streambus/base'
 import type { CommittedOffset, GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import { lagOf, type PartitionBounds } from '../../partition-access/backlog/backlog.ts'
@@ -32,7 +32,7 @@ export class CommitTracker {
     this.#backlogs = backlogs
   }
 
-  /** A commit that was read from the log has no lag: the partition's end at that time is unknown. */
+  /** Records a commit replayed from __consumer_offsets. Its lag is unknown, as is the end offset at that time. */
   replayed(id: GroupPartition, { offset, commitMs }: CommittedOffset): void {
     this.windows.add(id, { offset, timeMs: commitMs, lag: null })
   }
@@ -47,7 +47,7 @@ export class CommitTracker {
     }
     const advance = { id, fromOffset: firstCommit.fromOffset, toOffset: commit.offset, atMs: firstCommit.atMs }
     const bounds = this.#pendingAdvances.has(window) ? null : this.#backlogs.localBounds(id)
-    if (bounds !== null) return this.#evaluate(window, advance, bounds, 0)
+    if (bounds !== null) return this.#recordLag(window, advance, bounds, 0)
     this.#pendingAdvances.set(window, advance)
     this.#timer ??= this.#clock.after(BATCH_MS, () => void this.#flush())
   }
@@ -64,14 +64,14 @@ export class CommitTracker {
       advances.map(([, { id }]) => ({ topic: id.topic, partition: id.partition }))
     )
     const nowMs = this.#clock.monotonicMs()
-    for (const [at, [window, advance]] of advances.entries()) {
-      const bounds = partitionBounds[at]
-      if (bounds) this.#evaluate(window, advance, bounds, nowMs - advance.atMs)
+    for (const [index, [window, advance]] of advances.entries()) {
+      const bounds = partitionBounds[index]
+      if (bounds) this.#recordLag(window, advance, bounds, nowMs - advance.atMs)
     }
   }
 
-  /** `delayMs`: how long after the commit the bounds were read, at most. */
-  #evaluate(
+  /** Records a commit's lag and skipped records. `bounds` was read at most `delayMs` after the commit. */
+  #recordLag(
     window: CommitWindow,
     { fromOffset, toOffset }: OffsetAdvance,
     bounds: PartitionBounds,

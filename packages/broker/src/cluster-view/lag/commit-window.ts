@@ -2,7 +2,7 @@
 import type { GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import type { CommitSample } from './burrow.ts'
 
-const FIELDS = 3
+const ENTRY_FIELDS = 3
 
 export interface CommitWindowOptions {
   /** The number of commits kept, at 24 bytes each. Burrow's default is 10. */
@@ -37,7 +37,7 @@ export class CommitWindow {
   constructor(options: CommitWindowOptions = COMMIT_WINDOW_DEFAULTS) {
     if (options.commitsMax < 1) throw new RangeError(`commitsMax must be at least 1, got ${options.commitsMax}`)
     this.#options = options
-    this.#ring = new Float64Array(options.commitsMax * FIELDS)
+    this.#ring = new Float64Array(options.commitsMax * ENTRY_FIELDS)
   }
 
   /**
@@ -48,22 +48,22 @@ export class CommitWindow {
   add({ offset, timeMs, lag }: CommitSample): void {
     const { commitsMax, minDistanceMs } = this.#options
     const lastIndex = (this.#writeIndex + commitsMax - 1) % commitsMax
-    const lastMs = this.#ring[lastIndex * FIELDS + 1] as number
+    const lastMs = this.#ring[lastIndex * ENTRY_FIELDS + 1] as number
     const isWithinMinDistance = this.#count > 0 && timeMs - lastMs < minDistanceMs
     if (isWithinMinDistance) {
-      const lastLag = this.#ring[lastIndex * FIELDS + 2] as number
-      this.#ring.set([offset, lastMs, smallerOf(lastLag, lag ?? Number.NaN)], lastIndex * FIELDS)
+      const lastLag = this.#ring[lastIndex * ENTRY_FIELDS + 2] as number
+      this.#ring.set([offset, lastMs, smallerOf(lastLag, lag ?? Number.NaN)], lastIndex * ENTRY_FIELDS)
       return
     }
-    this.#ring.set([offset, timeMs, lag ?? Number.NaN], this.#writeIndex * FIELDS)
+    this.#ring.set([offset, timeMs, lag ?? Number.NaN], this.#writeIndex * ENTRY_FIELDS)
     this.#writeIndex = (this.#writeIndex + 1) % commitsMax
     this.#count = Math.min(commitsMax, this.#count + 1)
   }
 
-  /** Adds the lag to the latest commit. False: `offset` is not the latest commit any more. */
+  /** Records the lag of the latest commit. Returns false if `offset` is no longer the latest commit. */
   noteLag(offset: number, lag: number): boolean {
     const { commitsMax } = this.#options
-    const lastIndex = ((this.#writeIndex + commitsMax - 1) % commitsMax) * FIELDS
+    const lastIndex = ((this.#writeIndex + commitsMax - 1) % commitsMax) * ENTRY_FIELDS
     if (this.#count === 0 || this.#ring[lastIndex] !== offset) return false
     this.#ring[lastIndex + 2] = smallerOf(this.#ring[lastIndex + 2] as number, lag)
     return true
@@ -74,7 +74,7 @@ export class CommitWindow {
     if (this.noteLag(offset, 0)) this.#allReadMs = nowMs
   }
 
-  /** The group has committed past records that were deleted before it read them. */
+  /** Counts records that the group skipped because they were deleted before it read them. */
   noteSkipped(records: number, nowMs: number): void {
     this.#skippedRecords = this.skippedRecords(nowMs) + records
     this.#skippedMs = nowMs
@@ -84,7 +84,7 @@ export class CommitWindow {
     return nowMs - this.#skippedMs < SKIPPED_MS ? this.#skippedRecords : 0
   }
 
-  /** Time of the last `noteAllRead`; −Infinity: never. */
+  /** When the group was last seen to have read all consumable records; −Infinity if never. */
   get allReadMs(): number {
     return this.#allReadMs
   }
@@ -94,10 +94,10 @@ export class CommitWindow {
     const { commitsMax } = this.#options
     const commits: CommitSample[] = []
     for (let i = 0; i < this.#count; i++) {
-      const at = ((this.#writeIndex + commitsMax - this.#count + i) % commitsMax) * FIELDS
-      const lag = this.#ring[at + 2] as number
-      const timeMs = this.#ring[at + 1] as number
-      commits.push({ offset: this.#ring[at] as number, timeMs, lag: Number.isNaN(lag) ? null : lag })
+      const index = ((this.#writeIndex + commitsMax - this.#count + i) % commitsMax) * ENTRY_FIELDS
+      const lag = this.#ring[index + 2] as number
+      const timeMs = this.#ring[index + 1] as number
+      commits.push({ offset: this.#ring[index] as number, timeMs, lag: Number.isNaN(lag) ? null : lag })
     }
     return commits
   }

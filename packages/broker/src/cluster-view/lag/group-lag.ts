@@ -34,29 +34,29 @@ export interface GroupLagOptions {
   readonly clock: Clock
 }
 
-interface Snapshot {
+interface GroupSnapshot {
   readonly group: GroupSummary
   readonly memberCount: number
   readonly pairs: readonly GroupOffset[]
 }
 
-interface MeasuredGroup extends Snapshot {
+interface MeasuredGroup extends GroupSnapshot {
   readonly backlogs: readonly (Backlog | null)[]
 }
 
-interface Round {
-  /** The coordinator shards that were loaded when the round began. */
+interface MeasurementRound {
+  /** The __consumer_offsets partitions that were loaded when the measurement began. */
   readonly shards: WeakSet<GroupShard>
   readonly views: readonly GroupLagView[]
 }
 
-/** Lag is computed on demand and time-sliced. */
+/** Computes the lag of groups on demand, in time slices. */
 export class GroupLag implements GroupListener {
   readonly #options: GroupLagOptions
   readonly #commits: CommitTracker
   readonly #samples = new Map<string, LagSamples>()
-  readonly #round: SharedResult<Round>
-  /** The next round starts with this group, because the last round's budget ended there. */
+  readonly #round: SharedResult<MeasurementRound>
+  /** The next measurement starts with this group, at which the previous one ran out of time. */
   #firstGroupId: string | null = null
   #isSampling = false
 
@@ -85,7 +85,7 @@ export class GroupLag implements GroupListener {
     this.#samples.delete(groupId)
   }
 
-  /** Call every few seconds: the samples give the trend. */
+  /** Samples each group's lag for its trend. Call every few seconds. */
   sample(): void {
     this.#round.dropExpired()
     if (this.#isSampling) return
@@ -106,14 +106,14 @@ export class GroupLag implements GroupListener {
       this.#round.drop()
       return this.all()
     }
-    const isCoordinated = ({ group }: GroupLagView): boolean => this.#coordinates(group.groupId)
+    const isCoordinated = ({ group }: GroupLagView): boolean => this.#isCoordinatorOf(group.groupId)
     return views.every(isCoordinated) ? views : views.filter(isCoordinated)
   }
 
-  /** Null: this broker has no such group. */
+  /** The lag of one group; null if this broker has no such group. */
   async one(groupId: string): Promise<GroupLagView | null> {
     const [view = null] = await this.#viewsOf(await this.#measure([groupId], FULL_MEASUREMENT))
-    return this.#coordinates(groupId) ? view : null
+    return this.#isCoordinatorOf(groupId) ? view : null
   }
 
   get offsetCount(): number {
@@ -122,13 +122,13 @@ export class GroupLag implements GroupListener {
     return count
   }
 
-  async #computeRound(): Promise<Round> {
+  async #computeRound(): Promise<MeasurementRound> {
     const shards = new WeakSet(this.#options.shards())
     const ids = this.#groupIds()
     const startIndex = Math.max(0, this.#firstGroupId === null ? 0 : ids.indexOf(this.#firstGroupId))
     const groups = await this.#measure([...ids.slice(startIndex), ...ids.slice(0, startIndex)], FULL_MEASUREMENT)
     const firstEstimated = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
-    // A group that is too large for one round must not starve the others.
+    // If the first group alone exceeded the time budget, start after it next time, so that it cannot starve others.
     this.#firstGroupId = groups[firstEstimated === 0 ? 1 : firstEstimated]?.group.groupId ?? null
     return { shards, views: await this.#viewsOf(groups) }
   }
@@ -144,8 +144,8 @@ export class GroupLag implements GroupListener {
     return groups.map(each => ({ ...each, backlogs: partitionBacklogs.slice(end, (end += each.pairs.length)) }))
   }
 
-  *#snapshotSteps(groupIds: readonly string[]): Generator<void, Snapshot[]> {
-    const groups: Snapshot[] = []
+  *#snapshotSteps(groupIds: readonly string[]): Generator<void, GroupSnapshot[]> {
+    const groups: GroupSnapshot[] = []
     for (const group of groupIds) {
       const shard = this.#options.shardOf(group)
       const groupState = shard?.find(group)
@@ -176,8 +176,8 @@ export class GroupLag implements GroupListener {
     const views: GroupLagView[] = []
     for (const { group, memberCount, pairs, backlogs } of groups) {
       const partitions: PartitionLagView[] = []
-      for (const [at, groupOffset] of pairs.entries()) {
-        partitions.push(this.#viewOf(groupOffset, backlogs[at] ?? null))
+      for (const [index, groupOffset] of pairs.entries()) {
+        partitions.push(this.#viewOf(groupOffset, backlogs[index] ?? null))
         yield
       }
       const trend = trendOf(this.#samples.get(group.groupId)?.samples() ?? [])
@@ -197,15 +197,15 @@ export class GroupLag implements GroupListener {
     const timeMs = this.#options.clock.wallMs()
     for (const { group, pairs, backlogs } of groups) {
       let lag = 0
-      for (const [at, groupOffset] of pairs.entries()) {
-        const backlog = backlogs[at]
+      for (const [index, groupOffset] of pairs.entries()) {
+        const backlog = backlogs[index]
         if (backlog) noteIfAllRead(groupOffset, backlog, this.#commits.windows.find(groupOffset), timeMs)
         lag += backlog?.records ?? (this.#options.backlogs.exists(groupOffset) ? Number.NaN : 0)
       }
       if (!Number.isNaN(lag)) this.#samplesOf(group.groupId).add({ timeMs, lag })
       yield
     }
-    for (const groupId of this.#samples.keys()) if (!this.#coordinates(groupId)) this.#samples.delete(groupId)
+    for (const groupId of this.#samples.keys()) if (!this.#isCoordinatorOf(groupId)) this.#samples.delete(groupId)
   }
 
   #groupIds(): string[] {
@@ -214,7 +214,7 @@ export class GroupLag implements GroupListener {
     return ids
   }
 
-  #coordinates(groupId: string): boolean {
+  #isCoordinatorOf(groupId: string): boolean {
     return this.#options.shardOf(groupId)?.find(groupId) !== undefined
   }
 

@@ -7,7 +7,7 @@ import type { RpcHandlers } from '../../rpc/table.ts'
 import { type BacklogServices, ClusterBacklogs, type ClusterBacklogsOptions } from './cluster-backlogs.ts'
 import { GroupLag } from './group-lag.ts'
 
-/** The interval of the samples behind growth rates and trends. */
+/** The sampling interval for growth rates and trends. */
 const SAMPLE_MS = 10_000
 
 export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOptions, 'nodeId' | 'image'> {

@@ -7,7 +7,7 @@ import { type LagStatus, statusOf, worstOf } from './burrow.ts'
 import { type CommitWindow, WINDOW_WIDTH_MS } from './commit-window.ts'
 import type { Trend } from './trend.ts'
 
-/** Everything but the commit is null while the partition has no leader, or its leader does not respond. */
+/** A group's lag in one partition. Only the commit is known while the leader is absent or does not respond. */
 export interface PartitionLagView extends GroupOffset, PartitionLagFacts {
   /** Markers, aborted records and compaction gaps, which Kafka's tools count as lag. */
   readonly hiddenOffsets: number | null
@@ -25,7 +25,7 @@ export interface LagSum {
   readonly hiddenOffsets: number | null
   /** The highest lag in seconds of any partition. */
   readonly lagSeconds: number | null
-  /** These three fields report a problem in one partition even while another partition is unknown. */
+  /** Unlike the other totals, these three report a problem in one partition even if another partition is unknown. */
   readonly newlyLostRecords: number | null
   readonly headroomSeconds: number | null
   readonly status: LagStatus | null
@@ -33,7 +33,7 @@ export interface LagSum {
 
 export type GroupSummary = Pick<Group, 'groupId' | 'type' | 'stateName' | 'protocolName' | 'protocolTypeName'>
 
-/** The offsets and members are one snapshot. The end offsets were read right after it. */
+/** A group's lag, from one snapshot of its offsets and members, and end offsets that were read right afterwards. */
 export interface GroupLagView extends LagSum {
   readonly group: GroupSummary
   readonly memberCount: number
@@ -135,11 +135,11 @@ export function partitionLag(
     isHeldBack,
     lagSeconds: backlog.lagSeconds,
     headroomSeconds: isOldLoss ? Number.POSITIVE_INFINITY : backlog.headroomSeconds,
-    status: window === null ? 'OK' : statusIn(window, backlog, nowMs)
+    status: window === null ? 'OK' : evaluateStatus(window, backlog, nowMs)
   }
 }
 
-/** With transactions, offsets alone cannot show that a group has read everything that it could. */
+/** Records that a group has caught up in a partition with transactions, where its offset alone cannot show that. */
 export function noteIfAllRead(
   groupOffset: GroupOffset,
   backlog: Backlog,
@@ -151,11 +151,11 @@ export function noteIfAllRead(
   }
 }
 
-function statusIn(window: CommitWindow, backlog: Backlog, nowMs: number): LagStatus {
+function evaluateStatus(window: CommitWindow, backlog: Backlog, nowMs: number): LagStatus {
   const commits = window.commits()
   const lastCommit = commits.at(-1)
   if (lastCommit === undefined) return 'OK'
-  // Burrow's window has no width at the first commit, so every new group would count as stopped.
+  // Report OK for a new group: its commits span so little time that Burrow's rules would report STOP.
   const widthMs = lastCommit.timeMs - (commits[0] ?? lastCommit).timeMs
   if (widthMs < WINDOW_WIDTH_MS && nowMs - lastCommit.timeMs < WINDOW_WIDTH_MS) return 'OK'
   const recentEndOffset = window.allReadMs >= nowMs - RECENT_MS ? lastCommit.offset : backlog.recentEndOffset

@@ -1,5 +1,5 @@
 // Determines from recent samples whether a group's lag grows or shrinks, and how fast.
-const FIELDS = 2
+const SAMPLE_FIELDS = 2
 
 /** A slope is significant above two standard errors, which noise alone reaches in 5 % of the windows. */
 const STANDARD_ERRORS_MIN = 2
@@ -24,15 +24,15 @@ export class LagSamples {
   #count = 0
   #writeIndex = 0
 
-  /** `samplesMax`: at least 2; 16 bytes each. */
+  /** `samplesMax` must be at least 2. Each sample takes 16 bytes. */
   constructor(samplesMax = 20) {
     if (samplesMax < 2) throw new RangeError(`samplesMax must be at least 2, got ${samplesMax}`)
     this.#capacity = samplesMax
-    this.#ring = new Float64Array(samplesMax * FIELDS)
+    this.#ring = new Float64Array(samplesMax * SAMPLE_FIELDS)
   }
 
   add({ timeMs, lag }: LagSample): void {
-    this.#ring.set([timeMs, lag], this.#writeIndex * FIELDS)
+    this.#ring.set([timeMs, lag], this.#writeIndex * SAMPLE_FIELDS)
     this.#writeIndex = (this.#writeIndex + 1) % this.#capacity
     this.#count = Math.min(this.#capacity, this.#count + 1)
   }
@@ -40,8 +40,8 @@ export class LagSamples {
   /** The samples, oldest first. */
   samples(): LagSample[] {
     return Array.from({ length: this.#count }, (_, i) => {
-      const at = ((this.#writeIndex + this.#capacity - this.#count + i) % this.#capacity) * FIELDS
-      return { timeMs: this.#ring[at] as number, lag: this.#ring[at + 1] as number }
+      const index = ((this.#writeIndex + this.#capacity - this.#count + i) % this.#capacity) * SAMPLE_FIELDS
+      return { timeMs: this.#ring[index] as number, lag: this.#ring[index + 1] as number }
     })
   }
 }

@@ -24,12 +24,12 @@ export interface GroupQueuesOptions extends Omit<BrokerCallsOptions<QueueService
   readonly settingsOf: (groupId: string) => readonly QueueSetting[]
 }
 
-interface Snapshot extends Omit<QueueView, 'partitions'> {
+interface QueueSnapshot extends Omit<QueueView, 'partitions'> {
   readonly queries: readonly QueueQuery[]
 }
 
-interface Round {
-  /** The coordinator shards that were loaded when the round began. */
+interface MeasurementRound {
+  /** The __consumer_offsets partitions that were loaded when the measurement began. */
   readonly shards: WeakSet<GroupShard>
   readonly views: readonly QueueView[]
 }
@@ -37,7 +37,7 @@ interface Round {
 export class GroupQueues {
   readonly #options: GroupQueuesOptions
   readonly #brokers: BrokerCalls<QueueServices>
-  readonly #round: SharedResult<Round>
+  readonly #round: SharedResult<MeasurementRound>
 
   constructor(options: GroupQueuesOptions) {
     this.#options = options
@@ -54,7 +54,7 @@ export class GroupQueues {
     return this.all()
   }
 
-  /** Null: this broker has no such share group. */
+  /** The details of one share group; null if this broker has no such group. */
   async one(groupId: string): Promise<QueueDetails | null> {
     const [view] = await this.#measure([groupId])
     const group = this.#find(groupId)
@@ -65,7 +65,7 @@ export class GroupQueues {
     return { ...view, workerCount: workers.length, workers, settings: this.#options.settingsOf(groupId) }
   }
 
-  async #computeRound(): Promise<Round> {
+  async #computeRound(): Promise<MeasurementRound> {
     const shards = [...this.#options.shards()]
     const ids: string[] = []
     for (const shard of shards) for (const { type, groupId } of shard.groups()) if (type === 'share') ids.push(groupId)
@@ -76,7 +76,7 @@ export class GroupQueues {
     const { clock, image } = this.#options
     const groups = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
     const allQueries = groups.flatMap(({ queries }) => queries)
-    const measures = await fromLeaders(image, allQueries, (leader, page) =>
+    const measurements = await fromLeaders(image, allQueries, (leader, page) =>
       this.#brokers.call(leader, 'measureQueues', page)
     )
     let measureIndex = 0
@@ -85,13 +85,13 @@ export class GroupQueues {
       partitions: queries.map(({ topic, partition }) => ({
         topic,
         partition,
-        measure: measures[measureIndex++] ?? null
+        measure: measurements[measureIndex++] ?? null
       }))
     }))
   }
 
-  *#snapshotSteps(groupIds: readonly string[]): Generator<void, Snapshot[]> {
-    const snapshots: Snapshot[] = []
+  *#snapshotSteps(groupIds: readonly string[]): Generator<void, QueueSnapshot[]> {
+    const snapshots: QueueSnapshot[] = []
     for (const groupId of groupIds) {
       const [group, shard] = [this.#find(groupId), this.#options.shardOf(groupId)]
       if (group === null || shard === null) continue

@@ -10,7 +10,7 @@ import type { SharePartitionName, SharePartitionStats } from '../../share/share-
 import type { JobTotals, QueueMeasure } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */
-const LOAD_MS = 1_500
+const LOAD_TIMEOUT_MS = 1_500
 /** The time that one request may spend reading logs. */
 const BUDGET_MS = 500
 const SLICE_MS = 5
@@ -48,25 +48,25 @@ export class LeaderQueues {
     const partitions = await this.#load(queries)
     const unreadQueries = partitions.map(each => backlogQuery(each, each.stats.nextOffset))
     const unstableQueries = partitions.map(each => backlogQuery(each, this.#unstableOffset(each)))
-    const [tails, unstableBacklogs] = await Promise.all([
+    const [unreadBacklogs, unstableBacklogs] = await Promise.all([
       backlogs.measure(unreadQueries, { withAges: true, budgetMs: BUDGET_MS }),
       backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
     ])
-    const measures = new Map<QueueQuery, QueueMeasure>()
+    const results = new Map<QueueQuery, QueueMeasure>()
     const pause = timeSlicer(clock, SLICE_MS)
-    for (const [at, each] of partitions.entries()) {
-      const [tail, unstableBacklog] = [tails[at], unstableBacklogs[at]]
-      if (tail && unstableBacklog) measures.set(each.query, this.#combine(each, tail, unstableBacklog.records))
+    for (const [index, each] of partitions.entries()) {
+      const [unread, unstableBacklog] = [unreadBacklogs[index], unstableBacklogs[index]]
+      if (unread && unstableBacklog) results.set(each.query, this.#combine(each, unread, unstableBacklog.records))
       await pause()
     }
-    return queries.map(query => measures.get(query) ?? null)
+    return queries.map(query => results.get(query) ?? null)
   }
 
-  /** The share partitions that are loaded in time. */
+  /** Loads the share partitions, and omits those that fail or time out. */
   async #load(queries: readonly QueueQuery[]): Promise<LoadedPartition[]> {
     const { clock } = this.#options
     const timeout = Promise.withResolvers<null>()
-    const timer = clock.after(LOAD_MS, () => timeout.resolve(null))
+    const timer = clock.after(LOAD_TIMEOUT_MS, () => timeout.resolve(null))
     const pause = timeSlicer(clock, SLICE_MS)
     const loads: Promise<LoadedPartition | null>[] = []
     for (const query of queries) {
@@ -89,26 +89,26 @@ export class LeaderQueues {
     }
   }
 
-  /** The first unread offset that an open transaction holds back; Infinity: none is held back. */
+  /** The first unread offset that an open transaction blocks; Infinity if there is none. */
   #unstableOffset({ query, stats, settings }: LoadedPartition): number {
     const offset = settings.isReadCommitted ? this.#options.backlogs.lastStableOffset(query) : null
     return Math.max(stats.nextOffset, offset ?? Number.POSITIVE_INFINITY)
   }
 
-  #combine({ query, stats, settings }: LoadedPartition, tail: Backlog, heldRecords: number): QueueMeasure {
+  #combine({ query, stats, settings }: LoadedPartition, unread: Backlog, unstableRecords: number): QueueMeasure {
     const { backlogs, totals } = this.#options
     const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
-    const blockedRecords = stats.isFull ? tail.records : Math.min(heldRecords, tail.records)
-    // An unread record may be delayed, so its timestamp is not its age. `stats` reads ahead to the jobs that are due.
-    const tailSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : tail.lagSeconds
-    const [ready, blocked] = [stats.ready + tail.records - blockedRecords, stats.blockedByKey + blockedRecords]
+    const blockedRecords = stats.isFull ? unread.records : Math.min(unstableRecords, unread.records)
+    // Ignore the age of unread records if they may be delayed. `stats` has already read the jobs that are due.
+    const unreadAgeSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : unread.lagSeconds
+    const [ready, blocked] = [stats.ready + unread.records - blockedRecords, stats.blockedByKey + blockedRecords]
     return {
       startOffset,
-      endOffset: tail.endOffset,
+      endOffset: unread.endOffset,
       jobs: { ready, inFlight, delayed, backingOff, blocked, deadLettersPending },
       totals: totals({ groupId: query.group, topic: query.topic, partition: query.partition }),
-      oldestAgeSeconds: tailSeconds === null ? null : Math.max(tailSeconds, (stats.oldestAgeMs ?? 0) / 1000),
-      headroomSeconds: startOffset < nextOffset ? backlogs.headroomSeconds(query, startOffset) : tail.headroomSeconds
+      oldestAgeSeconds: unreadAgeSeconds === null ? null : Math.max(unreadAgeSeconds, (stats.oldestAgeMs ?? 0) / 1000),
+      headroomSeconds: startOffset < nextOffset ? backlogs.headroomSeconds(query, startOffset) : unread.headroomSeconds
     }
   }
 }

@@ -1,7 +1,7 @@
 // The jobs of a share group, as metrics, the admin API and the console show them. Null always means unknown.
 import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
 
-/** Every unfinished job is in exactly one state. */
+/** The number of unfinished jobs in each state. Every job is in exactly one state. */
 export interface JobCounts {
   /** Available to a worker now. Includes the records that the leader has not read yet. */
   readonly ready: number
@@ -32,14 +32,14 @@ export interface QueueMeasure {
   readonly endOffset: number
   readonly jobs: JobCounts
   readonly totals: JobTotals
-  /** Age of the oldest job, counted from the end of its delay; 0: no job is due. */
+  /** The age of the oldest job, counted from the end of its delay; 0 if no job is due. */
   readonly oldestAgeSeconds: number | null
-  /** Time until retention may delete an unfinished job, delayed ones included. Infinity: never. */
+  /** Time until retention may delete an unfinished or delayed job; Infinity if it never will. */
   readonly headroomSeconds: number | null
 }
 
 export interface QueuePartitionView extends PartitionId {
-  /** Null: the partition is offline, or its leader did not respond or could not load the state. */
+  /** The leader's report; null if the partition is offline, or its leader did not respond or could not load it. */
   readonly measure: QueueMeasure | null
 }
 
@@ -69,7 +69,7 @@ export interface QueueSetting {
 
 export interface QueueDetails extends QueueView {
   readonly workers: readonly QueueWorker[]
-  /** Null: the caller may not describe the group's settings. */
+  /** Null if the caller may not describe the group's settings. */
   readonly settings: readonly QueueSetting[] | null
 }
 
@@ -83,7 +83,7 @@ export interface QueueSum {
   readonly runnable: number | null
   readonly totals: JobTotals | null
   readonly oldestAgeSeconds: number | null
-  /** A finite headroom is reported even while another partition is unknown, so that the risk is not hidden. */
+  /** The shortest time until retention may delete a job. A finite value is reported even if a partition is unknown. */
   readonly headroomSeconds: number | null
   readonly unknownPartitions: number
 }
@@ -100,21 +100,21 @@ export const NO_TOTALS: JobTotals = {
 }
 
 export function queueSum(partitions: readonly QueuePartitionView[], hiddenPartitions = 0): QueueSum {
-  const measures = partitions.flatMap(({ measure }) => measure ?? [])
-  const unknownPartitions = partitions.length - measures.length + hiddenPartitions
+  const measurements = partitions.flatMap(({ measure }) => measure ?? [])
+  const unknownPartitions = partitions.length - measurements.length + hiddenPartitions
   const isKnown = unknownPartitions === 0
-  const jobs = measures.reduce((sum, each) => addCounts(sum, each.jobs), NO_JOBS)
+  const jobs = measurements.reduce((sum, each) => addCounts(sum, each.jobs), NO_JOBS)
   const knownBacklog = Object.values(jobs).reduce((sum, count) => sum + count, 0)
-  const ageSeconds = measures.reduce((max, each) => Math.max(max, each.oldestAgeSeconds ?? 0), 0)
+  const ageSeconds = measurements.reduce((max, each) => Math.max(max, each.oldestAgeSeconds ?? 0), 0)
   const never = Number.POSITIVE_INFINITY
-  const headroomSeconds = measures.reduce((min, each) => Math.min(min, each.headroomSeconds ?? never), never)
-  const allHave = (key: keyof QueueMeasure): boolean => isKnown && measures.every(each => each[key] !== null)
+  const headroomSeconds = measurements.reduce((min, each) => Math.min(min, each.headroomSeconds ?? never), never)
+  const allHave = (key: keyof QueueMeasure): boolean => isKnown && measurements.every(each => each[key] !== null)
   return {
     jobs: isKnown ? jobs : null,
     backlog: isKnown ? knownBacklog : null,
     knownBacklog,
     runnable: isKnown ? jobs.ready + jobs.inFlight : null,
-    totals: isKnown ? measures.reduce((sum, each) => addCounts(sum, each.totals), NO_TOTALS) : null,
+    totals: isKnown ? measurements.reduce((sum, each) => addCounts(sum, each.totals), NO_TOTALS) : null,
     oldestAgeSeconds: allHave('oldestAgeSeconds') ? ageSeconds : null,
     headroomSeconds: allHave('headroomSeconds') || headroomSeconds < never ? headroomSeconds : null,
     unknownPartitions
