@@ -11,7 +11,7 @@ export interface PeerSocketsOptions {
   readonly onTlsError?: TlsErrorListener
 }
 
-/** Each broker issues its own certificate and renews it before it expires. Rejects with a message for the operator. */
+/** With TLS, each broker issues and renews its own certificate. Rejects with an error message for the operator. */
 export async function peerSockets(
   { values }: Pick<Config, 'values'>,
   { disk, clock, onTlsError: onRefused }: PeerSocketsOptions

@@ -32,15 +32,18 @@ export interface Connections {
 export interface Peers extends OtherBrokers {
   /** The advertised `host:port` of the inter-broker listener; empty while there is none. */
   readonly address: string
-  /** This broker must be admitted by an existing cluster. */
+  /** Whether this broker still has to be admitted by an existing cluster. */
   readonly isJoining: boolean
   /** The wall clock that a majority of brokers agrees with. */
   readonly clock: Clock
-  /** The clock for partition logs; see ClusterClock. */
+  /** The clock for partition logs, which is corrected only if it is behind; see ClusterClock. */
   readonly logClock: Clock
   /** Converts local time to the time that retention uses. Undefined if there is no other clock to compare with. */
   readonly retentionTimeMs: ((wallMs: number) => number) | undefined
-  /** For the replica layer and the metadata log only. Null without an inter-broker listener. */
+  /**
+   * `replication`, `network` and `survey` serve only the replica layer and the metadata log. They are null without an
+   * inter-broker listener.
+   */
   readonly replication: Replication | null
   readonly network: QuorumNetwork | null
   readonly survey: ReplicaSurvey | null
@@ -62,15 +65,15 @@ export interface Peers extends OtherBrokers {
 
   /** Called when this broker becomes the active controller. */
   onControllerActive(): void
-  /** Resolves when this broker has applied all metadata committed before the call; false: no controller confirms it. */
+  /** Waits until all metadata committed before the call is applied. False if no controller confirms that. */
   isUpToDate(): Promise<boolean>
-  /** Resolves when no failover is imminent, so that clients are not sent to a dead leader. Null: no need to wait. */
+  /** Waits for an imminent failover, so that clients are not sent to a dead leader. Null if none is imminent. */
   leadersSettled(): Promise<void> | null
-  /** The monotonic time of the last contact with another broker; null: none. */
+  /** The monotonic time of the last contact with another broker, or null if there was no contact. */
   lastContactMs(brokerId: number): number | null
   /** Whether the last contact with another broker is within the session timeout. */
   isInContact(brokerId: number): boolean
-  /** This broker has lost the controller, and a majority of voters may have moved its leaderships to other brokers. */
+  /** Whether this broker has lost contact with the controller, so that its partitions may have failed over. */
   mayBeFenced(): boolean
 }
 

@@ -7,9 +7,9 @@ const LOG_THRESHOLD_MS = 2_000
 
 export interface StartupWaitsOptions {
   readonly clock: Clock
-  /** Aborts the startup by throwing. */
+  /** Polled during startup. Throws to abort the startup. */
   readonly check: () => void
-  /** Called when the startup is aborted. Must end the waits that do not go through `during`. */
+  /** Called when the startup is aborted. Must cancel every wait that was not started with `during()`. */
   readonly onAborted: () => void
   readonly onWaiting: (description: string) => void
 }

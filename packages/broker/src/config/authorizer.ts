@@ -6,7 +6,7 @@ import type { Config } from './load.ts'
 import type { ConfigValues } from './schema.ts'
 import { superUsersOf } from './settings/access.ts'
 
-/** Null: no authorizer is configured. */
+/** Creates the authorizer, or returns null if none is configured. */
 export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer | null {
   if (values['authorizer.class.name'] === '') return null
   return new Authorizer({
@@ -30,7 +30,7 @@ export function accessControlWarnings(
       'the cluster has ACLs, but this broker does not enforce them: set authorizer.class.name as on the other brokers, or delete the ACLs'
     )
   }
-  // Users may exist only for the admin port.
+  // A broker with only PLAINTEXT listeners may still need SCRAM users, for logins to its admin port.
   const needsUsers = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
   if (scramUsers.size > 0 && !needsUsers) {
     warnings.push(

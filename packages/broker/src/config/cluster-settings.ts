@@ -16,9 +16,9 @@ export interface ClusterConfig {
    * The `host:port` of each seed broker, possibly including this one. Without seeds, a new broker creates a cluster.
    */
   readonly seeds: readonly string[]
-  /** The Kafka setting that the seeds come from. Undefined: cluster.join. */
+  /** The Kafka setting that the seeds come from. Undefined if they come from cluster.join. */
   readonly seedSetting?: string
-  /** The only entry of a Kafka quorum setting, if it may be this broker. A new broker checks that with a handshake. */
+  /** Set if Kafka's quorum setting has one entry, which may be this broker. A handshake tells a new broker if it is. */
   readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
   /** This broker's own seed address, if its port differs from the listener's and so needs a port mapping. */
   readonly mappedAddress?: string
@@ -60,16 +60,16 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
     advertisedText === '' ? (ownQuorumAddress ?? null) : seedOf('cluster.advertised.listener', advertisedText, problems)
   const listener = listenerOf(input, seeds.length > 0, problems)
   // If the operator explicitly advertises the same address, the port mapping is intentional.
-  const isConfirmed = advertisedText !== '' && advertised === ownQuorumAddress
-  const isMapped =
-    ownQuorumAddress !== undefined && !isConfirmed && parseAddress(ownQuorumAddress)?.port !== listener?.port
+  const isMappingIntended = advertisedText !== '' && advertised === ownQuorumAddress
+  const needsPortMapping =
+    ownQuorumAddress !== undefined && !isMappingIntended && parseAddress(ownQuorumAddress)?.port !== listener?.port
   return {
     listener,
     advertised,
     seeds,
     ...(seedQuorum !== null && { seedSetting: seedQuorum.setting }),
     ...(selfMatch === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
-    ...(isMapped && { mappedAddress: ownQuorumAddress }),
+    ...(needsPortMapping && { mappedAddress: ownQuorumAddress }),
     isJoining: false
   }
 }
@@ -77,24 +77,24 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
 /** Returns warnings about cluster settings that are valid, but ineffective or risky in this combination. */
 export function clusterNotes(cluster: ClusterConfig, configuredNames: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
   const { listener, seeds, seedSetting, mappedAddress } = cluster
-  const notes: string[] = []
+  const warnings: string[] = []
   const ineffectiveSettings =
     listener === null ? LISTENER_DEPENDENT_SETTINGS.filter(name => configuredNames.has(name)) : []
   if (ineffectiveSettings.length > 0)
-    notes.push(`these settings have no effect without a cluster.listener: ${ineffectiveSettings.join(', ')}`)
+    warnings.push(`these settings have no effect without a cluster.listener: ${ineffectiveSettings.join(', ')}`)
   if (configuredNames.has('leader.replication.throttled.rate')) {
-    notes.push(
+    warnings.push(
       'leader.replication.throttled.rate has no effect: follower.replication.throttled.rate throttles reassignments'
     )
   }
   if (mappedAddress !== undefined) {
     const mismatch = `${seedSetting} has ${mappedAddress} for this broker, which listens on port ${listener?.port}`
-    notes.push(`${mismatch}: other brokers reach it only through a port mapping`)
+    warnings.push(`${mismatch}: other brokers reach it only through a port mapping`)
   }
   if (seedSetting !== undefined && seeds.length === 1) {
-    notes.push(`${seedSetting} names one broker, so no other can join while that one is down: list all brokers`)
+    warnings.push(`${seedSetting} names one broker, so no other can join while that one is down: list all brokers`)
   }
-  return notes
+  return warnings
 }
 
 const LISTENER_DEPENDENT_SETTINGS = [
@@ -105,8 +105,8 @@ const LISTENER_DEPENDENT_SETTINGS = [
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
- * Whether the quorum setting lists only this broker. `yes`: it is Kafka's usual single-node configuration, so no
- * address is contacted. `perhaps`: it would look the same on several brokers that share the configuration.
+ * Whether the quorum setting lists only this broker. Returns `yes` for Kafka's usual single-node configuration, which
+ * needs no handshake, and `perhaps` if several brokers could share this configuration.
  */
 function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
@@ -118,10 +118,10 @@ function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 
   const bindAddress = ownListener ?? listeners[0]
   if (areDistinctLoopbacks(host, bindAddress?.host ?? '')) return 'no'
   const isOwnHost = LOOPBACK.test(host) || [ownListener, ...listeners].some(each => each?.host === host)
-  // Several brokers may advertise one host, such as that of their containers or of a load balancer.
+  // A matching advertised host is no proof: brokers may share the host of their containers or of a load balancer.
   if (!isOwnHost && !advertised.some(each => each.host === host)) return 'no'
   if (port === (ownListener?.port ?? (bindAddress?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
-  // The command line may override the `listeners` of Kafka's default file, whose entry is then still this broker.
+  // The ports may differ because a flag overrides `listeners` in Kafka's default file, but not its quorum setting.
   if (ownListener !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
   // Brokers that share Kafka's default file have distinct ids, so at most one broker has the default id.
   return values['node.id'] === KAFKA_DEFAULT_NODE_ID ? 'yes' : 'perhaps'
@@ -151,11 +151,11 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
     problems.push(`${ca} and ${caKey} must be set together: set both or neither`)
   }
-  const requirement = hasClusterCa(input) ? null : securityRequirement(input)
-  if (requirement !== null) {
+  const securityReason = hasClusterCa(input) ? null : securityRequirement(input)
+  if (securityReason !== null) {
     // A single node needs no cluster port.
     if (text === 'auto' && !hasSeeds) return null
-    problems.push(`${requirement}: ${CA_REMEDY}`)
+    problems.push(`${securityReason}: ${CA_REMEDY}`)
   }
   if (text !== 'auto') {
     const address = parseAddress(text)
@@ -167,10 +167,13 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
     if (!hasSeeds && !hasClusterCa(input) && !input.protocols.includes('PLAINTEXT')) return null
     return { host, port, isPreset: !hasSeeds }
   }
-  return defaultListener(input, hasSeeds, requirement === null ? problems : [])
+  return defaultListener(input, hasSeeds, securityReason === null ? problems : [])
 }
 
-/** Picks the first client port plus one. The port grants full access, so it must be as secure as the client ports. */
+/**
+ * The default inter-broker listener, on the first client port plus one. It grants full access, so it must be as secure
+ * as the client listeners.
+ */
 function defaultListener(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
   const { values, listeners, protocols, portsTaken } = input
   const areClientsSecured =
@@ -216,9 +219,9 @@ interface Quorum {
 }
 
 /** Parses Kafka's quorum settings: `1@host:port,2@host:port`, or the same without ids. */
-function parseKafkaQuorum(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
+function parseKafkaQuorum(kafkaSettings: ClusterInput['kafka'], problems: string[]): Quorum | null {
   for (const name of ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']) {
-    const items = (kafka.get(name)?.text ?? '').split(',').map(item => item.trim())
+    const items = (kafkaSettings.get(name)?.text ?? '').split(',').map(item => item.trim())
     const members = items
       .filter(item => item !== '')
       .map(item => {
@@ -231,8 +234,8 @@ function parseKafkaQuorum(kafka: ClusterInput['kafka'], problems: string[]): Quo
 }
 
 /** Whether `process.roles` lacks the controller role, so that the quorum consists of other nodes. */
-function isBrokerOnly(kafka: ClusterInput['kafka']): boolean {
-  const roles = kafka.get('process.roles')?.text ?? ''
+function isBrokerOnly(kafkaSettings: ClusterInput['kafka']): boolean {
+  const roles = kafkaSettings.get('process.roles')?.text ?? ''
   return /broker/i.test(roles) && !/controller/i.test(roles)
 }
 

@@ -23,10 +23,10 @@ export interface DescribedSetting {
   readonly name: string
   /** The effective value, or null if it is unset. */
   readonly value: string | null
-  /** Cannot be changed while the broker runs. */
+  /** Whether the setting cannot be changed while the broker runs. */
   readonly isReadOnly: boolean
   readonly isSensitive: boolean
-  /** One of ConfigSource. */
+  /** Where the value comes from, as a ConfigSource code. */
   readonly source: number
   /** Kafka's ConfigType code: see TYPE_CODES. */
   readonly type: number

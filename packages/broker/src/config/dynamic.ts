@@ -31,7 +31,7 @@ export const ConfigSource = {
 /** The value of a setting in one source, which Kafka calls a synonym. */
 export interface Layer {
   readonly name: string
-  /** Null: not set, or sensitive. */
+  /** The value as text. Null if it is unset or sensitive. */
   readonly value: string | null
   readonly source: number
 }
@@ -46,14 +46,14 @@ export function effectiveValues(config: Config, layers: DynamicLayers): ConfigVa
 export function layersOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly Layer[] {
   const setting = SETTINGS[name] as Setting<unknown>
   const layers: Layer[] = []
-  const addLayer = (value: string | null | undefined, source: number): void => {
+  const addSynonym = (value: string | null | undefined, source: number): void => {
     if (value === undefined || value === null) return
     layers.push({ name, value: setting.isSensitive ? null : value, source })
   }
-  addLayer(dynamic.broker.get(name), ConfigSource.dynamicBroker)
-  addLayer(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
-  if (config !== null && config.sources.has(name)) addLayer(setting.format(config.values[name]), ConfigSource.static)
-  addLayer(setting.format(setting.default), ConfigSource.default)
+  addSynonym(dynamic.broker.get(name), ConfigSource.dynamicBroker)
+  addSynonym(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
+  if (config !== null && config.sources.has(name)) addSynonym(setting.format(config.values[name]), ConfigSource.static)
+  addSynonym(setting.format(setting.default), ConfigSource.default)
   return layers
 }
 
@@ -85,7 +85,7 @@ function textProblem(name: string, { parse, isSensitive, redact }: Setting<unkno
   return `${name} is ${isSensitive ? 'a hidden value' : `"${redact?.(text) ?? text}"`}: must be ${parsed.problem}`
 }
 
-/** A stored value that cannot be parsed or is not dynamic was written by another version, and counts as unset. */
+/** The dynamic value, or null. Ignores what another release stored but this one cannot parse or change at run time. */
 function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLayers): unknown {
   const setting = SETTINGS[name] as Setting<unknown>
   if (setting.dynamic === 'no') return null
@@ -107,7 +107,7 @@ export class EffectiveSettings {
     this.values = config.values
   }
 
-  /** Applies the dynamic settings of `image`. False if the broker has never had any, so that nothing changed. */
+  /** Applies the dynamic settings of `image`. Returns false if the broker has never had dynamic settings. */
   update(image: DynamicConfigs): boolean {
     const layers = dynamicLayers(this.#config, image)
     if (layers.broker.size === 0 && layers.clusterDefault.size === 0 && this.values === this.#config.values)

@@ -103,8 +103,8 @@ export function classifyEntries(
       diagnostics.notes.push(`${entry.name} (${entry.where}) is overridden by ${alias.name} (${existingValue.where})`)
     }
   }
-  for (const [feature, causes] of entriesByUnsupportedFeature)
-    diagnostics.problems.push(unsupportedFeatureMessage(feature, causes))
+  for (const [feature, featureEntries] of entriesByUnsupportedFeature)
+    diagnostics.problems.push(unsupportedFeatureMessage(feature, featureEntries))
   return { rawValues, ofListeners, ignored }
 }
 
@@ -126,9 +126,9 @@ function textFor(name: SettingName, { text, decimal }: Entry): string {
   return isNumber && decimal !== undefined && 'problem' in setting.parse(text) ? decimal : text
 }
 
-function unsupportedFeatureMessage(feature: string, causes: readonly Entry[]): string {
-  const [first] = causes
-  const names = [...new Set(causes.map(({ name }) => name))]
+function unsupportedFeatureMessage(feature: string, featureEntries: readonly Entry[]): string {
+  const [first] = featureEntries
+  const names = [...new Set(featureEntries.map(({ name }) => name))]
   const nameList = names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
   const verb = names.length === 1 ? 'requires' : 'require'
   return (
@@ -137,7 +137,7 @@ function unsupportedFeatureMessage(feature: string, causes: readonly Entry[]): s
   )
 }
 
-/** A missing `=` or line continuation turns a secret into the name of an entry. */
+/** Whether the entry's name may contain a secret, as happens when a `=` or a line continuation is missing. */
 function mayBeSecret({ name, text }: Entry, previous: Entry | undefined): boolean {
   if (text === '' && (isSecret(name) || !/^[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)+$/.test(name))) return true
   if (

@@ -55,7 +55,7 @@ export const GROUP_CONFIGS = {
   },
   'share.delivery.count.limit': {
     ...boundedSetting('group.share.delivery.count.limit'),
-    // As in Kafka, a group may exceed the range of the broker's default.
+    // As in Kafka, the group setting allows a wider range than the broker setting that provides its default.
     setting: int({ default: 5, min: 2, max: 25, doc: SETTINGS['group.share.delivery.count.limit'].doc })
   },
   'share.heartbeat.interval.ms': boundedSetting('group.share.heartbeat.interval.ms'),
@@ -101,10 +101,13 @@ export function isGroupConfigName(name: string): name is GroupConfigName {
   return Object.hasOwn(GROUP_CONFIGS, name)
 }
 
-/** Kafka names the bounds of `group.share.x` `group.share.min.x` and `group.share.max.x`. */
+/**
+ * Defines a group setting that defaults to a broker setting such as `group.share.x`. As in Kafka, its bounds are then
+ * `group.share.min.x` and `group.share.max.x`.
+ */
 function boundedSetting(ancestor: NumericSettingName): GroupSetting<number> {
-  const boundName = (side: string): NumericSettingName =>
-    ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumericSettingName
+  const boundName = (minOrMax: string): NumericSettingName =>
+    ancestor.replace(/^group\.\w+\./, `$&${minOrMax}.`) as NumericSettingName
   return { setting: SETTINGS[ancestor], ancestor, bounds: [boundName('min'), boundName('max')] }
 }
 
@@ -118,7 +121,7 @@ export function parseOffsetReset(text: string): OffsetReset | null {
   if (text === 'earliest' || text === 'latest') return text
   const match = text.startsWith(BY_DURATION) ? DURATION.exec(text.slice(BY_DURATION.length)) : null
   if (match === null) return null
-  const totalMs = UNITS_MS.reduce((sum, unitMs, at) => sum + unitMs * Number(match[at + 1]?.replace(',', '.') ?? 0), 0)
+  const totalMs = UNITS_MS.reduce((sum, unitMs, i) => sum + unitMs * Number(match[i + 1]?.replace(',', '.') ?? 0), 0)
   const durationMs = Math.round(totalMs)
   return Number.isSafeInteger(durationMs) ? { durationMs } : null
 }

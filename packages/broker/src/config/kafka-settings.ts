@@ -2,7 +2,7 @@
 // ignore. Users often reuse their `server.properties`.
 import { listenerSetting, splitPrefix } from './listener-settings.ts'
 
-/** Names by their type in Kafka. Their values are shown and logged, so never list a secret here. */
+/** Setting names by their Kafka type. Their values are shown and logged, so never list a secret here. */
 const NAMES_BY_TYPE = {
   boolean: `
     auto.include.jmx.reporter broker.id.generation.enable controlled.shutdown.enable
@@ -111,9 +111,7 @@ export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPE_CODE_BY_NAME.keys
 
 /** The prefixes of settings for ZooKeeper, and for plugins and products that run beside Kafka. */
 const IGNORED_PREFIXES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
-/**
- * How Kafka's brokers log in to each other, which the cluster CA replaces. None of these affects client authentication.
- */
+/** Kafka's settings for inter-broker SASL, which the cluster CA replaces. They do not affect client authentication. */
 const OUTBOUND_SASL = [
   /^sasl\.(client|login|mechanism)\./,
   /^sasl\.oauthbearer\.(assertion\.|client\.credentials\.|jwks\.endpoint\.retry\.backoff(\.max)?\.ms$)/,
@@ -135,7 +133,7 @@ interface UnsupportedFeature {
   readonly names: RegExp
   /** The feature's name in error messages. */
   readonly description: string
-  /** The values that match what this broker does anyway. Default: `DISABLED_VALUES`. */
+  /** The values that are accepted because they match this broker's behaviour. Default: `DISABLED_VALUES`. */
   readonly except?: RegExp
 }
 

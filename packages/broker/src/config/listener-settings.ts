@@ -28,7 +28,7 @@ type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { r
 const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
 export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
 
-const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
+const LISTENER_SETTING_NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
 const PREFIXED_NAME = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
 
 export interface PrefixedName {
@@ -39,7 +39,7 @@ export interface PrefixedName {
   readonly plain: string
 }
 
-/** `listener.name.LISTENER.[MECHANISM.]NAME`; null for any other name. */
+/** Parses `listener.name.LISTENER.[MECHANISM.]NAME`. Returns null for any other name. */
 export function splitPrefix(name: string): PrefixedName | null {
   const [, listener, mechanism, plain = ''] = PREFIXED_NAME.exec(name) ?? []
   if (listener === undefined) return null
@@ -53,7 +53,7 @@ export interface ListenerSetting {
   readonly setting: Setting<unknown>
 }
 
-/** Null unless the name is a listener setting with a prefix. */
+/** Looks up a listener-prefixed setting. Returns null for any other name. */
 export function listenerSetting(name: string): ListenerSetting | null {
   const parts = splitPrefix(name)
   if (parts === null || !Object.hasOwn(LISTENER_SETTINGS, parts.plain)) return null
@@ -88,7 +88,7 @@ export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly str
   const ports = [config.adminListener, config.schemaRegistryListener]
   return [
     ...config.listeners.map(({ name }) => name).filter(name => protocolOf(config, name)?.endsWith('SSL')),
-    ...HTTP_LISTENERS.filter((_, at) => ports[at]?.isTls)
+    ...HTTP_LISTENERS.filter((_, i) => ports[i]?.isTls)
   ]
 }
 
@@ -109,8 +109,8 @@ const ALTERNATIVES: { readonly [Name in ListenerSettingName]?: ListenerSettingNa
 export const NO_DYNAMIC_SETTINGS: DynamicLayers = { broker: new Map(), clusterDefault: new Map() }
 
 /**
- * Kafka's precedence: mechanism prefix, listener prefix, no prefix. For each spelling: dynamic for this broker, dynamic
- * for the cluster, static.
+ * Resolves a listener's settings with Kafka's precedence: mechanism prefix, then listener prefix, then no prefix. For
+ * each prefix, a per-broker dynamic value overrides a cluster-wide one, which overrides the static value.
  */
 export function resolveListener(
   config: ListenerConfig,
@@ -118,33 +118,33 @@ export function resolveListener(
   listener: string,
   mechanism: string | null = null
 ): ListenerValues {
-  const dynamic = [broker, clusterDefault].map(
+  const dynamicLayers = [broker, clusterDefault].map(
     layer => new Map(Array.from(layer, ([name, text]) => [listenerSetting(name)?.name ?? name, text]))
   )
   const lookUp = (plain: ListenerSettingName): RankedValue => {
     const setting = LISTENER_SETTINGS[plain] as Setting<unknown>
     const prefixedNames = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
     const listenerTexts = prefixedNames.flatMap(name => [
-      ...dynamic.map(layer => layer.get(name)),
+      ...dynamicLayers.map(layer => layer.get(name)),
       config.ofListeners.get(name)?.text
     ])
     // KIP-684: a SASL_SSL listener requests a client certificate only if the setting has the listener's prefix.
-    const inherits = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
-    const globalTexts = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
+    const inheritsGlobal = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
+    const globalTexts = inheritsGlobal && setting.dynamic !== 'no' ? dynamicLayers.map(layer => layer.get(plain)) : []
     const texts = [...listenerTexts, ...globalTexts]
     for (const [rank, text] of texts.entries()) {
       const parsed = text === undefined ? null : setting.parse(text)
       if (parsed !== null && 'value' in parsed) return { value: parsed.value, rank }
     }
-    return { value: inherits ? config.values[plain] : setting.default, rank: texts.length }
+    return { value: inheritsGlobal ? config.values[plain] : setting.default, rank: texts.length }
   }
-  const valueOf = (plain: ListenerSettingName): unknown => {
-    const { value, rank } = lookUp(plain)
-    const alternative = ALTERNATIVES[plain]
-    const competitor = alternative === undefined ? null : lookUp(alternative)
-    return competitor !== null && competitor.value !== '' && competitor.rank < rank ? '' : value
+  const valueOf = (baseName: ListenerSettingName): unknown => {
+    const { value, rank } = lookUp(baseName)
+    const alternative = ALTERNATIVES[baseName]
+    const alternate = alternative === undefined ? null : lookUp(alternative)
+    return alternate !== null && alternate.value !== '' && alternate.rank < rank ? '' : value
   }
-  return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
+  return Object.fromEntries(LISTENER_SETTING_NAMES.map(name => [name, valueOf(name)])) as ListenerValues
 }
 
 /** Kafka's images write `-` as three underscores and `_` as two. A single underscore is accepted for both. */
@@ -162,15 +162,15 @@ export function listenerSettingOf(variable: string, listeners: readonly string[]
   const matchingListeners = [...listeners, ...HTTP_LISTENERS]
     .filter(name => rest.startsWith(`${toVariableName(name)}_`))
     .sort((a, b) => b.length - a.length)
-  // The name of an unknown listener may end at any underscore that a setting name follows.
+  // If the listener is unknown, try each underscore as the boundary between its name and the setting's name.
   const possibleListeners = Array.from(rest.matchAll(/_/g), ({ index }) => rest.slice(0, index))
   const candidates = (names: readonly string[]) =>
     names.map(listener => {
-      const tail = rest.slice(toVariableName(listener).length + 1)
-      const mechanism = MECHANISM_PREFIXES.find(each => tail.startsWith(`${toVariableName(each)}_`))
-      const plain = tail.slice(mechanism === undefined ? 0 : mechanism.length + 1).replaceAll('_', '.')
-      const name = ['listener.name', listener, mechanism, plain].filter(part => part !== undefined).join('.')
-      return { name: name.toLowerCase(), isSetting: Object.hasOwn(LISTENER_SETTINGS, plain.toLowerCase()) }
+      const settingPart = rest.slice(toVariableName(listener).length + 1)
+      const mechanism = MECHANISM_PREFIXES.find(each => settingPart.startsWith(`${toVariableName(each)}_`))
+      const baseName = settingPart.slice(mechanism === undefined ? 0 : mechanism.length + 1).replaceAll('_', '.')
+      const name = ['listener.name', listener, mechanism, baseName].filter(part => part !== undefined).join('.')
+      return { name: name.toLowerCase(), isSetting: Object.hasOwn(LISTENER_SETTINGS, baseName.toLowerCase()) }
     })
   const match =
     candidates([...matchingListeners, ...possibleListeners]).find(({ isSetting }) => isSetting) ??
@@ -184,19 +184,19 @@ export function securityNotes(
   controller: ListenerAddress | null
 ): readonly string[] {
   const { values, listeners, ofListeners, cluster } = config
-  const notes: string[] = []
+  const warnings: string[] = []
   const listenerNames = new Set(
     [...listeners.map(({ name }) => name), ...HTTP_LISTENERS].map(name => name.toLowerCase())
   )
   const unusedSettings = [...ofListeners.keys()].filter(name => !listenerNames.has(splitPrefix(name)?.listener ?? ''))
   if (unusedSettings.length > 0)
-    notes.push(`these settings belong to no client listener of this broker: ${unusedSettings.join(', ')}`)
+    warnings.push(`these settings belong to no client listener of this broker: ${unusedSettings.join(', ')}`)
   if (controller !== null && cluster.listener === null && values['cluster.listener'] === 'auto') {
-    notes.push(
+    warnings.push(
       `listener ${controller.name} is not opened: other brokers can join only if cluster.ssl.ca.location is set`
     )
   }
-  return notes
+  return warnings
 }
 
 /** Earlier releases applied a global ssl.client.auth to SASL_SSL listeners, so an upgrade may admit more clients. */
@@ -204,18 +204,18 @@ export function clientAuthWarnings(
   config: ListenerConfig,
   { broker, clusterDefault }: DynamicLayers
 ): readonly string[] {
-  const plain = 'ssl.client.auth'
-  const globalValue = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
+  const baseName = 'ssl.client.auth'
+  const globalValue = broker.get(baseName) ?? clusterDefault.get(baseName) ?? config.values[baseName]
   if (globalValue.toLowerCase() === 'none') return []
   const configuredNames = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
     name.toLowerCase()
   )
-  return config.listeners.flatMap(({ name }, at) => {
-    const prefixedName = `listener.name.${name.toLowerCase()}.${plain}`
-    if (config.protocols[at] !== 'SASL_SSL' || configuredNames.includes(prefixedName)) return []
+  return config.listeners.flatMap(({ name }, i) => {
+    const prefixedName = `listener.name.${name.toLowerCase()}.${baseName}`
+    if (config.protocols[i] !== 'SASL_SSL' || configuredNames.includes(prefixedName)) return []
     const effect = `the SASL_SSL listener ${name} does not request a client certificate`
     return [
-      `${effect}, because a global ${plain} does not apply to it (KIP-684): set ${prefixedName}=${globalValue}, or =none`
+      `${effect}, because a global ${baseName} does not apply to it (KIP-684): set ${prefixedName}=${globalValue}, or =none`
     ]
   })
 }

@@ -23,7 +23,7 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
 }
 
-/** Reads `host:port`, `[v6]:port`, `:port`, `*:port` and a port alone; the last three are every interface. */
+/** Parses `host:port`, `[v6]:port`, `:port`, `*:port` or a port alone. The last three mean all interfaces. */
 export function parseAddress(text: string): Address | null {
   const [, hostText = '', port = ''] = HOST_PORT.exec(/^\d{1,5}$/.test(text) ? `:${text}` : text) ?? []
   const host = hostText.replace(/^\[(.+:.+|::)\]$/, '$1')
@@ -124,8 +124,8 @@ function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerA
 function parseAll(setting: string, texts: readonly string[], problems: string[]): ListenerAddress[] {
   const listeners: ListenerAddress[] = []
   for (const text of texts) {
-    const [, name = 'PLAINTEXT', rest = text] = NAMED_ADDRESS.exec(text) ?? []
-    const address = parseAddress(rest)
+    const [, name = 'PLAINTEXT', hostAndPort = text] = NAMED_ADDRESS.exec(text) ?? []
+    const address = parseAddress(hostAndPort)
     const listenerName = name.toUpperCase()
     if (address === null) {
       problems.push(

@@ -39,9 +39,9 @@ export interface Config {
    * that the client connected to.
    */
   readonly advertised: readonly Address[]
-  /** Null when the admin port is turned off. */
+  /** The address of the admin port, or null if the port is disabled. */
   readonly adminListener: HttpAddress | null
-  /** Null when the schema registry is served on the admin port alone. */
+  /** The schema registry's own port, or null if the registry is served only on the admin port. */
   readonly schemaRegistryListener: SchemaRegistryListener | null
   readonly cluster: ClusterConfig
   /** Initial SCRAM users from the variables of a Kafka image, as lines in the format of `scram.users.file`. */
@@ -69,7 +69,7 @@ export interface ConfigInput {
   readonly environment?: Environment
   /** Reads the files that the variables of a Kafka image refer to. Throws the system's errors. Default: no files. */
   readonly readFile?: (path: string) => Uint8Array
-  /** Settings by name. */
+  /** The settings from command-line flags, by name. */
   readonly flags?: Readonly<Record<string, string>>
   /** The source of `flags`, for messages. Default: the command line. */
   readonly flagsFrom?: string
@@ -154,8 +154,8 @@ function buildConfig(
   { problems, notes }: Diagnostics
 ): Config {
   const entries = SETTING_NAMES.map(name => [name, valueOf(SETTINGS[name] as Setting<unknown>, rawValues.get(name))])
-  const parsed = Object.fromEntries(entries) as ConfigValues
-  const values = Object.freeze({ ...parsed, ...expandPaths(parsed, environment, problems) })
+  const parsedValues = Object.fromEntries(entries) as ConfigValues
+  const values = Object.freeze({ ...parsedValues, ...expandPaths(parsedValues, environment, problems) })
   const { listeners, protocols, advertised, ...controllerInfo } = parseListeners(
     values,
     { without: controllerListeners(ignored), isPreset: isPreset('advertised.listeners') },
@@ -208,7 +208,7 @@ function buildConfig(
   })
 }
 
-/** With seeds, these Kafka settings decide whether a single seed is another broker, and set the inter-broker port. */
+/** Kafka settings that take effect if there are seeds: they identify this broker's own seed and inter-broker port. */
 const KAFKA_ROLE_SETTINGS = ['process.roles', 'controller.listener.names']
 
 /** Warns of ignored Kafka settings, except for the quorum settings that were used to find other brokers. */
@@ -245,9 +245,9 @@ function expandPaths(
   }
 }
 
-function valueOf(setting: Setting<unknown>, raw: RawValue | undefined): unknown {
-  if (raw === undefined) return setting.default
-  const parsed = setting.parse(raw.text)
+function valueOf(setting: Setting<unknown>, rawValue: RawValue | undefined): unknown {
+  if (rawValue === undefined) return setting.default
+  const parsed = setting.parse(rawValue.text)
   return 'value' in parsed ? parsed.value : setting.default
 }
 
@@ -256,8 +256,8 @@ type HttpListener = 'admin.listener' | 'schema.registry.listener'
 function parseHttpListener(name: HttpListener, values: ConfigValues, problems: string[]): HttpAddress | null {
   const text = values[name]
   if (text === '' || text.toLowerCase() === 'none') return null
-  const [, protocol = '', rest = ''] = /^(https?:\/\/)?(.*)$/is.exec(text) ?? []
-  const address = parseAddress(rest)
+  const [, protocol = '', hostAndPort = ''] = /^(https?:\/\/)?(.*)$/is.exec(text) ?? []
+  const address = parseAddress(hostAndPort)
   if (address === null) {
     const example = SETTINGS[name].default
     problems.push(
@@ -281,7 +281,7 @@ function checkPort(
   if (conflict !== undefined) problems.push(`${name} uses the same port as ${conflict.owner}: choose another port`)
 }
 
-/** Tracing requires metrics, because spans are built from the request timestamps that they record. */
+/** Tracing requires metrics, because spans are built from the request timestamps that are recorded for metrics. */
 function checkTracing(values: ConfigValues, problems: string[]): void {
   const endpoint = values['tracing.otlp.endpoint']
   if (endpoint !== '' && !URL.canParse(endpoint)) {

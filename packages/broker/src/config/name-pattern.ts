@@ -2,10 +2,10 @@
 import { createRequire } from 'node:module'
 import type { RE2JS, RE2JSException } from 're2js'
 
-/** A pattern of names, in the syntax of RE2: no look-around, no back-references, linear time. */
+/** A regular expression for names. RE2 syntax has no look-around or back-references, so matching takes linear time. */
 export interface NamePattern {
   readonly text: string
-  /** Whether the whole name matches. Up to half a millisecond for the worst pattern and the longest name. */
+  /** Whether the whole name matches. Takes up to 0.5 ms for the worst pattern and the longest name. */
   matches(name: string): boolean
 }
 
@@ -34,7 +34,7 @@ const EXPANSION_MAX = 65_536
 const EVERY_NAME: NamePattern = { text: '.*', matches: () => true }
 const NO_NAME: NamePattern = { text: '', matches: name => name === '' }
 
-/** Throws PatternError. */
+/** Throws PatternError if the pattern is invalid or exceeds the limits. */
 export function compilePattern(re2: Re2, text: string, { lengthMax, programMax }: PatternLimits = LIMITS): NamePattern {
   if (text.length > lengthMax) {
     throw new PatternError(`it has ${text.length} characters, at most ${lengthMax} are allowed`)

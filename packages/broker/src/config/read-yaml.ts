@@ -7,7 +7,7 @@ import { type Entry, withoutQuotes } from './entries.ts'
 const DEPTH_MAX = 20
 const ALIASES_MAX = 100
 
-/** The parser is loaded only when there is a file. */
+/** Imports the YAML parser on demand, so that a broker without a configuration file never loads it. */
 export async function readYaml(path: string, text: string, problems: string[]): Promise<readonly Entry[]> {
   const yaml = await import('yaml')
   const lines = new yaml.LineCounter()
@@ -47,9 +47,9 @@ function withPlainSpaces(text: string): string {
     .replace(/^([\w. "'-]+:)[^\S\n]+/gm, (_, key: string) => `${key} `)
 }
 
-type Node = ParsedNode | Alias | Scalar | YAMLMap | YAMLSeq | null | undefined
+type YamlNode = ParsedNode | Alias | Scalar | YAMLMap | YAMLSeq | null | undefined
 
-interface Source {
+interface YamlSource {
   readonly path: string
   readonly lines: LineCounter
   readonly problems: string[]
@@ -58,11 +58,11 @@ interface Source {
 
 class Reader {
   readonly #yaml: typeof Yaml
-  readonly #source: Source
+  readonly #source: YamlSource
   readonly #entries: Entry[] = []
   #aliasCount = 0
 
-  constructor(yaml: typeof Yaml, source: Source) {
+  constructor(yaml: typeof Yaml, source: YamlSource) {
     this.#yaml = yaml
     this.#source = source
   }
@@ -76,7 +76,7 @@ class Reader {
   }
 
   #readMap(map: YAMLMap, prefix: string, depth: number): void {
-    for (const pair of map.items as Pair<Node, Node>[]) {
+    for (const pair of map.items as Pair<YamlNode, YamlNode>[]) {
       const key = this.#resolveAlias(pair.key)
       const name = prefix + (this.#textOf(key, 0) ?? '')
       const value = this.#resolveAlias(pair.value)
@@ -98,9 +98,9 @@ class Reader {
   }
 
   /** Returns null if the node has no value. A quoted empty string is a value. */
-  #textOf(node: Node, depth: number): string | null {
+  #textOf(node: YamlNode, depth: number): string | null {
     if (this.#yaml.isSeq(node) && depth < DEPTH_MAX) {
-      const items = (node.items as Node[]).map(item => this.#textOf(this.#resolveAlias(item), depth + 1))
+      const items = (node.items as YamlNode[]).map(item => this.#textOf(this.#resolveAlias(item), depth + 1))
       return items.includes(null) ? null : items.join(',')
     }
     if (!this.#yaml.isScalar(node) || node.value === null) return null
@@ -109,13 +109,13 @@ class Reader {
     return node.type === 'PLAIN' ? withoutQuotes(text) : text
   }
 
-  #decimalOf(node: Node): { readonly decimal?: string } {
+  #decimalOf(node: YamlNode): { readonly decimal?: string } {
     if (!this.#yaml.isScalar(node)) return {}
     const { value } = node
     return typeof value === 'number' || typeof value === 'bigint' ? { decimal: String(value) } : {}
   }
 
-  #resolveAlias(node: Node): Node {
+  #resolveAlias(node: YamlNode): YamlNode {
     if (!this.#yaml.isAlias(node)) return node
     const { document, problems } = this.#source
     if (++this.#aliasCount > ALIASES_MAX) {
@@ -129,7 +129,7 @@ class Reader {
     return target
   }
 
-  #locationOf(node: Node): string {
+  #locationOf(node: YamlNode): string {
     const { path, lines } = this.#source
     const offset = node?.range?.[0]
     return offset === undefined ? path : `${path} line ${lines.linePos(offset).line}`

@@ -4,7 +4,7 @@ import { PatternError, patternOfSetting } from './name-pattern.ts'
 /** The types that DescribeConfigs reports. It reports `enum` as a string. */
 export type SettingKind = 'boolean' | 'int' | 'long' | 'double' | 'string' | 'list' | 'enum' | 'password'
 
-/** `no`: read at start only. `cluster`: may be changed at run time, for one broker or for all. */
+/** A `no` setting is read only at startup. A `cluster` setting can change at run time, for one broker or for all. */
 export type UpdateMode = 'no' | 'cluster'
 
 export type ParseResult<T> = { readonly value: T } | { readonly problem: string }
@@ -43,7 +43,7 @@ interface NumberOptions extends SettingOptions<number> {
 }
 
 const INT_MAX = 2 ** 31 - 1
-/** Longs above 2^53 − 1 all mean "never" or "no limit": they are kept as this number and shown as Kafka's maximum. */
+/** Values above 2^53 − 1 mean "never" or "no limit". They are clamped to this and shown as Java's Long.MAX_VALUE. */
 export const LONG_MAX = Number.MAX_SAFE_INTEGER
 const LONG_MAX_TEXT = '9223372036854775807'
 
@@ -184,7 +184,7 @@ export function dynamicSettings<Table extends object>(settings: Table): Table {
   return Object.fromEntries(entries) as Table
 }
 
-/** A broker setting that limits the value which a group may give to `groupSetting`. */
+/** Defines a broker setting that is the lower or upper bound of the group setting `groupSetting`. */
 export function boundSetting(
   side: 'Lower' | 'Upper',
   groupSetting: string,
@@ -230,7 +230,7 @@ function integerSetting(
 
 function setting<T>(
   kind: SettingKind,
-  { default: fallback, doc, dynamic = 'no' }: SettingOptions<T>,
+  { default: defaultValue, doc, dynamic = 'no' }: SettingOptions<T>,
   codec: {
     readonly allowed: string
     readonly read: (text: string) => T | null
@@ -240,7 +240,7 @@ function setting<T>(
   const { allowed, read, format } = codec
   return {
     kind,
-    default: fallback,
+    default: defaultValue,
     dynamic,
     isSensitive: false,
     doc,

@@ -49,16 +49,17 @@ export function shareGroupSettings(overrides: ReadonlyMap<string, string>, broke
   }
 }
 
-/** Like `shareGroupSettings`, but cached until a setting changes. The metadata image changes `overrides` in place. */
+/** Returns a caching `shareGroupSettings`. It compares the entries of `overrides`, because that map is mutable. */
 export function cachedShareGroupSettings(): typeof shareGroupSettings {
   const cache = new WeakMap<
     object,
     { overrides: [string, string][]; broker: ConfigValues; settings: ShareGroupSettings }
   >()
   return (overrides, broker) => {
-    const cached = cache.get(overrides)
-    const isSame = cached?.broker === broker && cached.overrides.length === overrides.size
-    if (isSame && cached.overrides.every(([name, value]) => overrides.get(name) === value)) return cached.settings
+    const cacheEntry = cache.get(overrides)
+    const isSame = cacheEntry?.broker === broker && cacheEntry.overrides.length === overrides.size
+    if (isSame && cacheEntry.overrides.every(([name, value]) => overrides.get(name) === value))
+      return cacheEntry.settings
     const settings = shareGroupSettings(overrides, broker)
     cache.set(overrides, { overrides: [...overrides], broker, settings })
     return settings

@@ -77,7 +77,7 @@ function kafkaSecurityName(variable: string, text: string): string | null {
   const [, name = ''] = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable) ?? []
   if (name === 'LISTENERS') return /(?:SSL|SASL_PLAINTEXT):\/\//i.test(text) ? name : null
   if (name !== 'LISTENER_SECURITY_PROTOCOL_MAP') return KAFKA_SECURITY_NAME.test(name) && text !== '' ? name : null
-  // Entries such as SSL:SSL are in the default map, whether a listener uses them or not.
+  // Skip entries such as SSL:SSL, which are in Kafka's default map even if no listener uses them.
   const entries = withoutQuotes(text)
     .toUpperCase()
     .split(',')
@@ -85,7 +85,7 @@ function kafkaSecurityName(variable: string, text: string): string | null {
   return entries.some(([listener, protocol = '']) => listener !== protocol && /SSL|SASL/.test(protocol)) ? name : null
 }
 
-/** `listeners`: the names of the broker's listeners, for variables with a listener prefix. */
+/** Reads the `STREAMBUS_*` variables. The names in `listeners` are needed to parse listener prefixes. */
 export function readEnvironment(
   environment: Environment,
   diagnostics: Diagnostics,
@@ -112,8 +112,10 @@ export function readEnvironment(
     return `${where} is not a setting${didYouMean(variable, names.keys())}`
   }
   const settings = classifyEntries(entries, { allowsDuplicates: true, unknown }, diagnostics)
-  const debug = debugLevel(environment[DEBUG_VARIABLE] ?? '', diagnostics.problems)
-  return debug === null ? settings : { ...settings, rawValues: new Map([...settings.rawValues, ['log.level', debug]]) }
+  const debugOverride = debugLevel(environment[DEBUG_VARIABLE] ?? '', diagnostics.problems)
+  return debugOverride === null
+    ? settings
+    : { ...settings, rawValues: new Map([...settings.rawValues, ['log.level', debugOverride]]) }
 }
 
 function debugLevel(text: string, problems: string[]): { readonly text: string; readonly where: string } | null {

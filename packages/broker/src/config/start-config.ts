@@ -23,7 +23,7 @@ export function startConfig(input: StartInput): Promise<Config> {
   const read = (path: string, origin: string): { path: string; text: string } | undefined =>
     path === '' ? undefined : { path, text: textOf(path, origin, readFile) }
   const defaults = read(variable(DEFAULTS_VARIABLE), DEFAULTS_VARIABLE)
-  // Outside the image these paths may belong to a Kafka installation on the same machine.
+  // Look for Kafka's files only in the container image. Elsewhere they may belong to a real Kafka installation.
   const isImage = defaults !== undefined && readsKafkaVariables(environment)
   const readMountedFile = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
   const file =

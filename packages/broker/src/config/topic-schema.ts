@@ -180,7 +180,7 @@ export type TopicValues = {
 
 export const TOPIC_SETTING_NAMES = Object.keys(TOPIC_SETTINGS).sort() as readonly TopicSettingName[]
 
-/** Safe for names that clients chose, `__proto__` included. */
+/** Safe for untrusted names, such as `__proto__`. */
 export function isTopicSettingName(name: string): name is TopicSettingName {
   return Object.hasOwn(TOPIC_SETTINGS, name)
 }
@@ -195,7 +195,7 @@ export function inherited(name: TopicSettingName, broker: ConfigValues): unknown
   return setting.default
 }
 
-/** −1, "no limit", is the same in every unit. */
+/** Converts a duration to milliseconds. −1 means "no limit" in every unit, and is not converted. */
 function toMilliseconds(value: unknown, unitMs: number): unknown {
   return unitMs === 1 || typeof value !== 'number' || value < 0 ? value : value * unitMs
 }

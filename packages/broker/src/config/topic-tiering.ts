@@ -5,17 +5,17 @@ import type { TopicValues } from './topic-schema.ts'
 const NO_LIMIT = -1
 const USE_TOTAL_RETENTION = -2
 
-type Unit = 'ms' | 'bytes'
+type RetentionUnit = 'ms' | 'bytes'
 
 export interface Tiering {
   /** The local retention of uploaded segments. It never exceeds the total retention. */
   readonly local: RetentionLimits
-  /** A closed segment is due for upload when it reaches either lag. Infinity: that lag does not apply. */
+  /** A closed segment is uploaded once it reaches `copyLagMs` or `copyLagBytes`. Infinity disables a threshold. */
   readonly copyLagMs: number
   readonly copyLagBytes: number
 }
 
-/** Null: the topic uploads nothing. */
+/** The topic's tiered storage settings, or null if it uploads no segments. */
 export function tieringOf(values: TopicValues): Tiering | null {
   if (!values['remote.storage.enable'] || values['remote.log.copy.disable']) return null
   const [copyLagMs, copyLagBytes] = [copyLag(values, 'ms'), copyLag(values, 'bytes')]
@@ -26,10 +26,10 @@ export function tieringOf(values: TopicValues): Tiering | null {
   }
 }
 
-/** Why a topic cannot change from the effective settings `before` (null: it is new) to `values`; null if it can. */
-export function tieringProblem(values: TopicValues, before: TopicValues | null): string | null {
+/** Validates a change of a topic's settings, and returns the error or null. `oldValues` is null for a new topic. */
+export function tieringProblem(values: TopicValues, oldValues: TopicValues | null): string | null {
   if (!values['remote.storage.enable']) {
-    if (before?.['remote.storage.enable'] !== true || values['remote.log.delete.on.disable']) return null
+    if (oldValues?.['remote.storage.enable'] !== true || values['remote.log.delete.on.disable']) return null
     const hint = 'To keep them and stop uploading, set remote.log.copy.disable=true instead'
     return `disabling remote.storage.enable deletes the remote segments: set remote.log.delete.on.disable=true. ${hint}`
   }
@@ -39,12 +39,12 @@ export function tieringProblem(values: TopicValues, before: TopicValues | null):
   return limitProblem(values, 'ms') ?? limitProblem(values, 'bytes')
 }
 
-function limitProblem(values: TopicValues, unit: Unit): string | null {
+function limitProblem(values: TopicValues, unit: RetentionUnit): string | null {
   const total = values[`retention.${unit}`]
-  const local = values[`local.retention.${unit}`]
-  if (local !== USE_TOTAL_RETENTION && local !== total) {
-    const messagePrefix = `local.retention.${unit} is ${local}`
-    if (shorterLimit(local, total) !== local)
+  const localRetention = values[`local.retention.${unit}`]
+  if (localRetention !== USE_TOTAL_RETENTION && localRetention !== total) {
+    const messagePrefix = `local.retention.${unit} is ${localRetention}`
+    if (shorterLimit(localRetention, total) !== localRetention)
       return `${messagePrefix}: must be at most retention.${unit}, ${total}, or -2`
     if (values['remote.log.copy.disable'])
       return `${messagePrefix}: with remote.log.copy.disable=true it must equal retention.${unit}, ${total}, or be -2`
@@ -55,12 +55,12 @@ function limitProblem(values: TopicValues, unit: Unit): string | null {
   return `remote.copy.lag.${unit} is ${lag}: must be at most the local retention, ${limit}`
 }
 
-function localLimit(values: TopicValues, unit: Unit): number {
+function localLimit(values: TopicValues, unit: RetentionUnit): number {
   const total = values['cleanup.policy'].includes('delete') ? values[`retention.${unit}`] : NO_LIMIT
   return shorterLimit(values[`local.retention.${unit}`], total)
 }
 
-function copyLag(values: TopicValues, unit: Unit): number {
+function copyLag(values: TopicValues, unit: RetentionUnit): number {
   const lag = shorterLimit(values[`remote.copy.lag.${unit}`], localLimit(values, unit))
   return lag === NO_LIMIT ? Number.POSITIVE_INFINITY : lag
 }

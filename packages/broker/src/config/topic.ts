@@ -27,15 +27,15 @@ export interface TopicSettings {
   readonly messageTimestampType: TimestampType
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
-  /** As configured; null: not set anywhere. `effectiveMinInSync` gives the value that a partition enforces. */
+  /** The configured min.insync.replicas, or null if unset. `effectiveMinInSync` gives the enforced value. */
   readonly minInsyncReplicas: number | null
-  /** False if cleanup.policy lacks delete, so that retention removes nothing. */
+  /** Whether cleanup.policy includes `delete`. Otherwise retention removes nothing. */
   readonly retentionDeletes: boolean
-  /** Null if no segments are uploaded. With tiering, the retention in `log` covers local and remote segments. */
+  /** The tiered storage settings, or null if nothing is uploaded. If set, retention in `log` covers both tiers. */
   readonly tiering: Tiering | null
-  /** Tiering is disabled, and the remote segments are to be deleted. */
+  /** Whether the remote segments must be deleted because tiering was disabled. */
   readonly deletesRemote: boolean
-  /** Null when records need no schema. */
+  /** How keys and values are validated against schemas, or null if they are not. */
   readonly schemaRules: SchemaRules | null
 }
 
@@ -133,7 +133,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     hasOwnSegmentMs: isOverridden('segment.ms', configs),
     hasOwnSegmentBytes: isOverridden('segment.bytes', configs)
   })
-  // The active segment is never compacted, so it must not hold records longer than the lag allows.
+  // The active segment is never compacted, so it must roll within max.compaction.lag.ms.
   const segmentMs = isCompacted ? Math.min(limits.segmentMs, maxCompactionLagMs) : limits.segmentMs
   return {
     log: {

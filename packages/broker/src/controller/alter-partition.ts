@@ -19,9 +19,9 @@ export interface IsrChangeRequest {
   /** The epoch of the state that the proposal is based on. */
   readonly partitionEpoch: number
   readonly isr: readonly number[]
-  /** An earlier attempt got no response, and may still arrive. */
+  /** Whether this retries a request that got no response, and that may still reach the controller. */
   readonly isRetry?: boolean
-  /** The leader cannot serve the partition, and requests a leader election. It remains an eligible leader replica. */
+  /** Whether the leader steps down because it cannot serve the partition. It remains an eligible leader replica. */
   readonly isYielding?: boolean
   /** The leader's effective `min.insync.replicas`. Its configuration file may differ from the controller's. */
   readonly minInSync?: number
@@ -35,17 +35,17 @@ export function alterPartition(
 ): PartitionImage | ErrorName {
   const { nodeId, leaderEpoch, partitionEpoch, isr } = proposal
   const hasNewerEpoch = leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch
-  // A broker with newer epochs than this controller's has contacted a deposed controller.
+  // If the broker knows newer epochs, this controller has stale metadata and is no longer the active one.
   if (hasNewerEpoch) return 'NOT_CONTROLLER'
   if (leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if (!isr.includes(nodeId)) return resign(partition, proposal, context)
   if (nodeId !== partition.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   if (!isr.every(id => partition.replicas.includes(id))) return 'INVALID_REQUEST'
-  if (proposal.isYielding === true) return withoutLeader(partition, context)
+  if (proposal.isYielding === true) return electOtherLeader(partition, context)
   if (!isr.every(id => context.isAvailable(id))) {
     if (proposal.isRetry !== true) return 'INELIGIBLE_REPLICA'
-    // The leader stops counting the proposed members, so the earlier attempt must never be applied.
+    // Bump the epoch to fence the earlier attempt, because the leader will stop waiting for the proposed replicas.
     mark('a rejected retry fences its earlier attempt')
     return { ...partition, partitionEpoch: partition.partitionEpoch + 1 }
   }
@@ -55,7 +55,7 @@ export function alterPartition(
 }
 
 /** Elects another leader, as if the current leader's broker had failed. */
-function withoutLeader(partition: PartitionImage, context: ElectionContext): PartitionImage {
+function electOtherLeader(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const isAvailable = (id: number): boolean => id !== partition.leader && context.isAvailable(id)
   return elect(partition, { ...context, isAvailable, isUncleanAllowed: false })
 }
@@ -88,7 +88,7 @@ function resign(
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, context)
 }
 
-/** If elections do not compare logs, a corrupt replica can become the only ISR member. An ELR member replaces it. */
+/** Replaces a corrupt sole ISR member with an ELR member. Needed only if elections do not compare logs. */
 function withEligibleLeader(
   partition: PartitionImage,
   eligible: readonly number[],

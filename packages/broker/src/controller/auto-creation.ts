@@ -2,7 +2,7 @@
 import { Errors } from '@streambus/protocol'
 import { nameProblem } from '../metadata/topic-names.ts'
 
-/** A token bucket, so that a faulty client cannot fill the broker with topics. */
+/** The capacity of the token bucket that keeps a faulty client from filling the broker with topics. */
 const BURST_MAX = 1_000
 const TOPICS_PER_SECOND = 100
 
@@ -26,8 +26,8 @@ export class AutoCreation {
   }
 
   /**
-   * Returns errors by name; all other topics now exist. Names above the rate limit get the retriable
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * Creates the missing topics, and returns an error code for each name that failed. Names above the rate limit get the
+   * retriable UNKNOWN_TOPIC_OR_PARTITION.
    */
   async ensure(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
     const errors = new Map<string, number>()
@@ -52,7 +52,7 @@ export class AutoCreation {
     return errors
   }
 
-  /** One command for all topics, so that they share an fsync. */
+  /** Creates all topics with one controller command, so that they share an fsync. */
   #create(names: readonly string[]): ReadonlyMap<string, Promise<number>> {
     const creations = new Map<string, Promise<number>>()
     if (names.length === 0) return creations

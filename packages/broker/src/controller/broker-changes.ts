@@ -6,7 +6,7 @@ import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
 import { type ElectionContext, elect, withChange, withMinInSync } from './election.ts'
 
 export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
-  /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
+  /** True with `flush.policy=os`, where a replica may lose acknowledged records in a power loss. */
   readonly mayLoseUnflushed: boolean
 }
 
@@ -14,15 +14,15 @@ export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'has
 export type ElectionRules = (topic: TopicImage) => ElectionRule
 
 export interface Registration extends BrokerInfo {
-  /** The broker had a clean shutdown. */
+  /** Whether the broker's last shutdown was clean. */
   readonly isClean: boolean
   /** The ids of the broker's current log directories. Default: unchanged. */
   readonly directoryIds?: readonly string[]
 }
 
 /**
- * The only broker of a cluster resumes immediately, with one record. With other brokers, it registers as fenced and
- * leads nothing until it reports that it is ready.
+ * The records that register a broker. A cluster's only broker is available immediately. Any other broker starts fenced,
+ * and leads no partition until it reports that it is ready.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -35,7 +35,7 @@ export function registerBroker(
   const isSoleBroker = [...image.brokers.keys()].every(brokerId => brokerId === nodeId)
   if (isSoleBroker) return [{ type: 'broker', ...broker, epoch }]
   const fencedState = { nodeId, isFenced: true, isStopping: false }
-  // The elections below handle an unclean restart.
+  // The record always has `isClean`, because the partition changes below already handle an unclean shutdown.
   const brokerRecord: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
   const change = { ...fencedState, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
   return [brokerRecord, ...applyBrokerRegistrationChange(image, change, rules)]
@@ -43,11 +43,10 @@ export function registerBroker(
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
-  /** All other brokers seem live. If two or more ISR members remain, they commit without waiting for an ELR update. */
+  /** Whether all other brokers seem live. An ISR of two or more then commits without waiting for an ELR update. */
   readonly isOnlyFailure?: boolean
-  /** The broker had an unclean shutdown. */
   readonly isUncleanShutdown?: boolean
-  /** See Registration. */
+  /** The ids of the broker's current log directories. Default: unchanged. */
   readonly directoryIds?: readonly string[]
 }
 
@@ -71,17 +70,18 @@ export function applyBrokerRegistrationChange(
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
-  // A broker's shutdown may cost the quorum its majority, and then no leader could remove that broker from the ELR. If
-  // only one ISR member remains, it may have failed undetected, and one lost disk would leave no eligible replica.
-  const isReleased = ({ isr }: PartitionImage): boolean =>
+  // Whether the controller may clear the ELR itself. It does in a controlled shutdown, after which the quorum may lack
+  // the majority that a leader needs to clear it. After a failure it requires two ISR members: a single member may have
+  // failed undetected, and the loss of its disk would leave no eligible replica.
+  const mayClearElr = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
     const { mayLoseUnflushed, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
-      const withDisks = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
-      const elected = elect(withDisks, { ...rule, isAvailable, hasSpace, comparesLogs })
-      let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
+      const afterDiskCheck = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
+      const elected = elect(afterDiskCheck, { ...rule, isAvailable, hasSpace, comparesLogs })
+      let next = comparesLogs && mayClearElr(elected) ? withMinInSync(elected, rule.minInSync) : elected
       if (isUncleanShutdown && comparesLogs) next = withUnverified(elected, nodeId)
       else if (isUncleanShutdown && mayLoseUnflushed) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
@@ -110,7 +110,7 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   }
 }
 
-/** Marks an eligible replica as unverified. The metadata records this, because the broker's own disk is in doubt. */
+/** Marks an ELR member's log as possibly incomplete. The mark is in the metadata, since the disk is not trusted. */
 function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
   const { eligible = [], unverified = [] } = partition
   return withChange(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })

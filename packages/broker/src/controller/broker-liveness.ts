@@ -12,7 +12,7 @@ import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metad
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import type { QuorumNetwork } from './quorum/quorum-network.ts'
 
-/** How long a lost connection suggests a failover. It exceeds an election, but ends because the peer may be alive. */
+/** How long after a disconnect a failover is expected: longer than an election, but finite, as the peer may be live. */
 const FAILOVER_WAIT_MS = 500
 
 /** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
@@ -31,14 +31,14 @@ export interface MemberContext extends LocalMetadata {
   readonly nodeId: number
   readonly memberId: PeerId
   readonly network: QuorumNetwork
-  /** [broker.session.timeout.ms] A process that has exited is detected without waiting for it. */
+  /** The value of broker.session.timeout.ms. A process exit is detected without waiting for this timeout. */
   readonly sessionTimeoutMs: () => number
 }
 
 /** The state of the controller's liveness probes (RPC round trips) to one unfenced broker. */
 interface ProbeState {
   nextMs: number
-  /** The send time of the first probe since the last response, and the failures since. Null if none is pending. */
+  /** The probes since the last response: when the first was sent, and how many failed. Null if there are none. */
   pending: { readonly sinceMs: number; failedCount: number } | null
 }
 
@@ -60,25 +60,25 @@ export class BrokerLiveness {
   }
 
   /**
-   * Called on each tick of the active controller. Requests and responses use different connections, so a broker can
-   * send heartbeats although it gets no metadata, or cannot propose an ISR change. Only a round trip shows both.
+   * Sends liveness probes, on each tick of the active controller. Heartbeats are not enough: each direction has its own
+   * connection, so a broker may send heartbeats while it cannot receive metadata or propose an ISR change.
    */
   probe(nowMs: number): void {
     const { store, nodeId: ownId, network, sessionTimeoutMs } = this.#context
     for (const nodeId of this.#probes.keys())
       if (store.image.brokers.get(nodeId)?.isFenced !== false) this.#probes.delete(nodeId)
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
-      const probes = this.#probes.get(nodeId) ?? { nextMs: 0, pending: null }
-      if (isFenced || nodeId === ownId || nowMs < probes.nextMs) continue
-      this.#probes.set(nodeId, probes)
-      probes.nextMs = nowMs + sessionTimeoutMs() / 2
-      const pending = (probes.pending ??= { sinceMs: nowMs, failedCount: 0 })
+      const probeState = this.#probes.get(nodeId) ?? { nextMs: 0, pending: null }
+      if (isFenced || nodeId === ownId || nowMs < probeState.nextMs) continue
+      this.#probes.set(nodeId, probeState)
+      probeState.nextMs = nowMs + sessionTimeoutMs() / 2
+      const pendingProbes = (probeState.pending ??= { sinceMs: nowMs, failedCount: 0 })
       sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, 2 * sessionTimeoutMs()).then(
-        () => (probes.pending = null),
+        () => (probeState.pending = null),
         (error: unknown) => {
           if (!(error instanceof PeerCallFailed)) throw error
-          if (error.peerVersion === null) pending.failedCount++
-          else probes.pending = null
+          if (error.peerVersion === null) pendingProbes.failedCount++
+          else probeState.pending = null
         }
       )
     }
@@ -98,7 +98,7 @@ export class BrokerLiveness {
     const { quorum, network } = this.#context
     const { voters, learners } = quorum.status
     const ids = [...learners, ...voters].filter(({ nodeId }) => nodeId === brokerId).map(peerIdOf)
-    // With a new disk a broker is a new member, and the old member may not have been removed yet.
+    // Prefer the id that is in contact: after a disk replacement, the broker's old member id may still be listed.
     return ids.find(id => typeof network.lastContactOf(id) === 'number') ?? ids[0] ?? null
   }
 
@@ -146,7 +146,7 @@ export class BrokerLiveness {
     })
   }
 
-  /** An unfenced broker has just lost its connection, so its partitions may be about to fail over. */
+  /** Whether an unfenced broker has just disconnected, so that its partitions may be about to fail over. */
   get isFailoverPending(): boolean {
     const { store, nodeId, network, clock } = this.#context
     const sinceMs = clock.monotonicMs() - FAILOVER_WAIT_MS

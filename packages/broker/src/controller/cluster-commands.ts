@@ -35,9 +35,7 @@ export interface PartitionName {
 }
 
 export interface IsrChange extends PartitionName, Omit<IsrChangeRequest, 'isr'> {
-  /**
-   * The broker epoch identifies the process that has caught up (KIP-903). −1 matches any process, as for the leader.
-   */
+  /** The proposed ISR. Broker epochs identify the processes that caught up (KIP-903); −1 matches any process. */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
 }
 
@@ -53,7 +51,7 @@ export type LogReports = (topicId: string, partition: PartitionImage) => Readonl
 export interface ReplicaSurvey {
   /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
-  /** The broker was decommissioned or declared lost. */
+  /** Whether the broker was decommissioned or declared lost. */
   isRemoved(nodeId: number): boolean
 }
 
@@ -63,7 +61,7 @@ export interface ClusterCommandsOptions {
   readonly rules: ElectionRules
   /** Reports leader elections to metrics and the log. Default: they are not reported. */
   readonly elections?: Pick<ElectionWatch, 'decided'>
-  /** Undefined if this broker has no inter-broker listener. */
+  /** Provides the other brokers' log reports. Undefined if this broker has no inter-broker listener. */
   readonly replicas?: ReplicaSurvey
 }
 
@@ -77,7 +75,7 @@ type PartitionChange = (
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
   /** For each leaderless partition, the leader that stepped down. The next election prefers any other replica. */
-  readonly #yieldedLeaders = new Map<string, number>()
+  readonly #resignedLeaders = new Map<string, number>()
 
   constructor(options: ClusterCommandsOptions) {
     this.#options = options
@@ -90,7 +88,7 @@ export class ClusterCommands {
     return this.#run('register', () => {
       const records = registerBroker(image, broker, rules)
       if (image.clusterId === '') {
-        // A new cluster starts at the latest version of its first broker.
+        // A new cluster starts at the highest inter-broker protocol version that its first broker supports.
         const { maxVersion: version = 0 } = broker
         if (version > 0) records.unshift({ type: 'protocol-version', version })
         records.unshift({ type: 'cluster', clusterId })
@@ -117,8 +115,8 @@ export class ClusterCommands {
   }
 
   /**
-   * Does nothing if the broker is unknown or already in this state. `brokerEpoch`: the registration that the request is
-   * for, so that a delayed request of an earlier process is ignored. Default: the current one.
+   * Does nothing if the broker is unknown or already in this state. If `brokerEpoch` is given, it must match the
+   * current registration, so that a delayed request from an earlier process is ignored.
    */
   changeBrokerState(
     change: BrokerState & Pick<BrokerChange, 'nodeId' | 'isOnlyFailure'> & { readonly brokerEpoch?: number }
@@ -198,7 +196,7 @@ export class ClusterCommands {
         { ...proposal, isr: [...epochs.keys()] },
         { ...context, isAvailable: isCurrent }
       )
-      if (typeof next !== 'string' && next.leader === -1) this.#yieldedLeaders.set(keyOf(proposal), proposal.nodeId)
+      if (typeof next !== 'string' && next.leader === -1) this.#resignedLeaders.set(keyOf(proposal), proposal.nodeId)
       return next
     })
   }
@@ -224,7 +222,7 @@ export class ClusterCommands {
       }
     }
     if (leaderlessPartitions.length > 0) await this.#electLeaderless(leaderlessPartitions, false)
-    else this.#yieldedLeaders.clear()
+    else this.#resignedLeaders.clear()
     return leaderlessPartitions.length > 0
   }
 
@@ -250,7 +248,7 @@ export class ClusterCommands {
     if (readyPartitions.length > 0) await this.#change('reassign', readyPartitions, finishReassignment)
   }
 
-  /** `isForced`: an unclean election, whatever the topic's settings say. */
+  /** Elects leaders for leaderless partitions. `isForced` allows an unclean election regardless of topic settings. */
   async #electLeaderless(partitions: readonly PartitionName[], isForced: boolean): Promise<readonly ErrorName[]> {
     const { image, replicas } = this.#options
     const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
@@ -263,19 +261,19 @@ export class ClusterCommands {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
         const rule = { ...context, isUncleanAllowed: isForced || context.isUncleanAllowed === true }
         const key = keyOf({ topicId, index: partition.index })
-        const avoided = this.#yieldedLeaders.get(key)
+        const avoided = this.#resignedLeaders.get(key)
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
-        if (next !== partition) this.#yieldedLeaders.delete(key)
-        // The only surviving replica may have been added by a reassignment.
+        if (next !== partition) this.#resignedLeaders.delete(key)
+        // The election may complete a reassignment, if that had added the only surviving replica.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }
     )
   }
 
-  /** CommandQueue.run, which also reports the elections among the committed records. */
+  /** Calls CommandQueue.run, and reports the leader elections in the committed records. */
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
     const decideAndReport: Decide<T> = () => {

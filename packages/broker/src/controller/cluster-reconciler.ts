@@ -14,7 +14,7 @@ export interface ReconcileRules {
   readonly internalTopics: () => ReadonlyMap<string, number>
   /** How long clients may still be in reconnect backoff for a broker that has returned. */
   readonly clientBackoffMs: (nodeId: number) => number
-  /** [auto.leader.rebalance.enable], and the interval of preferred leader elections. */
+  /** Whether auto.leader.rebalance.enable is set, which runs periodic preferred leader elections. */
   readonly isRebalanceEnabled: () => boolean
   readonly rebalanceIntervalMs: () => number
 }
@@ -28,7 +28,7 @@ export interface ClusterReconcilerOptions extends ReconcileRules {
   readonly quorumAdmin: Pick<QuorumAdmin, 'tick'>
   readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'finishReassignments'>
   readonly controller: Pick<Controller, 'alignMinInSync'>
-  /** The member is connected and responsive. */
+  /** Whether the member is connected and responsive. */
   readonly isAlive: (member: QuorumMember) => boolean
 }
 
@@ -77,7 +77,7 @@ export class ClusterReconciler {
     const { voters, learners, leader } = quorum.status
     const nowMs = clock.monotonicMs()
     const members = [...voters, ...learners]
-    // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
+    // A node id can have two members, if two processes of that broker each joined with a new directory id.
     const isReplaced = ({ nodeId }: QuorumMember): boolean =>
       members.some(each => each.nodeId === nodeId && isAlive(each))
     const downMembers = members

@@ -22,7 +22,7 @@ export function apiError(error: ErrorName, errorMessage: string): ApiError {
 
 export const NO_ERROR = apiError('NONE', '')
 
-/** Computes, from the committed image only, a command's records and its response once they are committed. */
+/** A controller command. From the committed image, it computes the records to commit and the later response. */
 export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
 
 export interface CommandQueueOptions {
@@ -36,8 +36,8 @@ export interface CommandQueueOptions {
 }
 
 /**
- * A command would break a partition invariant. It crosses the network as KAFKA_STORAGE_ERROR, which brokers of every
- * release handle as "nothing has changed".
+ * Thrown if a command would break a partition invariant. It is sent to other brokers as KAFKA_STORAGE_ERROR, which
+ * every release handles as "nothing has changed".
  */
 class UnsafeChange extends ProposalRefused {
   constructor({ topic, partition, reason }: Violation) {

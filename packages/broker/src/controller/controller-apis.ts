@@ -63,7 +63,7 @@ export class ControllerApis {
     ])
   }
 
-  /** `peerVersion`: the caller's highest protocol version. `forward` sends a command to the active controller. */
+  /** `peerVersion` is the caller's highest protocol version. `forward` sends a command to the active controller. */
   async handle({ name, args }: RpcCall, peerVersion: number, forward: MemberCommands): Promise<RpcResponse> {
     const { queue, store } = this.#context
     const command = this.#commands.get(name)
@@ -75,7 +75,7 @@ export class ControllerApis {
         `the cluster is at metadata.version ${level}, which this release does not support: upgrade it`
       )
     }
-    // A joining broker knows only its seed, which need not be the controller.
+    // Forward the join request, because a joining broker knows only its seed, which may not be the controller.
     if (!queue.isActive && name === 'join')
       return { answer: await forward.join(...(args as [PeerId, string])), index: -1 }
     if (!queue.isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')

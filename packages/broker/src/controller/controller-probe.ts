@@ -21,7 +21,7 @@ export type ControllerEvent =
   | 'change_remote_logs'
   | 'change_remote_store'
 
-/** `unclean`: the new leader may lack records. The last three types transfer leadership from a live leader. */
+/** After an `unclean` election the leader may lack records. The last three types replace a live leader. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'
 
 export interface ControllerProbe {
@@ -35,7 +35,7 @@ export interface ControllerProbe {
   committed(durationMs: number): void
   /** The metadata listeners have applied the records. */
   applied(durationMs: number): void
-  /** The records were not committed. `isDeposed`: this broker is no longer the active controller. */
+  /** The records were not committed. `isDeposed` is true if this broker is no longer the active controller. */
   failed(isDeposed: boolean): void
   /** A partition has a new leader. `leaderlessMs` is its time without a leader, or null if none or unknown. */
   elected(type: ElectionType, leaderlessMs: number | null): void

@@ -36,14 +36,14 @@ const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** The replicas of each partition, by partition index. */
 type Assignments = readonly (readonly number[])[]
 /** The records of a valid request, or the error that rejects it. */
-type Plan = ApiError | { readonly records: MetadataRecord[] }
+type CommandPlan = ApiError | { readonly records: MetadataRecord[] }
 
 export interface NewTopic {
   readonly name: string
-  /** −1: the broker's default. Ignored when `assignments` is given. */
+  /** The number of partitions, or −1 for the broker's default. Ignored if `assignments` is given. */
   readonly partitionCount: number
   readonly replicationFactor: number
-  /** Null lets the controller choose. */
+  /** The replicas of each partition, or null to let the controller place them. */
   readonly assignments: Assignments | null
   readonly configs: ReadonlyMap<string, string>
 }
@@ -60,10 +60,10 @@ export interface EarlierTopics {
 
 /** The names and partitions of the topics planned so far, in this command and the request's earlier ones. */
 interface PlannedTotals {
-  /** The collision keys of the topic names. */
+  /** The topic names, normalized with `collisionKey` to detect names that would collide. */
   readonly keys: Set<string>
   partitions: number
-  /** The part of `partitions` that is already in the image. */
+  /** How many of `partitions` are already in the metadata image. */
   readonly createdPartitions: number
   readonly placement: Placement
 }
@@ -82,7 +82,7 @@ export interface ConfigAlteration {
   readonly validateOnly: boolean
   /** At most one operation per setting. */
   readonly operations: readonly ConfigOperation[]
-  /** All other settings return to their defaults. */
+  /** Whether all settings without an operation are reset to their defaults, as in AlterConfigs. */
   readonly isReplacement: boolean
 }
 
@@ -96,7 +96,7 @@ export interface ControllerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly defaults: () => {
     readonly partitionCount: number
-    /** The default replication factor; −1: the number of brokers, but at most three. */
+    /** The default replication factor. −1 means the number of brokers, but at most three. */
     readonly replicationFactor: number
   }
   readonly minInSync: Pick<MinInSyncPolicy, 'storedDefault' | 'effectsOf' | 'corrections'>
@@ -104,7 +104,7 @@ export interface ControllerOptions {
   readonly placement: () => Placement
   /** Why the disk has no space for more partitions; null if it has. */
   readonly spaceProblem: () => string | null
-  /** Whether names that differ only in case are one directory in log.dirs. Default false. */
+  /** Whether the file system of log.dirs is case-insensitive. Default: false. */
   readonly ignoresCase?: boolean
   /** Applies an alteration to a resource's current overrides. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
@@ -115,7 +115,7 @@ export interface ControllerOptions {
 /** The controller's interface for the rest of the broker, whichever broker is the active controller. */
 export type Commands = Omit<Controller, 'alignMinInSync' | 'replicasFor'>
 
-/** CommandQueue executes these commands. */
+/** Defines the commands, which CommandQueue executes one at a time. */
 export class Controller {
   readonly #options: ControllerOptions
   readonly #state: MetadataState
@@ -157,12 +157,12 @@ export class Controller {
   }
 
   /**
-   * Records the log directories of a broker's replicas. Assignments that do not fit in a full metadata log are found
-   * again at the next start. False: this broker is no longer the active controller, and some may be missing.
+   * Records the log directories of a broker's replicas. If the metadata disk is full, the next startup retries. Returns
+   * false if this broker is no longer the active controller, in which case some assignments may be missing.
    */
   async assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<boolean> {
-    for (let at = 0; at < assignments.length; at += ASSIGNMENTS_PER_BATCH) {
-      const batch = assignments.slice(at, at + ASSIGNMENTS_PER_BATCH)
+    for (let start = 0; start < assignments.length; start += ASSIGNMENTS_PER_BATCH) {
+      const batch = assignments.slice(start, start + ASSIGNMENTS_PER_BATCH)
       const isRecorded = await this.#queue.run(
         'assign_directories',
         () => ({ records: batch.flatMap(each => this.#directoryRecords(nodeId, each)), respond: () => true }),
@@ -174,8 +174,8 @@ export class Controller {
   }
 
   /**
-   * One result per topic, in order. With `validateOnly`, results describe the topics that would be created. `before` is
-   * for large requests, which are split into several commands.
+   * Returns one result per topic, in order. With `validateOnly`, results describe the topics that would be created. If
+   * a large request is split into several commands, `before` has the topics of the earlier commands.
    */
   createTopics(
     topics: readonly NewTopic[],
@@ -252,14 +252,14 @@ export class Controller {
     )
   }
 
-  /** Commits MinInSyncPolicy's corrections, if there are any. */
+  /** Commits the records that bring topics in line with the current min.insync.replicas; see MinInSyncPolicy. */
   async alignMinInSync(): Promise<void> {
     const { minInSync } = this.#options
     if (minInSync.corrections().length === 0) return
     await this.#queue.run('alter_configs', () => ({ records: minInSync.corrections(), respond: () => undefined }))
   }
 
-  /** A block of producer ids that is allocated only once. */
+  /** Allocates a block of producer ids. No id is ever allocated twice. */
   allocateProducerIds(): Promise<{ readonly first: number; readonly count: number }> {
     return this.#queue.run('allocate_producer_ids', () => {
       const first = this.#state.nextProducerId
@@ -286,7 +286,7 @@ export class Controller {
     return this.#queue.settled()
   }
 
-  #planConfigs(alteration: ConfigAlteration): Plan {
+  #planConfigs(alteration: ConfigAlteration): CommandPlan {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
@@ -300,7 +300,7 @@ export class Controller {
     return { records: validateOnly ? [] : records }
   }
 
-  #planTopic(topic: NewTopic, plannedTotals: PlannedTotals, collisions: NameCollisions): Plan {
+  #planTopic(topic: NewTopic, plannedTotals: PlannedTotals, collisions: NameCollisions): CommandPlan {
     const nameError = this.#nameError(topic.name)
     if (nameError !== null) return nameError
     const collision = collisions.problemOf(topic.name)
@@ -364,12 +364,12 @@ export class Controller {
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
     const countError = this.#partitionCountError(count, plannedTotals)
     if (countError !== null) return countError
-    // The offset spreads single-partition topics over the brokers too.
+    // Each topic starts at another broker, so that single-partition topics are also spread across the cluster.
     const start = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
     return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
-  #planPartitions(request: NewPartitions): Plan {
+  #planPartitions(request: NewPartitions): CommandPlan {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
@@ -403,7 +403,7 @@ export class Controller {
     const partition = this.#state.topicById(topicId)?.partitions[index]
     if (partition === undefined) return []
     const { replicas, directories } = partition
-    const newDirectories = replicas.map((replica, at) => (replica === nodeId ? directoryId : (directories?.[at] ?? '')))
+    const newDirectories = replicas.map((replica, i) => (replica === nodeId ? directoryId : (directories?.[i] ?? '')))
     return [{ type: 'partition', topicId, ...partition, directories: newDirectories }]
   }
 

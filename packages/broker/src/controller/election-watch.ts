@@ -8,7 +8,7 @@ export interface ElectionWatchOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly image: MetadataImage
   readonly probe: Pick<ControllerProbe, 'elected'>
-  /** The monotonic time of the last contact with a broker; null: unknown, as for this broker itself. */
+  /** The monotonic time of the last contact with a broker. Null if it is unknown, as for this broker itself. */
   readonly lastContactMs: (nodeId: number) => number | null
   /** Called after an unclean election, whose `leader` may lack acknowledged records. */
   readonly onUnclean: (topic: string, index: number, leader: number) => void
@@ -35,8 +35,8 @@ export class ElectionWatch {
     })
     const types = changes.map(({ before, record }) => this.#typeOf(before, record, records))
     return () => {
-      for (const [at, { before, record }] of changes.entries())
-        this.#recordLeaderChange(before, record, types[at] ?? null)
+      for (const [i, { before, record }] of changes.entries())
+        this.#recordLeaderChange(before, record, types[i] ?? null)
       for (const key of this.#leaderlessSinceMs.keys()) {
         if (image.topicById(key.slice(0, key.indexOf('/'))) === undefined) this.#leaderlessSinceMs.delete(key)
       }
@@ -44,14 +44,14 @@ export class ElectionWatch {
   }
 
   #recordLeaderChange(
-    before: PartitionImage,
+    oldState: PartitionImage,
     { topicId, index, leader }: PartitionRecord,
     type: ElectionType | null
   ): void {
     const { clock, lastContactMs, probe, image, onUnclean } = this.#options
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
-    const sinceMs = this.#leaderlessSinceMs.get(key) ?? (before.leader === -1 ? null : lastContactMs(before.leader))
+    const sinceMs = this.#leaderlessSinceMs.get(key) ?? (oldState.leader === -1 ? null : lastContactMs(oldState.leader))
     if (type === null) {
       this.#leaderlessSinceMs.set(key, sinceMs ?? nowMs)
       return
@@ -64,9 +64,9 @@ export class ElectionWatch {
   }
 
   /** Classifies an election. Returns null if the partition becomes leaderless. */
-  #typeOf(before: PartitionImage, next: PartitionRecord, records: readonly MetadataRecord[]): ElectionType | null {
+  #typeOf(oldState: PartitionImage, next: PartitionRecord, records: readonly MetadataRecord[]): ElectionType | null {
     if (next.leader === -1) return null
-    const { leader, isr, eligible = [] } = before
+    const { leader, isr, eligible = [] } = oldState
     const stateRecord = records.find(record => record.type === 'broker-state' && record.nodeId === leader)
     const state = stateRecord?.type === 'broker-state' ? stateRecord : this.#options.image.brokers.get(leader)
     if (state !== undefined && !state.isFenced) {

@@ -7,24 +7,23 @@ import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sy
 export interface ElectionContext {
   /** Whether a broker is registered, not fenced, and not in controlled shutdown. */
   isAvailable(nodeId: number): boolean
-  /** False: the broker's disk is full, so it leads only if no other ISR member can. Default: true. */
+  /** Whether the broker has free disk space. If not, it leads only if no other ISR member can. Default: true. */
   hasSpace?(nodeId: number): boolean
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
   /** How long clients may still be in reconnect backoff for a broker that has returned. Default: 0. */
   readonly clientBackoffMs?: (nodeId: number) => number
-  /** Unclean leader election is enabled or was requested. */
+  /** Whether an unclean leader election is enabled or was requested. */
   readonly isUncleanAllowed?: boolean
   /** Whether the protocol version supports `electByLogs`, which elects the leader if no ISR member is available. */
   readonly comparesLogs?: boolean
 }
 
 /**
- * The partition's state for the currently available brokers; the same object if nothing changes.
- *
- * A leader commits records only while the ISR has its minimum size and no replica is eligible, so an eligible replica
- * has all committed records. With `comparesLogs`, a fenced replica stays eligible until the leader releases it: after a
- * crash of all brokers, the controller may not know yet that the leader is dead, too.
+ * Computes the leader, ISR and ELR for the available brokers. Returns the same object if nothing changes. A leader
+ * commits records only while the ISR has its minimum size and the ELR is empty, so every ELR member has all committed
+ * records. With `comparesLogs`, a fenced replica stays in the ELR until the leader removes it, because after a crash of
+ * all brokers the controller may not know yet that the leader is also down.
  */
 export function elect(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const { replicas, leader } = partition
@@ -37,10 +36,10 @@ export function elect(partition: PartitionImage, context: ElectionContext): Part
   const isrLeader = candidates.includes(leader) ? leader : chooseLeader(replicas, candidates, context)
   if (isrLeader !== undefined) return withChange(partition, { leader: isrLeader, isr, eligible })
   if (comparesLogs && replicas.length > 1) return withChange(partition, { leader: -1, isr, eligible })
-  const successor = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
-  if (successor !== undefined) {
-    const remainingEligible = eligibleAfter({ ...partition, eligible }, { isr: [successor], left: [], minInSync })
-    return withChange(partition, { leader: successor, isr: [successor], eligible: remainingEligible })
+  const elrLeader = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
+  if (elrLeader !== undefined) {
+    const remainingEligible = eligibleAfter({ ...partition, eligible }, { isr: [elrLeader], left: [], minInSync })
+    return withChange(partition, { leader: elrLeader, isr: [elrLeader], eligible: remainingEligible })
   }
   const uncleanLeader = context.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
   if (uncleanLeader === undefined) return withChange(partition, { leader: -1, isr, eligible })

@@ -8,9 +8,9 @@ import { withChange } from './election.ts'
 export interface LogElection {
   /** The log reports of the available replicas that have responded, by broker id. */
   readonly reports: ReadonlyMap<number, LogReport>
-  /** The broker was removed from the cluster, so no election waits for it. */
+  /** Whether the broker was removed from the cluster, so that no election waits for its report. */
   readonly isRemoved: (nodeId: number) => boolean
-  /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
+  /** True with `flush.policy=os`, where every replica may lose acknowledged records in a power loss. */
   readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
   /** The former leader that stepped down. It wins only if no other replica is known to have all committed records. */
@@ -24,7 +24,7 @@ interface Candidate extends LogReport {
   readonly isOutranked?: boolean
 }
 
-/** The partition with its new leader; the same object while no election is safe. */
+/** Returns the partition with its new leader, or the same object if no safe election is possible yet. */
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
   const candidates = candidatesOf(partition, election.reports)
   const completeReplica = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
@@ -32,17 +32,17 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
   const staysEligible = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
-  const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && staysEligible(nodeId))
+  const remainingElr = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && staysEligible(nodeId))
   const next = withChange(partition, {
     leader: winner.nodeId,
     isr: [winner.nodeId],
-    eligible: completeReplica ? others : []
+    eligible: completeReplica ? remainingElr : []
   })
-  // An unclean epoch lets followers discard their logs, which may hold records that a corrupt leader lacks.
+  // Electing a corrupt ELR member counts as clean, or followers could discard records that the new leader lacks.
   const isClean = completeReplica !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
   if (!isClean) return withUncleanElection(next, winner)
-  // A winner from outside the ISR may have missed an acknowledged DeleteRecords. So may an eligible one that crashed
-  // before it applied the log start of its previous election.
+  // Advance the winner's log start offset if it missed an acknowledged DeleteRecords. That can happen outside the ELR,
+  // or to an ELR member that crashed before it applied the log start offset from its previous election.
   const limit = winner.isEligible ? (partition.logStart?.offset ?? 0) : Number.POSITIVE_INFINITY
   const logStartOffsets = candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
   const offset = Math.min(limit, Math.max(...logStartOffsets))
@@ -65,7 +65,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const report = reports.get(nodeId)
     if (report === undefined) return []
     const candidate = { ...report, nodeId, isEligible: eligible.includes(nodeId) }
-    // The CRC does not cover a batch's epoch.
+    // A leader epoch from the future is corruption, which the CRC misses because it does not cover that field.
     if (report.lastEpoch > leaderEpoch) return [{ ...candidate, condition: 'unreadable', lastEpoch: leaderEpoch }]
     // A replica that crashed earlier stays unverified, even if its last shutdown was clean.
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
@@ -76,21 +76,21 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 }
 
 /**
- * An empty eligible log may have been rolled back to before an unclean election, which has reused its offsets. It loses
- * against an eligible log with records if that is verified, is as long, or shows that the offsets were reused.
+ * Whether an empty ELR log loses the election. Its disk may have been rolled back to before an unclean election that
+ * reused its offsets. So it loses to a non-empty ELR log that is verified, ends no earlier, or proves that reuse.
  */
-function isOutranked(log: Candidate, others: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): boolean {
+function isOutranked(log: Candidate, otherLogs: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): boolean {
   const { isEligible, condition, lastEpoch, deletedEpoch = -1, endOffset } = log
   if (!isEligible || condition !== 'intact' || lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return false
-  const hasReused = (other: Candidate): boolean => deletedEpoch >= 0 && other.lastEpoch >= uncleanEpoch
-  return others
+  const reusedOffsets = (other: Candidate): boolean => deletedEpoch >= 0 && other.lastEpoch >= uncleanEpoch
+  return otherLogs
     .filter(other => other.isEligible && isIntact(other) && other.lastEpoch >= 0)
-    .some(other => other.condition === 'verified' || other.endOffset >= endOffset || hasReused(other))
+    .some(other => other.condition === 'verified' || other.endOffset >= endOffset || reusedOffsets(other))
 }
 
 /**
- * The end offset of an empty log may be from before an unclean election. Unless the log is eligible or its deleted
- * records are later, it is ignored when another replica has records that it may lack.
+ * Drops empty logs whose end offset may predate the last unclean election, if another replica has records that they may
+ * lack. An empty log stays if it is in the ELR, or if its deleted records were written after that election.
  */
 function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): readonly Candidate[] {
   const isCurrent = (log: Candidate): boolean => isReadable(log) && log.lastEpoch >= (log.isEligible ? 0 : uncleanEpoch)
@@ -107,10 +107,10 @@ function findSuccessor(
   if (avoided === undefined) return undefined
   const isVerified = ({ condition }: Candidate): boolean => condition === 'verified'
   const intact = candidates.filter(each => each.isEligible && isIntact(each))
-  const others = intact.filter(({ nodeId }) => nodeId !== avoided)
-  if (others.some(isVerified)) return others.find(isVerified)
-  if (others.length > 1 && !mayLoseUnflushed) return furthestOf(others)[0]
-  return intact.some(isVerified) ? furthestOf(intact).find(each => others.includes(each)) : undefined
+  const otherLogs = intact.filter(({ nodeId }) => nodeId !== avoided)
+  if (otherLogs.some(isVerified)) return otherLogs.find(isVerified)
+  if (otherLogs.length > 1 && !mayLoseUnflushed) return furthestOf(otherLogs)[0]
+  return intact.some(isVerified) ? furthestOf(intact).find(each => otherLogs.includes(each)) : undefined
 }
 
 /**
@@ -134,13 +134,13 @@ function findComplete(
   if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')
-  // Without a second eligible log to compare with, a replica that had left the ISR may show that `best` is short.
+  // With only one intact ELR log, check whether a replica outside the ELR has records that this log has lost.
   return furthestOf(candidates.filter(other => isIntact(other) && extendsLog(other, best, partition)))[0] ?? best
 }
 
 /**
- * Every eligible replica is corrupt. Once all replicas have reported, the log that reaches furthest loses nothing that
- * still exists. If that log is corrupt but readable, the others copy its tail and then repair it.
+ * Chooses a leader if every ELR member is corrupt. Once all replicas have reported, the most advanced log has every
+ * record that still exists. If that log is corrupt but readable, the other replicas copy its tail and then repair it.
  */
 function findSurvivor(
   partition: PartitionImage,
@@ -151,8 +151,8 @@ function findSurvivor(
   const consistentLogs = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
   const hasOnlineReport = (nodeId: number): boolean =>
     (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
-  const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(hasOnlineReport)
-  if (!isAllKnown) return undefined
+  const hasAllReports = haveAllReported(partition, election) && (partition.eligible ?? []).every(hasOnlineReport)
+  if (!hasAllReports) return undefined
   mark('every eligible replica is damaged')
   const furthestLogs = furthestOf(consistentLogs)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
@@ -164,8 +164,8 @@ function findSurvivor(
 }
 
 /**
- * For an unclean election: the readable log that reaches furthest. A replica that is unreadable, or
- * new and empty, would truncate all others to nothing, so it is not elected while another replica is down.
+ * Chooses the most advanced readable log for an unclean election. A replica that is unreadable, or new and empty, would
+ * make all others truncate their whole logs, so it is not elected while another replica is down.
  */
 function findBestEffort(
   partition: PartitionImage,
@@ -189,7 +189,7 @@ function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogE
 }
 
 /**
- * `log` has everything that `other` has, and more. A later epoch alone does not show that: a deposed leader's
+ * Whether `log` has all records of `other`, and more. A later leader epoch does not prove that: a former leader's
  * uncommitted records may have a later epoch than records that were committed after them.
  */
 function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage): boolean {
@@ -199,27 +199,27 @@ function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage)
     return isPrefixOfUncleanWinner(log, partition) && (other.endOffset === 0 || hasLastRecordOf(log, other))
   }
   if (log.highWatermark >= other.endOffset) return true
-  // An empty log may not know its epoch. Its offsets were committed, so the last leader's log continues them.
+  // An empty log may have no leader epoch. Its deleted records were committed, so the last leader's log extends it.
   const isWithoutEpoch = (other.deletedEpoch ?? other.lastEpoch) < 0
   return (isWithoutEpoch && log.lastEpoch === partition.leaderEpoch - 1) || hasLastRecordOf(log, other)
 }
 
 /**
- * The last unclean election has kept every record of `log`. Having rejoined the ISR would not show that, because the
- * replica's disk may have been rolled back since.
+ * Whether the winner of the last unclean election had every record of `log`. That the replica rejoined the ISR does not
+ * prove this, because its disk may have been rolled back since.
  */
 function isPrefixOfUncleanWinner(log: LogReport, { uncleanEpoch, uncleanEnd }: PartitionImage): boolean {
   if (uncleanEnd === undefined || uncleanEnd.leaderEpoch !== uncleanEpoch) return false
   return log.lastEpoch === uncleanEnd.lastEpoch && log.endOffset <= uncleanEnd.endOffset
 }
 
-/** The longer `log` has the same leader epoch as `other` at the last offset of `other`. */
+/** Whether the longer `log` has the same leader epoch as `other` at the last offset of `other`. */
 function hasLastRecordOf(log: LogReport, other: LogReport): boolean {
   const sharedEpoch = other.deletedEpoch ?? other.lastEpoch
   return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === sharedEpoch
 }
 
-/** `log` has uncommitted records of a later epoch at offsets where `other` has records of its own. */
+/** Whether `log` has uncommitted records of a later leader epoch at offsets where `other` has different records. */
 function hasDiverged(log: LogReport, other: LogReport): boolean {
   const [, startOffset = log.endOffset] = log.epochs.find(([epoch]) => epoch > other.lastEpoch) ?? []
   return (
@@ -236,8 +236,8 @@ function isReadable(log: LogReport): boolean {
 }
 
 /**
- * The logs that reach furthest: by last epoch, then by end offset. A log that retention has emptied has no epoch, and
- * is compared by its end alone with the furthest of the others, which is why this is not a sort order.
+ * The most advanced logs, by last leader epoch and then by end offset. This is not a sort order: a log that retention
+ * has emptied has no epoch, so only its end offset is compared with that of the most advanced non-empty logs.
  */
 function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
   const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))

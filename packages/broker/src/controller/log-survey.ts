@@ -7,7 +7,7 @@ import { isAvailable, type LogReports, type PartitionName } from './cluster-comm
 export interface DescribedLogs {
   /** The broker epoch of the process that has read the logs. */
   readonly brokerEpoch: number
-  /** The reports, in the order of the request; null: the broker has not opened the partition. */
+  /** The reports, in request order. An entry is null if the broker has not opened that partition. */
   readonly reports: readonly (LogReport | null)[]
 }
 
@@ -30,8 +30,8 @@ export async function surveyLogs(
     const names = hostedReplicas.map(({ topicId, index }) => ({ topicId, index }))
     const { brokerEpoch = -1, reports = [] } = (await describe(nodeId, names)) ?? {}
     if (isFaultAt('a log report is lost')) return
-    for (const [at, replica] of hostedReplicas.entries()) {
-      const report = reports[at] ?? null
+    for (const [i, replica] of hostedReplicas.entries()) {
+      const report = reports[i] ?? null
       if (report !== null) reportsByReplica.set(keyOf(replica), { brokerEpoch, report })
     }
   })

@@ -23,11 +23,11 @@ export interface MembershipOptions extends MemberContext {
   readonly liveness: BrokerLiveness
   readonly quorumAdmin: QuorumAdmin
   readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
-  /** This broker has lost contact with the controller, and the others have probably fenced it. */
+  /** Called when this broker has lost contact with the controller, and has probably been fenced. */
   readonly onQuorumLost: () => void
   /**
-   * This broker cannot apply committed metadata, so it may name former leaders. Called with false when it has
-   * recovered.
+   * Called with true when this broker cannot apply committed metadata and may report stale leaders, and with false when
+   * it has recovered.
    */
   readonly onMetadataStalled: (isStalled: boolean) => void
 }
@@ -35,7 +35,7 @@ export interface MembershipOptions extends MemberContext {
 export class Membership {
   readonly #options: MembershipOptions
   readonly #reconciler: ClusterReconciler
-  readonly #recovery: LeaderRecovery
+  readonly #leaderRecovery: LeaderRecovery
   readonly #quorumLoss: QuorumLossDetector
   #timer: Timer | null = null
   #stallTimer: Timer | null = null
@@ -55,7 +55,7 @@ export class Membership {
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })
-    this.#recovery = new LeaderRecovery(options)
+    this.#leaderRecovery = new LeaderRecovery(options)
     this.#quorumLoss = new QuorumLossDetector({
       ...options,
       pauses: liveness.pauses,
@@ -67,7 +67,7 @@ export class Membership {
     })
   }
 
-  /** Whether this broker has lost the controller, and a majority of voters may have moved its leaderships. */
+  /** Whether this broker has lost contact with the controller, so that its partitions may have failed over. */
   get mayBeFenced(): boolean {
     if (!this.#quorumLoss.isLost) return false
     const { quorum, network, memberId } = this.#options
@@ -79,7 +79,7 @@ export class Membership {
   start(): void {
     // A new cluster tolerates no failure until its learners are voters, so their promotion does not wait for a tick.
     this.#options.store.onImage(() => {
-      if (this.#options.queue.isActive && !this.#isStopped) this.#promote().catch(ignoreProposalError)
+      if (this.#options.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
       return null
     })
     this.#scheduleTick()
@@ -87,9 +87,9 @@ export class Membership {
   }
 
   /**
-   * The other voters can commit an entry that this broker has not fsynced. It cannot apply that entry, so it serves
-   * stale metadata, and on the controller all further commands wait. A single broker commits only what it has fsynced.
-   * This has its own timer because `reconcile` waits for commands, too.
+   * Detects stalled metadata. If the other voters commit an entry that this broker cannot fsync, it cannot apply the
+   * entry. It then serves stale metadata and, as the controller, blocks all commands. A single broker commits only what
+   * it has fsynced. The check has its own timer, because blocked commands also block `reconcile`.
    */
   #watchStall(lastAppliedIndex: number, stalledChecks: number, lastSyncChecks = 0): void {
     const { clock, quorum, onMetadataStalled } = this.#options
@@ -109,8 +109,8 @@ export class Membership {
   }
 
   /**
-   * The index that the controller last reported while an fsync of the metadata log hangs; otherwise −1. Raft tells a
-   * follower of no commit until it has acknowledged its first entry from that leader.
+   * While an fsync of the metadata log hangs, polls the controller's commit index; otherwise returns −1. The poll is
+   * needed because a Raft follower learns of commits only after it has acknowledged an entry from that leader.
    */
   #pollControllerIndex(): number {
     const { network, liveness } = this.#options
@@ -127,8 +127,8 @@ export class Membership {
   }
 
   /**
-   * The next commit lacks only this leader's own fsync, as when it reaches a bare majority. If the followers' disks are
-   * just as slow, a leadership transfer would not help, and each successor would repeat it.
+   * Whether only this leader's slow fsync blocks the next commit, as when just a bare majority is reachable. False if
+   * the followers' disks are also slow, because each new leader would then transfer its leadership in vain.
    */
   #blocksCommit(): boolean {
     if (this.#syncRunningMs < STALL.checkMs) return false
@@ -184,11 +184,11 @@ export class Membership {
         const state = { nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping }
         await cluster.changeBrokerState({ ...state, isOnlyFailure: liveness.isOnlyFailure(broker.nodeId, nowMs) })
       }
-      this.#recovery.tick()
+      this.#leaderRecovery.tick()
       await this.#recordAddresses()
       await this.#reconciler.tick()
       // Promotion comes last, because it is rejected until the learner has caught up.
-      await this.#promote()
+      await this.#promoteLearners()
     } catch (error) {
       ignoreProposalError(error)
     }
@@ -206,7 +206,7 @@ export class Membership {
   }
 
   /** Promotes learners to voters one at a time, because each choice depends on the previous one. */
-  async #promote(): Promise<void> {
+  async #promoteLearners(): Promise<void> {
     if (this.#isPromoting) return
     this.#isPromoting = true
     try {
@@ -226,7 +226,7 @@ export class Membership {
       member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
-    // A fenced learner has not completed its startup. If that fails, it must not cost the quorum its majority.
+    // Do not promote a fenced learner: its startup may still fail, which could cost the quorum its majority.
     const isPromotable = (member: QuorumMember): boolean =>
       isAlive(member) && (voters.includes(member) || store.image.brokers.get(member.nodeId)?.isFenced === false)
     return nextVoter({ voters, learners, isRegistered, isAlive: isPromotable, rackOf })

@@ -21,8 +21,8 @@ export interface MinInSyncPolicyOptions {
   /** The min.insync.replicas of this broker's static configuration. */
   readonly staticSetting: MinInSyncSetting
   /**
-   * Brokers of protocol version 0 may still run, or return after a rollback. They cannot compute the default, so the
-   * controller stores it as a topic setting marked `isAutomatic`. And they commit records whatever `eligible` lists.
+   * Whether brokers of protocol version 0 may still run, or return after a rollback. They ignore the ELR when they
+   * commit, and cannot compute the default, so the controller stores it as a topic setting marked `isAutomatic`.
    */
   readonly hasOlderBrokers: () => boolean
 }
@@ -46,19 +46,19 @@ export class MinInSyncPolicy {
   }
 
   /**
-   * The lowest setting that any leader is known to enforce. With a higher one the controller would keep replicas in
-   * `eligible` that a leader no longer waits for.
+   * The lowest min.insync.replicas that any leader is known to enforce. With a higher value, the controller would keep
+   * replicas in the ELR while a leader commits records without them.
    */
   forController(topic: TopicImage): MinInSyncSetting {
     return this.#lowestSetting(topic.configs.get(MIN_IN_SYNC), NONE_PENDING)
   }
 
-  /** The default to store with a new topic; null: none. */
+  /** The default min.insync.replicas to store with a new topic, or null if none is needed. */
   storedDefault(replicationFactor: number): string | null {
     return this.#defaultFor(replicationFactor, NONE_PENDING)
   }
 
-  /** The records to commit together with these config records, so that `eligible` is never stale. */
+  /** The records to commit together with these config records, so that the ELR is never stale. */
   effectsOf(records: readonly MetadataRecord[]): readonly MetadataRecord[] {
     const { image } = this.#options
     const pendingSettings = new Map<string, MinInSyncSetting>()
@@ -108,7 +108,7 @@ export class MinInSyncPolicy {
     return records
   }
 
-  /** A stored default is removed only where that lowers no broker's minimum, or where an operator has asked for it. */
+  /** The default to store for a topic. Its removal must lower no broker's minimum, unless an operator requests that. */
   #nextStoredDefault(
     { partitions }: TopicImage,
     storedValue: string | null,
@@ -142,7 +142,7 @@ export class MinInSyncPolicy {
     if (topicSetting !== null) return topicSetting
     const settings = [nodeId, ...image.brokers.keys()].map(id => this.#brokerSetting(id, pendingSettings))
     if (settings.includes(1)) return 1
-    // The computed default is at most 2, and an older leader uses 1 instead.
+    // A broker without a setting has the lowest value: its default is at most 2, or 1 with protocol version 0.
     if (settings.includes(null)) return hasOlderBrokers() ? 1 : null
     return Math.min(...(settings as number[]))
   }

@@ -8,7 +8,7 @@ export type Admission =
   | { readonly nodeId: number; readonly absent?: readonly AbsentMember[] }
   /** The id is in use. */
   | { readonly problem: string }
-  /** A redirect to the active controller; null: there is none. */
+  /** A redirect to the active controller. `leader` is null if there is no active controller. */
   | { readonly leader: string | null }
 
 /** A member to which the active controller has no connection, with its inter-broker address. */

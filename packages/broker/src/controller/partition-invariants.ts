@@ -18,7 +18,7 @@ export interface Proposal {
   readonly records: readonly MetadataRecord[]
 }
 
-/** The first violation in a batch of records; null: the batch is safe. */
+/** The first violation in a batch of records, or null if the batch is safe. */
 export function findViolation(
   image: MetadataImage,
   { event, records }: Proposal,
@@ -47,13 +47,13 @@ export function findViolation(
   return null
 }
 
-/** Why a partition must not change in this way; null: it may. */
+/** Describes the invariant that this partition change violates, or returns null if there is none. */
 export function changeViolation(
   before: PartitionImage,
   after: PartitionImage,
   { event, minInSync }: { readonly event: ControllerEvent; readonly minInSync: MinInSyncSetting }
 ): string | null {
-  // A state that was stored without this check must not block a failover.
+  // Skip this check if the stored state is already invalid, so that such a state cannot block a failover.
   const structureProblem = structureViolation(before) === null ? structureViolation(after) : null
   return (
     structureProblem ??
@@ -80,8 +80,8 @@ function epochViolation(before: PartitionImage, after: PartitionImage): string |
 }
 
 /**
- * A replica becomes complete in three ways only: its leader adds it to the ISR, it wins an election that compared the
- * logs, or an unclean election is recorded.
+ * Checks that a replica enters the ISR or ELR in one of three ways: its leader adds it to the ISR, it wins an election
+ * that compared the logs, or an unclean election is recorded.
  */
 function completenessViolation(before: PartitionImage, after: PartitionImage, event: ControllerEvent): string | null {
   const [completeBefore, completeAfter] = [completeReplicas(before), completeReplicas(after)]
@@ -93,7 +93,7 @@ function completenessViolation(before: PartitionImage, after: PartitionImage, ev
   return unprovenReplica === undefined ? null : `broker ${unprovenReplica} may lack committed records`
 }
 
-/** Only a replica that was being added and has not caught up can be dropped at any time. */
+/** Removing a replica must leave the minimum ISR, unless that replica was being added and has not caught up. */
 function reassignmentViolation(
   before: PartitionImage,
   after: PartitionImage,

@@ -20,15 +20,15 @@ export function placeReplicas(options: {
 }): number[][] {
   const { start, count, replicationFactor, away = [] } = options
   const brokers = interleaveRacks(options.brokers)
-  // Otherwise the loop below would never end and block the event loop.
+  // With too few brokers, the loop below would never end.
   assert(brokers.length > 0 && replicationFactor <= brokers.length + away.length, 'there are brokers for all replicas')
   return Array.from({ length: count }, (_, i) => {
     const position = start + i
     const leader = brokers[position % brokers.length] as Candidate
     const otherBrokerCount = brokers.length - 1
-    const shift = Math.floor(position / brokers.length)
+    const rotation = Math.floor(position / brokers.length)
     const followerCandidates = Array.from({ length: otherBrokerCount }, (__, step) => {
-      return brokers[(position + 1 + ((shift + step) % otherBrokerCount)) % brokers.length] as Candidate
+      return brokers[(position + 1 + ((rotation + step) % otherBrokerCount)) % brokers.length] as Candidate
     })
     followerCandidates.push(...away.map((__, step) => away[(position + step) % away.length] as Candidate))
     const replicas = [leader]

@@ -6,8 +6,8 @@ import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
 import { completeReplicas, type ElectionContext, elect, eligibleAfter, withChange } from './election.ts'
 
 /**
- * Starts a reassignment, or changes the target of a running reassignment. A replica that the earlier target added may
- * be the only replica with all committed records. If it has them, it stays until the end, in `adding` and `removing`.
+ * Starts a reassignment, or changes its target. An ISR or ELR member that only the earlier target needed may be the
+ * last replica with all committed records. It stays until completion, listed in both `adding` and `removing`.
  */
 export function reassign(
   partition: PartitionImage,
@@ -22,7 +22,7 @@ export function reassign(
   return finishReassignment(updatedPartition, context)
 }
 
-/** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
+/** Reverts to the original replicas. Rejected if that drops an ISR or ELR member and leaves too small an ISR. */
 export function cancelReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage | ErrorName {
   if (!isReassigning(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
@@ -51,15 +51,15 @@ export function finishReassignment(partition: PartitionImage, context: ElectionC
 }
 
 /**
- * Starts a new leader epoch when a replica is removed, as Kafka does. The broker deletes its log, so if it is added
- * again, neither the leader's state nor a delayed fetch may still count for it.
+ * Bumps the leader epoch when a replica is removed, as Kafka does. The replica's log is deleted, so if the replica is
+ * added again, the leader must not trust its old progress or a delayed Fetch request.
  */
 export function fenceRemovedReplicas(before: PartitionImage, after: PartitionImage): PartitionImage {
   const isFenced = after.leader === -1 || after.leaderEpoch > before.leaderEpoch
   if (isFenced || before.replicas.every(nodeId => after.replicas.includes(nodeId))) return after
   mark('a removed replica starts a leader epoch')
   const leaderEpoch = after.leaderEpoch + 1
-  // The leader may not have applied the log start of its election yet.
+  // Carry over the log start offset that the election set, because the leader may not have applied it yet.
   const logStart = after.logStart?.leaderEpoch === after.leaderEpoch && { logStart: { ...after.logStart, leaderEpoch } }
   return { ...after, leaderEpoch, ...logStart }
 }
@@ -77,10 +77,10 @@ function countInSync(replicas: readonly number[], { isr }: PartitionImage, conte
   return replicas.filter(nodeId => isr.includes(nodeId) && context.isAvailable(nodeId)).length
 }
 
-type Replicas = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
+type ReplicaAssignment = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
 
-/** A removed replica also leaves the ISR and `eligible`, and gives up leadership. For the others, see `elect`. */
-function withReplicas(partition: PartitionImage, next: Replicas, context: ElectionContext): PartitionImage {
+/** Sets the replicas. A removed replica also leaves the ISR and ELR, and `elect` replaces it if it was the leader. */
+function withReplicas(partition: PartitionImage, next: ReplicaAssignment, context: ElectionContext): PartitionImage {
   const isr = partition.isr.filter(nodeId => next.replicas.includes(nodeId))
   const eligible = context.comparesLogs
     ? next.replicas.filter(nodeId => partition.eligible?.includes(nodeId))

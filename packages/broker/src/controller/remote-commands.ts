@@ -12,17 +12,17 @@ import type {
 import type { ApiError } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
-type Store = Omit<RemoteStoreRecord, 'type'>
+type StoreState = Omit<RemoteStoreRecord, 'type'>
 type Controller = Pick<Commands, 'image' | 'execute'>
 
 export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
-  | /** The segment is in the store `storeId`. Its `sequence` is the remote log's, or 0 if there is none. */
+  | /** Adds a segment uploaded to `storeId`. Its `sequence` must equal the remote log's, which starts at 0. */
   { readonly kind: 'append'; readonly storeId: string; readonly segment: RemoteSegment }
   /** Deletes the records below `offset`, which may lie beyond the end. */
   | { readonly kind: 'trim'; readonly offset: number }
   /** Drops all segments, and keeps the start offset, so that the local records stay. */
   | { readonly kind: 'clear' }
-  /** All segments that begin below `offset` are in the store `storeId`. */
+  /** Records that all segments that begin below `offset` have been copied to the object store `storeId`. */
   | { readonly kind: 'copied'; readonly storeId: string; readonly offset: number }
 )
 
@@ -54,7 +54,7 @@ export function hasOwnSegments(image: MetadataImage): boolean {
   return false
 }
 
-/** Claims `storeId` instead of `previousId`, unless that store has segments. Callers read the result from the image. */
+/** Switches the object store to `storeId`, unless `previousId` has segments. Callers read the result from the image. */
 export function claimStore(
   controller: Controller,
   storeId: string,
@@ -68,7 +68,7 @@ export function claimStore(
   )
 }
 
-/** Records in the metadata that the store `storeId` has a complete backup (a cut) as of `lastCutMs`. */
+/** Records in the metadata that the object store `storeId` has a complete backup as of `lastCutMs`. */
 export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
   return updateStore(controller, { storeId, lastCutMs }, store => store?.storeId === storeId)
 }
@@ -80,7 +80,7 @@ export function recordCutExpiry(controller: Controller, storeId: string, lastCut
 }
 
 /** Commits `next` if `isExpected` accepts the committed state of the store. */
-function updateStore(controller: Controller, next: Store, isExpected: (store: Store | null) => boolean) {
+function updateStore(controller: Controller, next: StoreState, isExpected: (store: StoreState | null) => boolean) {
   const record = { type: 'remote-store', ...next } as const
   const decide = () => ({ records: isExpected(controller.image.remote.store) ? [record] : [], respond: () => null })
   return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)

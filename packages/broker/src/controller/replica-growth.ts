@@ -45,8 +45,8 @@ export class ReplicaGrowth {
   }
 
   /**
-   * An operator has lowered the replication factor, perhaps to decommission a broker. Holds until the broker count
-   * changes.
+   * Whether an operator has lowered the replication factor, perhaps to decommission a broker. Stays true until the
+   * number of brokers changes.
    */
   #wasFactorLowered({ name, partitions }: TopicImage): boolean {
     const factorMin = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))

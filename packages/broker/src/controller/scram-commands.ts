@@ -12,9 +12,9 @@ import type { ApiError, Commands } from './controller.ts'
 
 export interface ScramChange {
   readonly user: string
-  /** Null: the request names an unknown mechanism. */
+  /** Null if the request names an unknown mechanism. */
   readonly mechanism: ScramMechanism | null
-  /** Null deletes the credential. */
+  /** The new credential, or null to delete the existing one. */
   readonly credential: ScramCredential | null
 }
 

@@ -20,8 +20,8 @@ export interface Coordinators {
   /** Loads and unloads shards. Called once the partitions are open, and after every leadership change. */
   onLeadershipChange(): void
   /**
-   * Called after broker time is advanced. Resolves when the removal of all expired state is committed. Rejects with
-   * CoordinatorError while a shard is loading or moving.
+   * Called after a test has advanced broker time. Resolves when the removal of all expired state is committed. Rejects
+   * with CoordinatorError while a shard is loading or moving.
    */
   catchUp(): Promise<void>
   /** Fails pending requests with `error`, which should be retriable. */

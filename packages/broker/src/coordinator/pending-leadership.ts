@@ -7,7 +7,10 @@ interface MetadataAccess {
   readonly peers: { isUpToDate(): Promise<boolean> }
 }
 
-/** Waits until the metadata is applied, after catching up if the partition is unknown. Null if another broker leads. */
+/**
+ * Resolves when this broker has applied its metadata. If the partition is unknown, the broker first catches up with the
+ * controller. Returns null if this broker is not the partition's leader.
+ */
 export function pendingLeadership({ nodeId, controller, peers }: MetadataAccess, topic: string, index: number) {
   const leader = controller.image.topicByName(topic)?.partitions[index]?.leader
   if (leader !== undefined && leader !== nodeId) return null

@@ -9,7 +9,7 @@ const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
   '/tmp/kafka-logs': []
 }
 
-/** Evidence of Kafka in a log directory that lacks `meta.properties.copy`, which only StreamBus writes. */
+/** Files that identify a log directory as Kafka's, unless it also has StreamBus's `meta.properties.copy`. */
 const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint', '__cluster_metadata-0/quorum-state']
 
 export function holdsKafkaData(directory: string, exists: (path: string) => boolean): boolean {
@@ -19,24 +19,24 @@ export function holdsKafkaData(directory: string, exists: (path: string) => bool
 export interface DirectoryInput {
   /** The log directory of the StreamBus image. */
   readonly preset: string
-  /** The configuration file is mounted where a Kafka image expects it. */
+  /** Whether the configuration file is mounted where a Kafka image expects it. */
   readonly hasKafkaFile: boolean
   readonly lookup: Lookup
   readonly readFile: ReadFile
 }
 
-/** A directory with Kafka's data can be chosen too, so that startup fails instead of using an empty directory. */
+/** May choose a directory with Kafka's data, so that startup fails instead of silently using an empty directory. */
 export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
   const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
-  const hasOwnData = (path: string): boolean => hasData(path) && !holdsKafkaData(path, file => image.exists(file))
+  const hasStreamBusData = (path: string): boolean => hasData(path) && !holdsKafkaData(path, file => image.exists(file))
   const effectiveDirectories = (): readonly string[] =>
     (lookup('log.dirs') || lookup('log.dir') || preset).split(',').map(path => path.trim().replace(/(?<=.)\/+$/, ''))
   const mounts = mountPoints(readFile)
   const volumes = Object.entries(DATA_PATHS)
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
-  if (hasOwnData(preset) && !effectiveDirectories().some(hasOwnData)) {
+  if (hasStreamBusData(preset) && !effectiveDirectories().some(hasStreamBusData)) {
     // Earlier releases ignored Kafka's variables and file. The data that those releases wrote must stay in use.
     for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
     if (hasKafkaFile) image.set('log.dirs', preset)

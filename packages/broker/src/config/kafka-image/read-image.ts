@@ -16,7 +16,7 @@ export interface ImageInput {
   readonly preset: Settings
   /** The configuration file, which the variables override. */
   readonly file: Settings
-  /** The file is mounted where a Kafka image expects it. */
+  /** Whether the configuration file is mounted where a Kafka image expects it. */
   readonly hasKafkaFile: boolean
   /** `STREAMBUS_*` variables and flags, lowest precedence first. */
   readonly overrides: readonly Settings[]
@@ -97,7 +97,7 @@ function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaF
   // The conventions of the Kafka images do not apply to a configuration that was written for StreamBus.
   if (image.settings.size === 0 && !hasKafkaFile) return []
   if ((isSecured || lookup('authorizer.class.name') !== '') && rawTextOf([preset], 'admin.listener') !== undefined) {
-    // The Kafka image has no HTTP ports, so its user has not secured them.
+    // Do not expose the HTTP ports: Kafka images have none, so this configuration does not secure them.
     image.setDefault('admin.listener', LOCAL_ADMIN)
     image.setDefault('schema.registry.listener', 'none')
     if (lookup('admin.listener') === LOCAL_ADMIN) {
@@ -111,10 +111,14 @@ function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaF
 }
 
 /** Lists the used, overridden and ignored variables, by name only, because any value may be a secret. */
-function variableNotes(names: readonly string[], used: ReadonlySet<string>, overridden: ReadonlySet<string>): string[] {
+function variableNotes(
+  names: readonly string[],
+  usedNames: ReadonlySet<string>,
+  overriddenNames: ReadonlySet<string>
+): string[] {
   const groups = Object.groupBy(names, name => {
-    if (overridden.has(name)) return 'overridden'
-    return used.has(name) ? 'used' : 'ignored'
+    if (overriddenNames.has(name)) return 'overridden'
+    return usedNames.has(name) ? 'used' : 'ignored'
   })
   return (['used', 'overridden', 'ignored'] as const).flatMap(kind => {
     const group = groups[kind]

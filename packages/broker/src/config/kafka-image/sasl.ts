@@ -5,15 +5,12 @@ import { BITNAMI_CONFIG, type ImageVariables, type Lookup } from './variables.ts
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const LOGIN_CONFIG = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/
 
-/**
- * `listeners`: the names of the SASL listeners. Returns the initial SCRAM users, as lines in the format of
- * `scram.users.file`.
- */
+/** Configures the SASL `listeners`. Returns the initial SCRAM users, as lines in the format of `scram.users.file`. */
 export function readSasl(image: ImageVariables, listeners: readonly string[], lookup: Lookup): readonly string[] {
   if (listeners.length === 0) return []
   if (image.isBitnami) image.setDefault('sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const file = jaasFile(image)
-  // The derived settings have a listener prefix, so they would override an explicit setting without one.
+  // Derive nothing if sasl.jaas.config is set, because the derived listener-prefixed settings would override it.
   const targetListeners = lookup('sasl.jaas.config') === '' ? listeners : []
   if (file !== null) readJaasFile(image, file, targetListeners)
   if (!image.isBitnami) return []
@@ -86,16 +83,16 @@ interface User {
 /** Creates only users with an explicit password, because Bitnami's default password is public. */
 function clientUsers(image: ImageVariables): readonly User[] {
   const users = image.textOrFile('KAFKA_CLIENT_USERS')
-  const secrets = image.textOrFile('KAFKA_CLIENT_PASSWORDS')
-  if (users.text === '' && secrets.text === '') return []
+  const passwordList = image.textOrFile('KAFKA_CLIENT_PASSWORDS')
+  if (users.text === '' && passwordList.text === '') return []
   const names = (users.text || 'user').match(/[^\s,;]+/g) ?? []
-  const passwords = secrets.text.match(/[^\s,;]+/g) ?? []
-  const variables = [users.variable, secrets.variable]
-  if (names.length !== passwords.length || `${users.text}${secrets.text}`.includes('"')) {
+  const passwords = passwordList.text.match(/[^\s,;]+/g) ?? []
+  const variables = [users.variable, passwordList.variable]
+  if (names.length !== passwords.length || `${users.text}${passwordList.text}`.includes('"')) {
     image.problems.push(`${variables.join(' and ')} must list one password for each user, without double quotes`)
     return []
   }
-  return names.map((name, at) => ({ name, password: passwords[at] ?? '', variables }))
+  return names.map((name, i) => ({ name, password: passwords[i] ?? '', variables }))
 }
 
 function interBrokerUser(image: ImageVariables): readonly User[] {

@@ -6,11 +6,11 @@ import { propertyValue } from '../read-properties.ts'
 import { isSettingName } from '../schema.ts'
 import type { ImageVariables } from './variables.ts'
 
-/** StreamBus settings that Kafka lacks. A variable such as KAFKA_LOG_LEVEL is meant for another program. */
+/** Settings that `KAFKA_*` cannot set because Kafka lacks them: KAFKA_LOG_LEVEL is meant for another program. */
 const STREAMBUS_ONLY =
   /^(environment$|log\.(level|format)$|cluster\.(?!id$)|(admin|audit|console|metrics|schema|scram|tracing)\.)/
 const SECURITY_SETTING = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
-/** Client settings, which reach a broker through a shared `env_file`, and the variables that tls.ts reads. */
+/** Not rejected as unknown: client settings from a shared `env_file`, and the variables that tls.ts reads. */
 const SECURITY_CHECK_EXEMPTIONS = [
   /^sasl\.(user(name)?|password|mechanisms?|enabled?)$/,
   /^ssl\.(enabled?|secrets\.dir|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
@@ -48,9 +48,9 @@ function isSecuritySetting(name: string, text: string): boolean {
 
 /** One underscore stands for a dot, two for an underscore and three for a hyphen. */
 function settingName(variable: string, listeners: readonly string[]): string {
-  const rest = variable.replace(/^KAFKA_(CFG_)?/, '')
-  const dottedName = rest.toLowerCase().replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
-  return listenerSettingOf(rest, listeners) ?? dottedName
+  const unprefixedName = variable.replace(/^KAFKA_(CFG_)?/, '')
+  const dottedName = unprefixedName.toLowerCase().replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
+  return listenerSettingOf(unprefixedName, listeners) ?? dottedName
 }
 
 function isKnownSetting(name: string): boolean {

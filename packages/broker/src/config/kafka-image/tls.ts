@@ -3,7 +3,7 @@ import { BITNAMI_CONFIG, type ImageVariables } from './variables.ts'
 
 const SECRETS_DIRECTORY = '/etc/kafka/secrets'
 
-/** `listeners`: the names of the TLS listeners. */
+/** Derives the TLS settings. `listeners` has the names of the TLS listeners. */
 export function readTls(image: ImageVariables, listeners: readonly string[]): void {
   dropObsoleteProtocols(image)
   if (listeners.length === 0) return
@@ -19,7 +19,7 @@ export function readTls(image: ImageVariables, listeners: readonly string[]): vo
   }
 }
 
-/** Many files still list TLS 1.0 and 1.1, which the images' JVMs disable as well. */
+/** Removes TLS 1.0 and 1.1, which many configurations still list and the Kafka images' JVMs also disable. */
 function dropObsoleteProtocols(image: ImageVariables): void {
   for (const { name, text, variables } of image.settings.values()) {
     if (!name.endsWith('ssl.enabled.protocols')) continue
@@ -28,7 +28,7 @@ function dropObsoleteProtocols(image: ImageVariables): void {
   }
 }
 
-/** Apache and Confluent: the variables name files in one directory. */
+/** Follows the Apache and Confluent images, whose variables name files in one secrets directory. */
 function readSecretsDirectory(image: ImageVariables): void {
   for (const store of ['keystore', 'truststore', 'key']) {
     const filename = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`
@@ -42,14 +42,14 @@ function readSecretsDirectory(image: ImageVariables): void {
   }
 }
 
-/** Bitnami: the files have fixed names, and clients need a certificate unless a variable says otherwise. */
+/** Follows Bitnami's image, where the files have fixed names and client certificates are required by default. */
 function readBitnamiStores(image: ImageVariables): void {
   const find = (name: string): string | undefined =>
     BITNAMI_CONFIG.map(directory => `${directory}/certs/kafka.${name}`).find(path => image.exists(path))
   const type = image.textOrFile('KAFKA_TLS_TYPE')
   const isPem = type.text.toUpperCase() === 'PEM'
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
-  // Configurations for the Apache and Confluent images often have a stray KAFKA_CFG_ variable.
+  // `isBitnami` alone is not enough: Apache and Confluent configurations often have a stray KAFKA_CFG_ variable.
   if (keystore === undefined && (!image.isBitnami || image.text('KAFKA_SSL_KEYSTORE_FILENAME') !== '')) return
   image.used.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')

@@ -13,11 +13,11 @@ const REPLICA_COUNT_SETTINGS = [
 export function deriveListeners(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
   if (lookup('advertised.listeners') === '') deriveFromHostName(image, lookup)
   const advertised = image.settings.get('advertised.listeners')
-  // Bitnami's image keeps port 9092, whatever is advertised.
+  // Listen on the advertised ports, except with KAFKA_CFG_ variables: Bitnami's image keeps port 9092.
   if (advertised?.variables[0] === 'KAFKA_ADVERTISED_LISTENERS') {
     image.setDefault('listeners', advertised.text.replaceAll(/:\/\/[^,]*:/g, '://:'), ...advertised.variables)
   }
-  // Other containers would be sent to localhost, which the StreamBus image advertises by default.
+  // Drop the StreamBus image's default of advertising localhost, which other containers cannot reach.
   const hasListeners = image.settings.has('listeners') || (hasKafkaFile && lookup('listeners') !== '')
   if ((hasListeners || image.isBitnami) && !image.defaults.has('advertised.listeners')) {
     image.setDefault('advertised.listeners', '')
@@ -54,7 +54,7 @@ export function listenerProtocols(lookup: Lookup): ReadonlyMap<string, Protocol>
     { without: controllerListeners(new Map([[name, { text: lookup(name) }]])), isPreset: false },
     []
   )
-  return new Map(listeners.map((listener, at) => [listener.name, protocols[at] ?? 'PLAINTEXT']))
+  return new Map(listeners.map((listener, i) => [listener.name, protocols[i] ?? 'PLAINTEXT']))
 }
 
 export function checkTopology(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
@@ -71,7 +71,7 @@ export function checkTopology(image: ImageVariables, lookup: Lookup, hasKafkaFil
   const zooKeeper = image.settings.get('zookeeper.connect')?.where ?? (isInFile ? 'server.properties' : undefined)
   const seedSettings = ['cluster.join', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']
   if (zooKeeper === undefined || seedSettings.some(name => lookup(name) !== '')) return
-  // Brokers that know only ZooKeeper would each create a cluster of their own.
+  // Brokers that are configured to find each other only through ZooKeeper would each create a separate cluster.
   const isMultiBroker =
     REPLICA_COUNT_SETTINGS.some(name => Number(lookup(name)) > 1) ||
     /^([2-9]|10+[2-9])$/.test(lookup('broker.id') || lookup('node.id'))

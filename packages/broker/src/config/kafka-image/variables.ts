@@ -28,7 +28,7 @@ export class ImageVariables {
     const definedNames = Object.entries(environment)
       .filter(([name, text]) => text !== undefined && !isServiceVariable(name, text))
       .map(([name]) => name)
-    // On its own, a name as general as CLUSTER_ID belongs to another program.
+    // Without any KAFKA_* variable, assume that a general name such as CLUSTER_ID belongs to another program.
     const hasKafkaVariables = definedNames.some(name => name.startsWith('KAFKA_'))
     this.names = hasKafkaVariables
       ? definedNames.filter(name => name.startsWith('KAFKA_') || UNPREFIXED_VARIABLES.test(name)).sort()
@@ -41,7 +41,7 @@ export class ImageVariables {
     return this.names.some(name => /^KAFKA_(CFG_|CLIENT_(USERS|PASSWORDS))/.test(name))
   }
 
-  /** Empty if the variable is not set. */
+  /** The variable's value, or an empty string if it is not set. */
   text(variable: string): string {
     return this.names.includes(variable) ? withoutQuotes(this.#environment[variable] ?? '').trim() : ''
   }
@@ -71,7 +71,7 @@ export class ImageVariables {
     return fileExists(path, this.#readFile)
   }
 
-  /** Does nothing if `text` is empty. */
+  /** Stores a setting that was derived from `variables`, unless `text` is empty. */
   set(name: string, text: string, ...variables: readonly string[]): void {
     if (text !== '') this.settings.set(name, entryOf(name, text, variables))
   }

@@ -50,11 +50,11 @@ export const DISK_SETTINGS = dynamicSettings({
 })
 
 export interface DiskLimits {
-  /** The fsync durations at which the broker warns, rejects writes and exits. 0 disables a step. */
+  /** The fsync durations at which the broker warns, rejects writes and exits. 0 disables a threshold. */
   readonly warnMs: number
   readonly refuseMs: number
   readonly exitMs: number
-  /** The free disk space below which the broker warns and rejects writes. 0 disables a step. */
+  /** The free disk space below which the broker warns and rejects writes. 0 disables a threshold. */
   readonly warnBytes: number
   readonly refuseBytes: number
 }

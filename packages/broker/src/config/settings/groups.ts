@@ -3,7 +3,7 @@ import { boundSetting, dynamicSettings, int, listOf, long, oneOf } from '../sett
 
 const MINUTE_MS = 60_000
 
-/** Consumer groups and their offsets. Kafka's names and defaults. */
+/** These settings have Kafka's names and defaults. */
 export const GROUP_SETTINGS = {
   ...dynamicSettings({
     'group.min.session.timeout.ms': int({

@@ -4,7 +4,7 @@ import { boolean, double, int, LONG_MAX, list, listOf, long, oneOf, optional } f
 
 const MIB = 1024 * 1024
 const dynamic = 'cluster'
-const NEVER = { default: LONG_MAX, dynamic } as const
+const UNLIMITED = { default: LONG_MAX, dynamic } as const
 
 /** Most of these settings are defaults that a topic can override (see topic.ts). */
 export const LOG_SETTINGS = {
@@ -38,12 +38,12 @@ export const LOG_SETTINGS = {
       'unflushed records.'
   }),
   'log.flush.interval.messages': long({
-    ...NEVER,
+    ...UNLIMITED,
     min: 1,
     doc: 'Number of unflushed records that triggers an fsync of a log, regardless of the flush policy.'
   }),
   'log.flush.interval.ms': long({
-    ...NEVER,
+    ...UNLIMITED,
     min: 0,
     doc: 'Age of unflushed records that triggers an fsync of a log, regardless of the flush policy.'
   }),
@@ -176,7 +176,7 @@ export const LOG_SETTINGS = {
     doc: 'Records younger than this are not compacted.'
   }),
   'log.cleaner.max.compaction.lag.ms': long({
-    ...NEVER,
+    ...UNLIMITED,
     min: 1,
     doc: 'A log with uncompacted records older than this is compacted regardless of its dirty ratio.'
   }),
@@ -211,7 +211,7 @@ export const LOG_SETTINGS = {
     doc: "Whether a record's timestamp is set by the producer (CreateTime) or by the broker (LogAppendTime)."
   }),
   'log.message.timestamp.before.max.ms': long({
-    ...NEVER,
+    ...UNLIMITED,
     min: 0,
     doc: "How far a record's timestamp may be behind the broker's clock."
   }),

@@ -179,7 +179,7 @@ const LOGIN_MODULES = ['PlainLoginModule', 'ScramLoginModule', 'OAuthBearerLogin
 const UNSUPPORTED_OPTION =
   /^unsecuredValidator\w+$|^ssl\.(?!truststore\.(location|password|type|certificates)$)[a-z.]+$/
 
-/** Returns the error, which never quotes the value, or null if it is valid. `mechanism` is the setting's prefix. */
+/** Validates a JAAS value for the `mechanism` in its prefix. Returns null, or an error that never quotes the value. */
 export function jaasProblem(text: string, mechanism: string | null): string | null {
   if (text.trim() === '') return null
   const entry = parseJaas(text)

@@ -122,7 +122,7 @@ export const SERVER_SETTINGS = {
     default: 'auto',
     doc: 'Log format: json or text. auto selects text on a terminal and json otherwise.'
   }),
-  // Kafka has no default limit. Here, a client that leaks connections must not bring down a default broker.
+  // Unlike in Kafka, there is a default limit, so that a client that leaks connections cannot bring down the broker.
   'max.connections': int({
     default: 10_000,
     min: 1,

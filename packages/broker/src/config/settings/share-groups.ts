@@ -3,7 +3,7 @@ import { boolean, boundSetting, dynamicSettings, int, string } from '../setting.
 
 const HOUR_MS = 3_600_000
 
-/** Kafka's names, defaults and ranges, and two limits on what a partition leader keeps in memory. */
+/** These have Kafka's names, defaults and ranges, except for two added limits on a partition leader's memory. */
 export const SHARE_GROUP_SETTINGS = dynamicSettings({
   'group.share.session.timeout.ms': int({
     default: 45_000,

@@ -11,7 +11,7 @@ const BYTES_PER_SEED = 5
 
 export interface Ballot {
   readonly seeds: readonly string[]
-  /** The handshake id of the broker that should create the cluster; null: not decided yet. */
+  /** The handshake id of the broker that should create the cluster, or null if the sender has not decided yet. */
   readonly vote: string | null
 }
 
@@ -38,18 +38,19 @@ export function decodeBallot(response: string): Ballot | null {
 /** The handshake response of each address, or why there was none. */
 export type Survey = ReadonlyMap<string, HandshakeResponse | Error>
 
-/** Extends the responses of this broker's seeds with those of every address that seed lists lead to. */
+/** Follows the seeds' own seed lists transitively, and returns the handshake responses of all addresses. */
 export async function surveyAll(
   seedResponses: Survey,
   request: (address: string) => Promise<HandshakeResponse>
 ): Promise<Survey> {
-  const survey = new Map(seedResponses)
+  const handshakes = new Map(seedResponses)
   for (;;) {
-    const seedAddresses = [...survey.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
-    const newAddresses = [...new Set(seedAddresses)].filter(address => !survey.has(address))
-    if (newAddresses.length === 0) return survey
+    const seedAddresses = [...handshakes.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
+    const newAddresses = [...new Set(seedAddresses)].filter(address => !handshakes.has(address))
+    if (newAddresses.length === 0) return handshakes
     const responses = await Promise.all(newAddresses.map(address => request(address).catch((error: Error) => error)))
-    for (const [i, address] of newAddresses.entries()) survey.set(address, responses[i] as HandshakeResponse | Error)
+    for (const [i, address] of newAddresses.entries())
+      handshakes.set(address, responses[i] as HandshakeResponse | Error)
   }
 }
 
@@ -64,9 +65,12 @@ export interface Tally {
  * vote, so two candidates that reach the same broker cannot both win. All brokers must respond, because an unreachable
  * broker may already belong to a cluster.
  */
-export function tally(survey: Survey, localBroker: { readonly id: string; readonly seeds: readonly string[] }): Tally {
+export function tally(
+  handshakes: Survey,
+  localBroker: { readonly id: string; readonly seeds: readonly string[] }
+): Tally {
   const responses: (readonly [string, HandshakeResponse])[] = []
-  for (const [address, response] of survey) {
+  for (const [address, response] of handshakes) {
     if (response instanceof Error) {
       const reason = (response.cause as Error | undefined)?.message ?? response.message
       return { vote: null, obstacle: `${address} does not respond (${reason}), and may belong to a cluster already` }
@@ -76,14 +80,14 @@ export function tally(survey: Survey, localBroker: { readonly id: string; readon
   }
   const seedLists = [localBroker.seeds, ...responses.map(([, response]) => ballotOf(response)?.seeds ?? [])]
   const [candidate] = seedLists.flatMap(seeds => seeds.slice(0, 1)).toSorted() as [string]
-  const vote = (survey.get(candidate) as HandshakeResponse).id
+  const vote = (handshakes.get(candidate) as HandshakeResponse).id
   if (vote !== localBroker.id) return { vote, obstacle: `${candidate} has not created the cluster yet` }
-  // An older release does not vote; it waits for the first entry of its list.
+  // An older release sends no vote and counts as agreeing, because it waits for the first entry of its seed list.
   const votesDifferently = (response: HandshakeResponse): boolean =>
     response.id !== localBroker.id && (ballotOf(response) ?? { vote }).vote !== vote
-  const [dissenter] = responses.find(([, response]) => votesDifferently(response)) ?? []
-  if (dissenter === undefined) return { vote, obstacle: null }
-  return { vote, obstacle: `${dissenter} has not agreed that this broker creates the cluster; see its log` }
+  const [opposingAddress] = responses.find(([, response]) => votesDifferently(response)) ?? []
+  if (opposingAddress === undefined) return { vote, obstacle: null }
+  return { vote, obstacle: `${opposingAddress} has not agreed that this broker creates the cluster; see its log` }
 }
 
 function ballotOf(response: HandshakeResponse | Error): Ballot | null {

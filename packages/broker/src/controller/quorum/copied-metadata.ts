@@ -18,12 +18,12 @@ export interface CopiedMetadataOptions {
   readonly prng: Prng
   /** All log directories of the copy. No other process may use them. */
   readonly directories: readonly string[]
-  /** The remote logs that the copy keeps, each segment with an origin. Undefined: none, and tiering is disabled. */
+  /** The remote logs that the copy keeps. Each segment names its source store. If undefined, tiering is disabled. */
   readonly remoteLogs?: readonly PartitionRemoteLog[] | undefined
 }
 
 export interface CopiedRemote {
-  /** The original cluster had an object store. */
+  /** Whether the original cluster had an object store. */
   readonly hadStore: boolean
   readonly logs: readonly PartitionRemoteLog[]
 }
@@ -34,13 +34,13 @@ export interface OwnCluster {
   readonly others: readonly number[]
   /** Partitions that had no replica on this broker. */
   readonly missing: readonly string[]
-  /** Setting `log.dirs.lost` to this id recreates those partitions empty. Until then they are offline. */
+  /** A directory id for the `missing` partitions. They are offline until `log.dirs.lost` lists it, and then empty. */
   readonly missingId: string
 }
 
 /**
- * Reads the copy's remote logs. Null: the data is from a release without clusters. Throws if the metadata is
- * unreadable.
+ * Reads the copy's remote logs. Returns null if the data is from a release without clusters, and throws if the metadata
+ * is unreadable.
  */
 export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<CopiedRemote | null> {
   const { home } = findDirectories(options)
@@ -50,11 +50,11 @@ export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<Copi
 }
 
 /**
- * The copy gets new directory ids, which make it a new Raft member: it cannot know how the original has voted since. A
- * copy of a broker with peers also gets a new cluster id, because the peers may continue without it. The copy
- * loses the claim of the original's object store, so it neither writes nor deletes there.
- *
- * Null: the data is from a release without clusters. Throws, without changing anything, if the metadata is unreadable.
+ * Turns the copy into a single-broker cluster. New directory ids make it a new Raft member, because it cannot know how
+ * the original has voted since. A copy of a broker with peers also gets a new cluster id, because the peers may
+ * continue without it. The copy does not own the original's object store, so it neither writes nor deletes there.
+ * Returns null if the data is from a release without clusters. Throws, without changing anything, if the metadata is
+ * unreadable.
  */
 export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<OwnCluster | null> {
   const { disk, prng, remoteLogs } = options
@@ -73,7 +73,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
     if (remoteLogs === undefined && enablesTiering(record)) return []
-    // An automatically stored default was computed for the former replication factor.
+    // Drop an automatically stored min.insync.replicas, which was computed for the former replication factor.
     if (otherBrokerIds.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
     if (record.type !== 'partition') return [record]
     if (otherBrokerIds.size === 0) return [{ ...record, ...withNewDirectoryIds(record, ids) }]
@@ -137,7 +137,7 @@ function membersOf({ entries, snapshot }: OpenedStorage['stored']): readonly num
   return [...membership.voters, ...membership.learners].map(({ id }) => Number.parseInt(id, 10))
 }
 
-/** The highest index and term so far. The copy continues above them, so that neither decreases for an observer. */
+/** The highest Raft index and term so far. The copy continues above them, so that neither appears to decrease. */
 function lastPositionOf({ entries, snapshot, vote }: OpenedStorage['stored']): RaftPosition {
   const { index, term } = entries.at(-1) ?? snapshot
   return { index, term: Math.max(term, vote.term) }

@@ -13,13 +13,13 @@ export interface DiscoveryOptions {
   /** This broker's inter-broker address. */
   readonly listen: string
   readonly waitMs: number
-  /** This broker's node id; null matches any. Callers that expect another node id here are ignored. */
+  /** This broker's node id, or null to match any. Members that expect another node id at this address are ignored. */
   readonly nodeId: number | null
   /** Aborts the wait by throwing. */
   readonly checkCancelled: () => void
 }
 
-/** The first member of a cluster that dials this broker within `waitMs`; null: none does, or the port is in use. */
+/** The first cluster member that connects within `waitMs`. Null if none does, or if the port is in use. */
 export async function awaitCaller(options: DiscoveryOptions): Promise<Caller | null> {
   const { clock, sockets, listen, waitMs, nodeId, checkCancelled } = options
   const callers: Caller[] = []
@@ -38,7 +38,7 @@ export async function awaitCaller(options: DiscoveryOptions): Promise<Caller | n
     gone() {}
   })
   try {
-    // Startup reports a port in use, if the broker requires it.
+    // Ignore a port that is in use. If the broker requires the port, a later startup step reports the error.
     if ((await transport.listen(listen).catch(() => null)) === null) return null
     const untilMs = clock.monotonicMs() + waitMs
     while (callers.length === 0 && clock.monotonicMs() < untilMs) {

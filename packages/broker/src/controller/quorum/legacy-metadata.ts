@@ -31,7 +31,7 @@ export type LegacyMetadataLocation = Pick<
 export interface LegacyMetadata {
   /** The records of the complete state. */
   readonly records: readonly MetadataRecord[]
-  /** `index` and `term` are above every index and term of the old log, so that neither decreases for an observer. */
+  /** `index` and `term` are above those of the old log, so that neither appears to decrease after the migration. */
   readonly index: number
   readonly term: number
 }
@@ -81,10 +81,10 @@ function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
 export function withRemedy(directory: string, error: unknown): unknown {
   if (!(error instanceof LogCorrupt) || !error.path.startsWith(`${directory}/`)) return error
   const { path, position, reason, quarantined } = error
-  const exclusion = quarantined === null ? '' : `, without the file ${quarantined}`
+  const quarantineHint = quarantined === null ? '' : `, without the file ${quarantined}`
   const way =
     'The broker does not start without knowing all of its topics, and nothing was deleted. ' +
-    `Restore ${directory} from a copy of this log directory${exclusion}. If there is none, start on an empty log ` +
+    `Restore ${directory} from a copy of this log directory${quarantineHint}. If there is none, start on an empty log ` +
     'directory: the records of the partitions stay here, and `streambus dump-log` reads them. If other brokers have ' +
     'the metadata, name them in cluster.join instead'
   return new LogCorrupt({ path, position, reason, quarantined, way })
@@ -110,18 +110,18 @@ function filePositionOf(log: Log, offset: number): FilePosition {
 }
 
 function replayBatches(buffer: Buffer, { at: { path, position }, expected, visit }: ReplayContext): void {
-  const fail = (at: number, reason: string): never => {
-    throw new LogCorrupt({ path, position: position + at, reason, quarantined: null })
+  const fail = (batchStart: number, reason: string): never => {
+    throw new LogCorrupt({ path, position: position + batchStart, reason, quarantined: null })
   }
-  const end = walkBatches(buffer, (at, sizeBytes) => {
-    const batch = buffer.subarray(at, at + sizeBytes)
+  const end = walkBatches(buffer, (batchStart, sizeBytes) => {
+    const batch = buffer.subarray(batchStart, batchStart + sizeBytes)
     const problem = batchProblem(batch, expected)
-    if (problem !== null) fail(at, problem)
+    if (problem !== null) fail(batchStart, problem)
     forEachRecord(batch, {}, ({ value, offset }) => {
       try {
         if (value !== null) visit(value)
       } catch (error) {
-        fail(at, `the metadata record at offset ${offset} cannot be decoded: ${(error as Error).message}`)
+        fail(batchStart, `the metadata record at offset ${offset} cannot be decoded: ${(error as Error).message}`)
       }
     })
     expected.offset = readLastOffset(batch, 0) + 1

@@ -4,7 +4,7 @@ import { type Disk, replaceWhole } from '@streambus/base'
 import type { DiskStorage, Membership, NodeId, OpenedStorage } from '@streambus/raft/embedded'
 import { readText } from './meta-properties.ts'
 
-/** The directory ids of the removed voters, one per line, so that they stay rejected without the setting. */
+/** Lists the removed voters' directory ids, one per line, so that they stay rejected without cluster.voters.lost. */
 const LOST_VOTERS_FILE = 'lost-voters'
 
 export interface LostVotersOptions {
@@ -45,7 +45,7 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
   const otherVoters = voters.filter(({ id }) => id !== own.id)
-  // A log that names no other voter ends before they joined. Continuing from it would forget the topics.
+  // If the log names no other voter, it was truncated to before they joined, and using it would lose the topics.
   if (otherVoters.length === 0 && stored.recoverTo !== null && options.lost.size > 0) {
     storage.closeUnclean()
     throw new Error(

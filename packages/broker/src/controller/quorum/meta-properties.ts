@@ -6,14 +6,12 @@ import { isDiskFull, METADATA_DIRECTORY } from '@streambus/storage-log'
 
 const META_PROPERTIES_FILE = 'meta.properties'
 /**
- * The backup copy of meta.properties, which always has version 1. A format that this release must not open has to
- * remove or replace it.
+ * The backup copy of meta.properties, always with version 1. A future data format that this release must not open has
+ * to remove or replace the copy.
  */
 export const META_PROPERTIES_COPY = `${META_PROPERTIES_FILE}.copy`
 const VERSION = '1'
-/**
- * Marks a directory with a journal. Releases without journal support must not start, or they would lose its records.
- */
+/** The version of a directory with a journal. It stops older releases, which would lose the journal's records. */
 const JOURNAL_VERSION = '2'
 
 /** The contents of Kafka's `meta.properties`. */
@@ -28,8 +26,8 @@ export interface MetaProperties {
 }
 
 /**
- * Encodes a broker epoch (−1 for none) for the clean shutdown marker. It shares a field with the far lower Raft term
- * that earlier releases stored, because those releases would treat a marker with an extra field as corrupt.
+ * Encodes a broker epoch (−1 for none) for the clean shutdown marker. Earlier releases treat an extra field as
+ * corruption, so the epoch reuses their field for the Raft term. Adding 2^40 distinguishes it from any term.
  */
 export function markerOf(brokerEpoch: number): number {
   return 2 ** 40 + brokerEpoch
@@ -51,8 +49,8 @@ export function ignoresCase(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Falls back to the copy if the file is corrupt or missing, and then to the Raft vote. Null for a new directory. Throws
- * if the file exists and none of them is valid, because the data might be another broker's.
+ * Reads meta.properties. If it is corrupt or missing, uses the backup copy and then the Raft vote file. Returns null
+ * for a new directory. Throws if the file exists but no source is valid, because the data might be another broker's.
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | null {
   const path = `${directory}/${META_PROPERTIES_FILE}`
@@ -86,7 +84,7 @@ function hasUnknownVersion(text: string | null): boolean {
   return version !== VERSION && version !== JOURNAL_VERSION
 }
 
-/** The vote file has a checksum, the cluster id and the member id, which consists of the node and directory ids. */
+/** Recovers the cluster, node and directory ids from the Raft vote file, which stores them with a checksum. */
 function propertiesFromVote(disk: Disk, directory: string): MetaProperties | null {
   const identity = storedIdentity(disk, `${directory}/${METADATA_DIRECTORY}`)
   const [, nodeId, directoryId] = /^(\d+)-(.+)$/.exec(identity?.id ?? '') ?? []
@@ -123,7 +121,7 @@ function checksumOf(properties: MetaProperties): string {
     .padStart(8, '0')
 }
 
-/** Null for a missing or corrupt file. Kafka and earlier releases write no checksum. */
+/** Returns null for a missing or corrupt file. The checksum is optional, as Kafka and earlier releases write none. */
 function parse(text: string | null): MetaProperties | null {
   const entries = new Map<string, string>()
   for (const line of text?.split('\n') ?? []) {
@@ -150,7 +148,7 @@ function saveCopy(disk: Disk, directory: string, properties: MetaProperties): vo
   if (readText(disk, path) !== text) replaceWhole(disk, path, Buffer.from(text))
 }
 
-/** Gives the file a checksum and a copy, or restores it from the copy. True: it was corrupt or missing. */
+/** Adds a checksum and a backup copy, or restores the file. Returns true if the file was corrupt or missing. */
 function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaProperties): boolean {
   const text = readText(disk, `${directory}/${META_PROPERTIES_FILE}`)
   const isCorrupt = parse(text) === null
@@ -166,13 +164,13 @@ function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaPrope
     }
     saveCopy(disk, directory, properties)
   } catch (error) {
-    // A broker has to start on a full disk; the next start tries again.
+    // Ignore a full disk, which must not prevent startup. The next startup tries again.
     if (!isDiskFull(error)) throw error
   }
   return isCorrupt
 }
 
-/** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
+/** Durably sets the flag before a journal is created, or clears it after its removal. Returns whether it changed. */
 export function setJournalFlag(disk: Disk, directory: string, exists: boolean): boolean {
   const path = `${directory}/${META_PROPERTIES_FILE}`
   const text = readWhole(disk, path).toString('utf8')
@@ -252,9 +250,9 @@ function checkUniqueDirectoryIds(
   const directoryById = new Map<string, string>()
   for (const { directory, properties } of directoryEntries) {
     if (properties === null) continue
-    const duplicate = directoryById.get(properties.directoryId)
-    if (duplicate !== undefined) {
-      const problem = `${duplicate} and ${directory} have the same directory.id ${properties.directoryId}`
+    const otherDirectory = directoryById.get(properties.directoryId)
+    if (otherDirectory !== undefined) {
+      const problem = `${otherDirectory} and ${directory} have the same directory.id ${properties.directoryId}`
       throw new Error(`${problem}: one is a copy of the other; remove it from log.dirs`)
     }
     directoryById.set(properties.directoryId, directory)

@@ -36,14 +36,14 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
   return disk.exists(`${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
 }
 
-/** Whether the stored metadata shows if this broker is alone or one of several members. Writes nothing. */
+/** Whether the stored metadata records that this broker is alone or one of several members. Writes nothing. */
 export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
   try {
     return paths.some(
       path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
     )
   } catch {
-    // Startup reports the disk error.
+    // A later startup step reports the disk error.
     return true
   }
 }
@@ -54,14 +54,14 @@ export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
  * unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
  */
 export function locateMetadata(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataLocation {
-  const holders = directories.filter(directory => holdsMetadata(disk, directory))
-  const [holder, secondHolder] = holders
-  if (holder !== undefined && secondHolder !== undefined) {
+  const metadataDirs = directories.filter(directory => holdsMetadata(disk, directory))
+  const [metadataDir, duplicateDir] = metadataDirs
+  if (metadataDir !== undefined && duplicateDir !== undefined) {
     throw new Error(
-      `both ${holder.path} and ${secondHolder.path} hold a metadata log: they belong to different brokers`
+      `both ${metadataDir.path} and ${duplicateDir.path} hold a metadata log: they belong to different brokers`
     )
   }
-  if (holder !== undefined) return locationIn(disk, holder, directories)
+  if (metadataDir !== undefined) return locationIn(disk, metadataDir, directories)
   const usedDirectory =
     directories.find(hasPartitions) ?? directories.find(({ path }) => readMetaProperties(disk, path) !== null)
   if (usedDirectory !== undefined && !isJoining) {
@@ -140,9 +140,9 @@ function locationIn(disk: Disk, directory: LogDirectory, allDirectories: readonl
 
 interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' | 'onFatal'> {
   readonly home: MetadataLocation
-  /** The broker has seed addresses and is not the one that creates the cluster. */
+  /** Whether the broker has seed addresses and is not the one that creates the cluster. */
   readonly isJoining: boolean
-  /** The log directory that holds the metadata had no identity before this start. */
+  /** Whether the log directory that holds the metadata had no meta.properties before this startup. */
   readonly isNewDirectory: boolean
   readonly newId: () => string
   readonly onDamage: (description: string) => void
@@ -165,7 +165,7 @@ export async function repairLostVote(options: MetadataRepairOptions): Promise<Me
     directoryId: newId(),
     formerIds: [...(oldProperties.formerIds ?? []), oldProperties.directoryId]
   }
-  // With this order of writes, the start after a crash in between detects the lost vote again.
+  // The order of these writes matters: after a crash between them, the next startup detects the lost vote again.
   writeMetaProperties(disk, logDirectory, newProperties)
   becomeNewMember({ disk, directory, identity: raftIdentity(newProperties) })
   onDamage(

@@ -33,9 +33,9 @@ import {
 } from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe, SentSnapshots } from './quorum-watch.ts'
 
-/** The log after the last snapshot is read at each start and kept in memory. */
+/** Kept small, because the log after the last snapshot is read at each startup and stays in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
-/** A broker's failover is one entry, with 230 to 300 bytes for each of up to 100,000 partitions. */
+/** Must fit a broker's failover, which is one entry with 230 to 300 bytes for each of up to 100,000 partitions. */
 const ENTRY_BYTES_MAX = 48 * 1024 * 1024
 /** A release of protocol version 0 exits on an entry whose batch exceeds a segment of its metadata log. */
 const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
@@ -74,11 +74,11 @@ export interface MetadataQuorumOptions {
   readonly onFatal: (error: DiskError) => void
   /** The transport to the other members. Without one, the quorum can have no other members. */
   readonly network?: MemberNetwork | null
-  /** A new broker waits to be added to an existing cluster. Default: it creates one. */
+  /** Whether a new broker waits to be added to an existing cluster. By default it creates a cluster. */
   readonly isJoining?: boolean
   /** The current protocol version of the cluster. Default: 0. */
   readonly protocolVersion?: () => number
-  /** The directory ids of permanently lost members [cluster.voters.lost]. */
+  /** The directory ids of permanently lost members, from cluster.voters.lost. */
   readonly lostVoters?: ReadonlySet<string>
 }
 
@@ -92,7 +92,7 @@ export interface QuorumProbe extends QuorumWatchProbe {
   snapshotFailed(error: Error): void
 }
 
-/** A broker with a new disk is a new member (KIP-853). */
+/** Identifies a member by node id and directory id, so a broker with a new disk is a new member (KIP-853). */
 export interface QuorumMember {
   readonly nodeId: number
   readonly directoryId: string
@@ -107,7 +107,7 @@ export interface QuorumStatus {
   /** Members that replicate the log but do not vote. */
   readonly learners: readonly QuorumMember[]
   readonly commitIndex: number
-  /** Counts Raft's own entries too: the no-op of each election, and membership changes. */
+  /** The last applied index. It also counts Raft's own entries: election no-ops and membership changes. */
   readonly appliedIndex: number
   readonly lastIndex: number
   /** Entries after the last snapshot. */
@@ -151,8 +151,8 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /**
-   * A sole member resolves when `follower` has all committed records; a cluster member, as soon as it can receive
-   * messages. Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
+   * Resolves when `follower` has all committed records or, if there are other members, when messages can be received.
+   * Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
    */
   async start({ follower, decider }: { follower: MetadataFollower; decider: LeaderChangeListener }): Promise<void> {
     const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
@@ -169,7 +169,7 @@ export class MetadataQuorum implements MetadataStream {
       else startup.reject(error)
     })
     this.#loadSnapshot(openedStorage.stored.snapshot.index, openedStorage.pieces, follower)
-    const watch = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
+    const observer = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
     const sentSnapshots = new SentSnapshots(this.#options.clock, (...args) => quorumProbe?.snapshot('send', ...args))
     const driver = new Driver<void>({
       id: openedStorage.identity.id,
@@ -187,7 +187,7 @@ export class MetadataQuorum implements MetadataStream {
         startup.resolve()
       },
       onDeposed: () => decider.onDeposed(),
-      onStanding: state => watch?.onStateChange(state),
+      onStanding: state => observer?.onStateChange(state),
       onPieceSent: (to, chunk) => sentSnapshots.onChunkSent(to, chunk),
       ...(network !== null && {
         // Batches all messages of a network packet into one write.
@@ -198,11 +198,11 @@ export class MetadataQuorum implements MetadataStream {
     this.#instance = { storage: openedStorage.storage, driver }
     if (network === null) this.#throwIfHasPeers()
     network?.attach(driver)
-    if (network !== null) this.#tick(watch)
+    if (network !== null) this.#tick(observer)
     const isSoleLeader = isSoleMember(driver.raft.membership, openedStorage.identity.id) && !driver.raft.isRecovering
     if (network === null || isSoleLeader) await startup.promise
     isStarted = true
-    // Until now, the legacy log was the only copy of the metadata.
+    // The legacy log can be removed only now, because it was the only copy of the metadata.
     home.removeLegacy()
   }
 
@@ -224,7 +224,7 @@ export class MetadataQuorum implements MetadataStream {
     if (!outcome.isDone) throw proposalError(outcome.why)
   }
 
-  /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
+  /** Transfers Raft leadership to another voter, if any. Resolves when this broker has stepped down, or on timeout. */
   async transferLeadership(): Promise<void> {
     const { driver } = this.#instance ?? {}
     if (driver?.raft.role !== 'leader' || driver.raft.transferLeadership() !== null) return
@@ -260,7 +260,7 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  /** The disk is too full for the next entry of the metadata log. */
+  /** Whether the disk is too full for the next entry of the metadata log. */
   get isOutOfSpace(): boolean {
     return this.#instance?.storage.isOutOfSpace === true
   }
@@ -270,7 +270,7 @@ export class MetadataQuorum implements MetadataStream {
     return this.#hasRemovedLostVoters
   }
 
-  /** A member's match index; −1: unknown, as for other members when this broker is not the leader. */
+  /** A member's match index, or −1 if it is unknown. Only the leader knows those of other members. */
   lastIndexOf({ nodeId, directoryId }: QuorumMember): number {
     const { raft } = this.#instance?.driver ?? {}
     const id = `${nodeId}-${directoryId}`
@@ -314,11 +314,11 @@ export class MetadataQuorum implements MetadataStream {
     else storage.closeUnclean()
   }
 
-  #tick(watch: QuorumWatch | null): void {
+  #tick(observer: QuorumWatch | null): void {
     this.#tickTimer = this.#options.clock.after(TICK_MS, () => {
       this.#instance?.driver.tick()
-      watch?.tick()
-      this.#tick(watch)
+      observer?.tick()
+      this.#tick(observer)
     })
   }
 
@@ -339,7 +339,7 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  /** Without its peers, this broker can neither elect a leader nor replicate. */
+  /** Rejects a cluster member without an inter-broker listener, which could neither elect a leader nor replicate. */
   #throwIfHasPeers(): void {
     const otherBrokerIds = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
     if (otherBrokerIds.length === 0) return
@@ -351,13 +351,13 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /**
-   * Partitions are created after their records, so partitions without any record mean that the log is lost. A cluster
-   * member fetches it again, and opens no partition until it has caught up.
+   * Throws if the metadata log is lost. Partitions next to an empty log show that, because their records are written
+   * first. A cluster member fetches the log again instead, and opens no partition until it has caught up.
    */
   #throwIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
     const isRecovering = stored.recoverTo !== null
-    // The vote file shows that this broker is one of several members, or it would have created a quorum of its own.
+    // A vote file without a log or voters belongs to a cluster member: a single broker would have created a quorum.
     const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
     if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
     try {

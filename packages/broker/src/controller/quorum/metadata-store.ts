@@ -33,7 +33,7 @@ export class MetadataStore implements MetadataFollower {
     return this.#state
   }
 
-  /** The image reflects the log up to this index; −1: it is empty. */
+  /** The log index up to which the image is current, or −1 if the image is empty. */
   get knownIndex(): number {
     return this.#knownIndex
   }
@@ -43,7 +43,7 @@ export class MetadataStore implements MetadataFollower {
     return this.#appliedIndex
   }
 
-  /** The monotonic time since which committed records have been waiting for the listeners; null: none are. */
+  /** The monotonic time since which committed records have waited for the listeners, or null if none are waiting. */
   get unappliedSinceMs(): number | null {
     return this.#unappliedSinceMs
   }

@@ -17,11 +17,11 @@ export interface MetadataFollower {
   records(): Iterable<MetadataRecord>
 }
 
-/** The controller, which is active on one broker at a time. */
+/** Notifies the local controller when it becomes, or stops being, the active controller. */
 export interface LeaderChangeListener {
-  /** The controller may now propose: the follower has all records committed in earlier terms. */
+  /** The controller may now propose records, because the MetadataFollower has all records of earlier terms. */
   onLeading(term: number): void
-  /** Another broker may be the active controller by now. */
+  /** Called when this broker has lost the quorum leadership. Another broker may already be the active controller. */
   onDeposed(): void
 }
 

@@ -4,9 +4,9 @@ import type { Clock } from '@streambus/base'
 import { type ApiError, apiError, NO_ERROR } from '../command-queue.ts'
 import { type MetadataQuorum, peerIdOf, type QuorumMember, type QuorumStatus } from './metadata-quorum.ts'
 
-/** A member's replication progress. Times are wall clock times; −1: unknown. */
+/** A member's replication progress. `heardMs` is the last contact. Times are wall times, or −1 if unknown. */
 export interface MemberProgress extends QuorumMember {
-  /** The index of the member's last entry; −1: unknown. */
+  /** The index of the member's last entry, or −1 if it is unknown. */
   readonly lastIndex: number
   readonly heardMs: number
   /** When the member was last caught up with the leader. */
@@ -25,14 +25,14 @@ export interface VoterChange extends QuorumMember {
 export interface QuorumAdminOptions {
   readonly quorum: Pick<MetadataQuorum, 'status' | 'lastIndexOf' | 'changeMembers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
-  /** The monotonic time of the last contact with a member; null: none, or its process has exited. */
+  /** The monotonic time of the last contact with a member. Null if there was none, or its process has exited. */
   readonly lastContactMs: (member: QuorumMember) => number | null
 }
 
 /** For RemoveRaftVoter, a member without contact for this long is down. */
 const MEMBER_TIMEOUT_MS = 3_000
 
-/** Only the quorum leader knows the other members' progress. */
+/** Serves its requests on the quorum leader, because only the leader knows the other members' progress. */
 export class QuorumAdmin {
   readonly #options: QuorumAdminOptions
   readonly #progressByMember = new Map<string, { readonly heardMs: number; readonly caughtUpMs: number }>()

@@ -10,18 +10,18 @@ export interface QuorumLossOptions {
   readonly pauses: Pick<PauseDetector, 'sinceMs'>
   /** The value of broker.session.timeout.ms. */
   readonly sessionTimeoutMs: () => number
-  /** The monotonic time of the last contact with the active controller, which may be this broker; null: none. */
+  /** The monotonic time of the last contact with the active controller (which may be this broker), or null. */
   readonly lastContactMs: () => number | null
-  /** False: all other members' processes are known to have exited. */
+  /** Whether another member may still be running. False if all their processes are known to have exited. */
   readonly mayHaveOthers: () => boolean
-  /** This broker's clients should reconnect to other brokers. */
+  /** Called when this broker's clients should reconnect to other brokers. */
   readonly onQuorumLost: () => void
 }
 
 export class QuorumLossDetector {
   readonly #options: QuorumLossOptions
   #lastContactMs: number
-  /** The time without contact at which the next report is due. It doubles, because clients may reconnect. */
+  /** The time without contact until the next `onQuorumLost`. It repeats with backoff, as clients may reconnect. */
   #reportThresholdMs = 0
   #isLost = false
 
@@ -30,7 +30,7 @@ export class QuorumLossDetector {
     this.#lastContactMs = options.clock.monotonicMs()
   }
 
-  /** True from the first report until there is contact with a controller again. */
+  /** True from the first `onQuorumLost` call until there is contact with a controller again. */
   get isLost(): boolean {
     return this.#isLost
   }

@@ -23,18 +23,18 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
   readonly prng: Prng
   readonly sockets: Sockets
   readonly probe: { readonly quorum: QuorumTrafficProbe }
-  /** The `host:port` to bind (no host: all interfaces), and the address to advertise instead. */
+  /** The `host:port` to bind. An empty host binds all interfaces. `advertised` overrides it for other brokers. */
   readonly listen: string
   readonly advertised?: string | undefined
   /** Responds to the handshake of a broker that is not a member yet. */
   readonly onHandshake: (request: string) => string
-  /** Directory ids of voters that were declared lost. They are ignored, and rejected once they are removed. */
+  /** Directory ids of the voters declared lost. These voters are ignored and, once out of the quorum, rejected. */
   readonly lostVoters: ReadonlySet<string>
-  /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
+  /** Called on split brain, when this broker runs apart from its original cluster. `problem` includes the remedy. */
   readonly onSecondCluster: (problem: string) => void
-  /** The wall-clock time at which this broker created its cluster on an empty disk. Default: null, unknown. */
+  /** The wall time at which this broker created its cluster on an empty disk. Null or undefined if unknown. */
   readonly clusterCreatedMs?: number | null
-  /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
+  /** Called when another cluster expects its member at this address, but this broker keeps running on its own data. */
   readonly onForeignCaller?: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
   readonly onKafkaConnection: (brokerId: number, socket: Socket) => void
@@ -50,11 +50,11 @@ export class QuorumNetwork {
   readonly #lastContact = new Map<PeerId, number | 'gone'>()
   /** When each disconnected peer lost its connection. */
   readonly #disconnectedSinceMs = new Map<PeerId, number>()
-  /** When a member first and last rejected this process because it is connected to another one with the same id. */
+  /** When each peer first and last rejected this process as a duplicate of another process with the same member id. */
   readonly #duplicateRejections = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
   /** Addresses at which members have responded. They override the addresses stored in the quorum. */
   readonly #discoveredAddresses = new Map<PeerId, string>()
-  /** The addresses of members that dial this broker for a member id that it no longer has. */
+  /** The addresses of members that connect to this broker and expect a member id that it no longer has. */
   readonly callers = new Set<string>()
   #members: readonly Member[] = []
   #listener: QuorumListener | null = null
@@ -114,7 +114,7 @@ export class QuorumNetwork {
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
         const previousRejection = this.#duplicateRejections.get(id)
-        // A rejection that is read after a pause of this process does not show that the other process still runs.
+        // Restart the period after a gap: this process may have been paused, and the duplicate may have exited since.
         const isContinued =
           previousRejection !== undefined && lastMs - previousRejection.lastMs < DUPLICATE_REJECTION_MS
         this.#duplicateRejections.set(id, { sinceMs: isContinued ? previousRejection.sinceMs : lastMs, lastMs })
@@ -125,17 +125,17 @@ export class QuorumNetwork {
         const evidence = `this broker was named in cluster.voters.lost, and ${address} has continued without it`
         options.onSecondCluster(`${evidence}: move its data away, and start it with cluster.join=${address}`)
       },
-      misdialed: caller => this.#onMisdialed(caller)
+      misdialed: caller => this.#onIdMismatch(caller)
     })
   }
 
-  #onMisdialed(caller: Caller): void {
+  #onIdMismatch(caller: Caller): void {
     const { id, clusterId, clock, clusterCreatedMs = null, onSecondCluster, onForeignCaller } = this.#options
     if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
     if (this.#isMember && this.#members.length === 1) {
       const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
       const remedy = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
-      // An established or restored broker may only have an address that the other cluster has used before.
+      // Stop only a new cluster. An older or restored one may merely have reused an address of the other cluster.
       const isNewCluster = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
       const report = isNewCluster ? onSecondCluster : onForeignCaller
       report?.(`${evidence}: ${remedy}; to keep it separate, change cluster.listener`)
@@ -152,7 +152,7 @@ export class QuorumNetwork {
     return this.#address
   }
 
-  /** The address that a connected peer advertises; null: it is not connected. */
+  /** The address that a peer advertises, or null if the peer is not connected. */
   addressOf(id: PeerId): string | null {
     return id === this.#options.id ? this.#address : this.#transport.addressOf(id)
   }
@@ -198,12 +198,12 @@ export class QuorumNetwork {
     return this.#transport.connectToApplication(id)
   }
 
-  /** The monotonic time of the last contact with a member. `gone`: its process has exited since. Null: none yet. */
+  /** The monotonic time of the last contact with a member, `gone` if it has exited since, or null if there was none. */
   lastContactOf(id: PeerId): number | 'gone' | null {
     return this.#lastContact.get(id) ?? null
   }
 
-  /** The monotonic time at which a member disconnected; null: it is connected, or never was. */
+  /** The monotonic time at which a member disconnected. Null if it is connected, or never was. */
   lostSinceMs(id: PeerId): number | null {
     return this.#disconnectedSinceMs.get(id) ?? null
   }

@@ -11,7 +11,7 @@ export function targetVoterCount(memberCount: number): number {
 export interface Members<M> {
   readonly voters: readonly M[]
   readonly learners: readonly M[]
-  /** The member is registered. False: it was decommissioned and exits once demoted, or it is still joining. */
+  /** Whether the member is a registered broker. If not, it is joining, or is decommissioned and exits once demoted. */
   readonly isRegistered: (member: M) => boolean
   readonly isAlive: (member: M) => boolean
   /** A member without a rack counts as a rack of its own. */
@@ -19,8 +19,8 @@ export interface Members<M> {
 }
 
 /**
- * The voter to demote: an excess or decommissioned one, never the leader. Null: there is none, or the remaining voters
- * would have no live majority.
+ * Chooses an excess or decommissioned voter to demote, never the leader. Returns null if there is none, or if the
+ * remaining voters would have no live majority.
  */
 export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => boolean): M | null {
   const { voters, isRegistered, isAlive } = members
@@ -38,8 +38,8 @@ export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => b
 }
 
 /**
- * The learner to promote, from the rack with the fewest voters; null: none. A full quorum gets one voter more if that
- * spreads it over more racks; `voterToDemote` then demotes one from the rack with the most.
+ * Chooses a learner to promote from the rack with the fewest voters, or returns null. A full quorum gets an extra voter
+ * if that covers more racks. `voterToDemote` then demotes a voter from the rack with the most voters.
  */
 export function nextVoter<M>(members: Members<M>): M | null {
   const { voters, learners, isRegistered, isAlive } = members
@@ -50,7 +50,7 @@ export function nextVoter<M>(members: Members<M>): M | null {
   const needsPair = missingCount > 0 && voters.length % 2 === 1 && voters.every(isRegistered)
   if (needsPair && candidates.length < 2) return null
   if (bestCandidate === null || missingCount > 0) return bestCandidate
-  // If a voter is down, `voterToDemote` would demote that voter regardless of its rack.
+  // Rebalance racks only if all voters are live, because `voterToDemote` picks a failed voter regardless of its rack.
   const isStable = missingCount === 0 && voters.every(each => isRegistered(each) && isAlive(each))
   return isStable && voters.some(each => votersInRack(members, each) > votersInRack(members, bestCandidate) + 1)
     ? bestCandidate
@@ -63,7 +63,7 @@ function votersInRack<M>({ voters, isRegistered, rackOf }: Members<M>, member: M
     .length
 }
 
-/** Negative if there are too many voters. */
+/** How many voters the quorum lacks. Negative if it has too many. */
 function missingVoters<M>({ voters, learners, isRegistered, rackOf }: Members<M>): number {
   const registeredMembers = [...voters, ...learners].filter(isRegistered)
   const racks = [...Map.groupBy(registeredMembers, each => rackOf(each) ?? Symbol()).values()]

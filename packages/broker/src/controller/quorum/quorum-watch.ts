@@ -3,13 +3,13 @@
 import type { Clock } from '@streambus/base'
 import type { NodeId, RoleState, SnapshotPiece } from '@streambus/raft/embedded'
 
-/** Several election timeouts: an ordinary controller failover takes less. */
+/** The time without a leader after which the quorum counts as lost. An ordinary controller failover takes less. */
 const QUORUM_LOST_MS = 3_000
 
 export interface QuorumWatchProbe {
   /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
   electionLost(reason: 'lost' | 'timeout'): void
-  /** Not called for the first leader since startup. `leaderlessMs`: the time without a known leader. */
+  /** A new leader is known, after `leaderlessMs` without one. Not called for the first leader since startup. */
   leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
   /** This broker lost its quorum leader, and has known no leader for QUORUM_LOST_MS. */
   quorumLost(leaderlessMs: number): void
@@ -62,7 +62,7 @@ interface SnapshotTransfer {
   readonly snapshot: string
   readonly sinceMs: number
   bytes: number
-  /** The next new chunk. A retransmitted chunk counts once. */
+  /** The index of the first chunk that has not been sent yet, so that a retransmitted chunk counts only once. */
   next: number
 }
 

@@ -21,7 +21,7 @@ import {
 export { urlsOf } from '../../metadata/remote-table.ts'
 export type { PartitionRemoteLog }
 
-/** The new cluster has its own records of these types. It must not claim the old cluster's store. */
+/** Record types that are not restored. The new cluster writes its own, and must not claim the old object store. */
 const REPLACED_RECORD_TYPES = [
   'cluster',
   'broker',
@@ -40,7 +40,7 @@ export interface RestoreRequest {
   readonly brokerIds: readonly number[]
   /** The ids of the new cluster are derived from this seed, so that each broker can be restored on its own machine. */
   readonly seed: string
-  /** The URL of the old cluster's store. Undefined: the backup holds all records, so tiering is disabled. */
+  /** The URL of the old cluster's object store. Undefined if the backup has all records; tiering is then disabled. */
   readonly origin?: string | undefined
   /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
   readonly droppedUser?: string | undefined
@@ -50,7 +50,7 @@ export interface RestorePlan {
   readonly clusterId: string
   /** The initial voter, which the other brokers join. */
   readonly founder: { readonly nodeId: number; readonly directoryId: string }
-  /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
+  /** The id of a broker's first log directory. A broker that starts with a different id has lost its replicas. */
   directoryIdOf(nodeId: number): string
   readonly brokerEpoch: number
   /** The value for the clean shutdown marker of each restored directory. */
@@ -58,7 +58,7 @@ export interface RestorePlan {
   readonly records: readonly MetadataRecord[]
   /** The number of partitions whose replication factor the restore reduces. */
   readonly reducedCount: number
-  /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
+  /** Brokers whose dynamic settings are not restored, because the new cluster has no broker with that id. */
   readonly droppedSettings: readonly string[]
   /** The remote logs. Each segment's `origin` names the store that holds it. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
@@ -141,8 +141,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
 }
 
 /**
- * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
- * no unclean epoch, because all replicas are equal and continue the remote log.
+ * The partition's state as if all brokers had shut down cleanly. Bumping the leader epoch lets consumers detect the
+ * truncation. No unclean election is recorded, because all replicas are equal and continue the remote log.
  */
 function restoredPartition(
   original: PartitionImage,
@@ -192,13 +192,13 @@ export interface RestoredBroker {
   readonly directories: readonly string[]
 }
 
-/** Every broker gets the same Raft log, in which the initial voter is the only member. Durable when it resolves. */
+/** Writes and fsyncs a broker's metadata. All brokers get the same Raft log, with the initial voter as sole member. */
 export async function writeRestoredMetadata(options: RestoredBroker): Promise<void> {
   const { disk, clock, prng, plan, nodeId, directories } = options
   const { clusterId, founder } = plan
-  const ids = directories.map((_, at) => (at === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
-  for (const [at, path] of directories.entries())
-    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[at] as string })
+  const ids = directories.map((_, i) => (i === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
+  for (const [i, path] of directories.entries())
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[i] as string })
   const firstDirectory = directories[0] as string
   const directory = `${firstDirectory}/${METADATA_DIRECTORY}.new`
   const identity = { cluster: clusterId, id: `${nodeId}-${ids[0]}` }
@@ -217,8 +217,8 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
 function entriesOf({ records }: RestorePlan, voterId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
   const membership = { voters: [{ id: voterId, address: '' }], learners: [] }
-  const commands = Array.from(chunksOf(records), (chunk, at) => {
-    return { kind: 'command', command: codec.encodeAll(chunk), index: at + 2, term: 0 } as const
+  const commands = Array.from(chunksOf(records), (chunk, i) => {
+    return { kind: 'command', command: codec.encodeAll(chunk), index: i + 2, term: 0 } as const
   })
   return [
     { kind: 'membership', membership, index: 1, term: 0 },

@@ -16,7 +16,7 @@ export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
   return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
 }
 
-/** Sets the store `origin` as each segment's source. A segment that was not copied yet also keeps its old source. */
+/** Adds the object store `origin` to each segment's sources. Segments not yet copied there keep their old source. */
 export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string): PartitionRemoteLog[] {
   return logs.map(({ log, ...partition }) => {
     const segments = log.segments.map(segment => ({
@@ -27,7 +27,7 @@ export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string):
   })
 }
 
-/** The records of these logs, without the claim of a store. Segments below a log's start offset are left out. */
+/** The metadata records for these logs, which claim no object store. Omits segments below a log's start offset. */
 export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRecord[] {
   const table = new RemoteTable()
   for (const { topicId, index, log } of logs) {
@@ -38,7 +38,7 @@ export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRe
   return [...table.records()]
 }
 
-/** A cluster that is restored without a store drops these settings: its local retention would wait for uploads. */
+/** A restore without an object store drops such records, because local retention would wait forever for uploads. */
 export function enablesTiering(record: MetadataRecord): boolean {
   return record.type === 'config' && TIERING_SWITCHES.includes(record.key) && /true/i.test(record.value ?? '')
 }

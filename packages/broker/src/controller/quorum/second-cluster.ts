@@ -4,12 +4,12 @@ import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { readText } from './meta-properties.ts'
 
-/** The marker file is in the metadata directory, so it goes away with the metadata that it rejects. */
+/** The marker file is in the metadata directory, so removing the second cluster's metadata also removes the marker. */
 const MARKER_FILE = `${METADATA_DIRECTORY}/second-cluster`
 /** When this broker created its cluster on an empty disk, in milliseconds since the Unix epoch. */
 const CREATED_FILE = `${METADATA_DIRECTORY}/cluster-created`
 
-/** `problem` has the evidence and the remedy. Without the marker, a service manager would restart the broker. */
+/** Writes `problem` to a marker file that blocks startup, because a service manager would restart the broker. */
 export function markAsSecondCluster(disk: Disk, logDirectory: string, problem: string): void {
   replaceWhole(disk, `${logDirectory}/${MARKER_FILE}`, Buffer.from(problem))
 }
@@ -20,7 +20,7 @@ export function throwIfSecondCluster(disk: Disk, logDirectories: readonly string
   throw new Error(`${readWhole(disk, marker).toString()}. If that no longer applies, delete ${marker}`)
 }
 
-/** Not fsynced, which would slow the first start. Without the file, a second cluster is logged instead of stopped. */
+/** Skips the fsync, to keep the first startup fast. If the file is lost, a split brain is only logged. */
 export function recordClusterCreation(disk: Disk, logDirectory: string, nowMs: number): void {
   try {
     const file = disk.open(`${logDirectory}/${CREATED_FILE}`, { create: true })
@@ -35,8 +35,8 @@ export function recordClusterCreation(disk: Disk, logDirectory: string, nowMs: n
 }
 
 /**
- * When this broker created its cluster. Null: the broker joined its cluster or was restored, an earlier release created
- * it, or the file is unreadable.
+ * When this broker created its cluster. Null if the broker joined or was restored, if an earlier release created the
+ * cluster, or if the file is unreadable.
  */
 export function clusterCreatedMs(disk: Disk, logDirectory: string): number | null {
   try {

@@ -65,7 +65,7 @@ export interface ConsumerMemberDescription
   readonly epoch: number
   readonly assigned: readonly NamedAssignment[]
   readonly target: readonly NamedAssignment[]
-  /** The member uses the classic protocol. */
+  /** Whether the member uses the classic protocol. */
   readonly isClassic: boolean
 }
 

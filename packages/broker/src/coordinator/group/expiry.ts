@@ -6,7 +6,7 @@ import type { GroupContext } from './group-context.ts'
 import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
-/** The offsets and groups that a shard scans per event loop turn. All shards may scan in the same turn. */
+/** How many offsets and groups a shard scans per event loop turn. All shards may scan in the same turn. */
 const SCANNED_PER_TURN_MAX = 2_000
 /**
  * A group whose last offset was deleted manually is kept this long, so that a following DeleteGroups finds it. This

@@ -14,7 +14,7 @@ export interface GroupContext {
   readonly shareSettings: (groupId: string) => ShareSettings
   readonly prng: Prng
   readonly probe: GroupProbe
-  /** Includes the ACL version, because ACLs decide which topics a regex may match. */
+  /** The topic metadata. It includes the ACL version, because ACLs decide which topics a regex may match. */
   readonly topics: GroupTopics & { readonly acls: { readonly version: number } }
   readonly patterns: LazyPatterns
 }

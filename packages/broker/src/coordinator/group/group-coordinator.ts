@@ -30,7 +30,7 @@ export interface GroupSummary {
 export interface FetchedOffset extends TopicPartition {
   /** Null if the partition has no committed offset. */
   readonly committed: CommittedOffset | null
-  /** An open transaction has a pending offset commit for this partition. */
+  /** Whether an open transaction has a pending offset commit for this partition. */
   readonly isUnstable: boolean
 }
 
@@ -39,7 +39,7 @@ export interface GroupCoordinatorOptions {
   readonly patterns: LazyPatterns
 }
 
-/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
+/** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
 export class GroupCoordinator {
   readonly share: ShareCoordinator
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>

@@ -37,7 +37,7 @@ export interface GroupShardOptions extends GroupContext {
 
 export interface CommitRequest {
   readonly commits: readonly PartitionCommit[]
-  /** −1 selects the broker's offset retention. */
+  /** How long the offsets are retained, or −1 for the broker's offset retention. */
   readonly retentionMs: number
   /** The offsets take effect when this transaction is committed. */
   readonly transaction?: TransactionalWrite
@@ -58,8 +58,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #classicMembers: ClassicMembers
   readonly #timeouts: MemberTimeouts
   readonly #offsets: OffsetMetadataManager
-  readonly #orphans: OrphanedOffsets
-  readonly #expiry: Expiry
+  readonly #orphanedOffsets: OrphanedOffsets
+  readonly #expiryScanner: Expiry
   readonly share: ShareShard
   readonly store = new OffsetStore()
   readonly #pendingOffsets = new PendingOffsets()
@@ -79,8 +79,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
     this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pendingOffsets })
-    this.#orphans = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
-    this.#expiry = new Expiry({
+    this.#orphanedOffsets = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
+    this.#expiryScanner = new Expiry({
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
@@ -139,7 +139,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       else if (group.type === 'consumer') this.#timeouts.loaded(group)
     }
     this.share.loaded()
-    this.#expiry.start()
+    this.#expiryScanner.start()
   }
 
   unloaded(error: ErrorName): void {
@@ -255,16 +255,16 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
   topicsDeleted(topics: ReadonlySet<string>): GroupResult {
-    return this.#orphans.topicsDeleted(topics)
+    return this.#orphanedOffsets.topicsDeleted(topics)
   }
 
-  /** Responds with false if more tombstones remain, so the caller must repeat it. `withMembers` is for the testkit. */
+  /** Responds with false if more tombstones remain; the caller must then call again. The testkit sets `withMembers`. */
   deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
     const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
-    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
-    const records = [...offsets.records, ...shares.records]
-    if (offsets.hasMore || shares.hasMore) return { records, response: false }
+    const [offsets, shareStates] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
+    const records = [...offsets.records, ...shareStates.records]
+    if (offsets.hasMore || shareStates.hasMore) return { records, response: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
     return { records: [...records, ...group.tombstones()], response: true, committed }
   }
@@ -292,7 +292,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
     const group = ClassicGroup.fromRecord(groupId, value)
     this.#groups.set(groupId, group)
-    // After loading, only a downgrade gets here: other classic group records are applied before they are written.
+    // After loading, only a downgrade to the classic protocol is replayed. Other records are applied directly.
     if (this.#isLoaded) this.#classicManager.loaded(group, group.stateSinceMs)
   }
 
@@ -358,7 +358,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
-  /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
+  /** Drops an expired in-memory group, unless a member has joined since. Stored groups are removed by tombstones. */
   #removeExpired(group: Group): void {
     const existingGroup = this.#groups.get(group.groupId)
     if (existingGroup !== undefined && (existingGroup !== group || !group.isUnused)) return

@@ -25,23 +25,23 @@ export interface OffsetCaller {
 /** Whether an offset of this partition may be committed. */
 export type CommitPartitionValidator = (topicId: string, partition: number) => ErrorName
 
-/** The `check` methods throw CoordinatorError. */
+/** A classic, consumer or share group. Its `check…` methods throw CoordinatorError to reject a request. */
 export interface Group {
   readonly type: GroupType
   readonly groupId: string
   /** The group state as Kafka's tools print it. */
   readonly stateName: string
   readonly isEmpty: boolean
-  /** The log has a record for this group. */
+  /** Whether __consumer_offsets has a record for this group. */
   readonly isStored: boolean
-  /** The group has no members or pending members, so it may expire. */
+  /** Whether the group has no members or pending members, so that it may expire. */
   readonly isUnused: boolean
   readonly memberCount: number
-  /** Empty for a group that only keeps offsets. */
+  /** The protocol type, such as "consumer". Empty for a group that only stores offsets. */
   readonly protocolTypeName: string
   /** The classic protocol name or the server-side assignor. Empty until one is selected. */
   readonly protocolName: string
-  /** Also true if a consumer's subscription cannot be decoded. */
+  /** Whether a member subscribes to the topic. Also true if a consumer's subscription cannot be decoded. */
   isSubscribedTo(topic: string): boolean
   /** Returns a validator for each partition, or null if all partitions may be committed. */
   checkCommit(caller: OffsetCaller): CommitPartitionValidator | null

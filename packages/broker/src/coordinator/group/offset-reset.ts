@@ -6,7 +6,7 @@ import type { RpcHandlers } from '../../rpc/table.ts'
 import { respondIfLeader } from '../runtime/shard.ts'
 import type { Groups } from './groups.ts'
 
-/** Commits without a member id are rejected while the group has members. */
+/** The identity for offset resets. It has no member id, so its commits are rejected while the group has members. */
 const ADMINISTRATOR = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
 
 export function offsetResetHandlers(
@@ -29,7 +29,7 @@ export function offsetResetHandlers(
           ({ topic, partition }) => groupOffsets.get(topic)?.get(partition)?.offset ?? null
         )
         const commits = resets
-          .filter(({ from }, at) => currentOffsets[at] === from)
+          .filter(({ from }, i) => currentOffsets[i] === from)
           .map(({ topic, partition, offset }) => {
             const topicId = image.topicByName(topic)?.id ?? ''
             return { topic, topicId, partition, offset, leaderEpoch: -1, metadata: null }
@@ -39,8 +39,8 @@ export function offsetResetHandlers(
             ? respondIfLeader([] as readonly ErrorName[])
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
         const errors = result.response.values()
-        const response = resets.map(({ from }, at) => {
-          const previous = currentOffsets[at] ?? null
+        const response = resets.map(({ from }, i) => {
+          const previous = currentOffsets[i] ?? null
           return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
         })
         return { ...result, response }

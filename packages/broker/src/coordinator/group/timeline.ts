@@ -1,7 +1,7 @@
 // Keeps the most recent events of each group, such as rebalances and members that joined or left.
 import type { MemberEvent } from './group-probe.ts'
 
-/** Longer names are truncated: clients choose them. */
+/** Longer names are truncated, because clients control their length. */
 const NAME_LENGTH_MAX = 256
 
 export type GroupEvent =
@@ -30,7 +30,7 @@ export type TimelineEvent = GroupEvent & {
 
 export interface TimelineLimits {
   readonly eventsPerGroup: number
-  /** The limit across all groups. */
+  /** The maximum number of events across all groups. */
   readonly eventsMax: number
 }
 
@@ -39,7 +39,7 @@ export const TIMELINE_LIMITS: TimelineLimits = { eventsPerGroup: 200, eventsMax:
 /** Keeps a bounded number of events per group and in total, and evicts the oldest first. */
 export class GroupTimelines {
   readonly #limits: TimelineLimits
-  /** Event id → its group; in the order of the ids. */
+  /** Each event's group, in ascending order of event id. */
   readonly #groupByEventId = new Map<number, string>()
   /** Each group's events, oldest first. */
   readonly #groups = new Map<string, TimelineEvent[]>()
@@ -71,7 +71,7 @@ export class GroupTimelines {
     if (events.length === 0) this.#groups.set(group, events)
     events.push({ ...event, id })
     this.#groupByEventId.set(id, group)
-    this.#noteChange(group)
+    this.#trackChangedGroup(group)
     if (events.length > eventsPerGroup) this.#dropFirst(group, events)
     if (this.#groupByEventId.size > eventsMax) this.#dropOldest()
   }
@@ -85,7 +85,7 @@ export class GroupTimelines {
   forget(group: string): void {
     for (const { id } of this.#groups.get(group) ?? []) this.#groupByEventId.delete(id)
     this.#groups.delete(group)
-    this.#noteChange(group)
+    this.#trackChangedGroup(group)
   }
 
   groups(): Iterable<string> {
@@ -129,9 +129,9 @@ export class GroupTimelines {
     return groups
   }
 
-  #noteChange(group: string): void {
+  #trackChangedGroup(group: string): void {
     this.#changedGroups?.add(group)
-    // The history store is failing, so bound the set. The store compares all groups when it reopens.
+    // The set grows this large only if saving the history fails. The history store compares all groups when it reopens.
     if ((this.#changedGroups?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changedGroups?.clear()
   }
 
@@ -143,7 +143,7 @@ export class GroupTimelines {
     const oldestEvent = events.shift()
     if (oldestEvent !== undefined) this.#groupByEventId.delete(oldestEvent.id)
     if (events.length === 0) this.#groups.delete(group)
-    this.#noteChange(group)
+    this.#trackChangedGroup(group)
   }
 }
 

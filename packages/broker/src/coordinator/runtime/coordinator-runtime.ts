@@ -20,7 +20,7 @@ export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<H
 
 /**
  * Called for a request whose partition is not open here; `index` is −1 if the topic is unknown. Resolves when this
- * broker has applied the metadata that may make it the leader. Null: another broker is the leader.
+ * broker has applied the metadata that may make it the leader. Returns null if another broker is the leader.
  */
 export type PendingLeadership = (topic: string, index: number) => Promise<unknown> | null
 
@@ -46,7 +46,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   onLeadershipChange(): void {
     const count = this.#options.partitionCount()
     for (let index = 0; index < count; index++) this.#hostOf(index)
-    for (const index of this.#hosts.keys()) if (index >= count) this.#resign(index)
+    for (const index of this.#hosts.keys()) if (index >= count) this.#unloadShard(index)
   }
 
   /** Runs an operation on the key's shard. Rejects with CoordinatorError, or with the error that `run` throws. */
@@ -74,7 +74,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     }
   }
 
-  /** Runs the timers that are due after broker time was advanced. A shard that failed to load has no timers. */
+  /** Runs the timers that are due after a test has advanced broker time. A shard that failed to load has no timers. */
   async catchUp(): Promise<void> {
     await Promise.all([...this.#hosts.values()].filter(host => !host.isFailed).map(host => host.catchUp()))
   }
@@ -135,12 +135,12 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return index < 0 ? undefined : this.#hostOf(index)
   }
 
-  /** Returns the partition's host. After a leadership change it creates one, and starts a time-sliced load. */
+  /** Returns the partition's ShardHost. After a leadership change, creates the host and starts a time-sliced load. */
   #hostOf(index: number): ShardHost<S, R> | undefined {
     const existingHost = this.#hosts.get(index)
     const leadership = this.#isClosed ? 'NOT_COORDINATOR' : this.#options.leader(index)
     if (existingHost !== undefined && existingHost.leadership === leadership) return existingHost
-    if (existingHost !== undefined) this.#resign(index)
+    if (existingHost !== undefined) this.#unloadShard(index)
     if (typeof leadership === 'string') return undefined
     const host = new ShardHost({ ...this.#options, leadership })
     this.#hosts.set(index, host)
@@ -148,7 +148,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return host
   }
 
-  #resign(index: number): void {
+  #unloadShard(index: number): void {
     this.#hosts.get(index)?.close('NOT_COORDINATOR')
     this.#hosts.delete(index)
   }

@@ -9,7 +9,7 @@ export interface DeferredResponse {
   timedOut(): void
 }
 
-interface Entry {
+interface QueuedResponse {
   readonly response: DeferredResponse
   /** The deadline on the monotonic clock. */
   readonly dueMs: number
@@ -19,7 +19,7 @@ interface Entry {
 export class DeferredResponses {
   readonly #clock: Clock
   readonly #timeoutMs: () => number
-  #entries: Entry[] = []
+  #entries: QueuedResponse[] = []
   #head = 0
   #timer: Timer | null = null
 

@@ -22,7 +22,7 @@ export class InternalTopic {
     this.#settings = settings
   }
 
-  /** 0 if the topic does not exist. */
+  /** The number of partitions, or 0 if the topic does not exist. */
   get partitionCount(): number {
     return this.#controller.image.topicByName(this.name)?.partitions.length ?? 0
   }

@@ -18,10 +18,10 @@ const READ_BYTES = 256 * 1024
 export interface ReplayOptions<R> {
   readonly replica: Replica
   readonly format: RecordFormat<R>
-  /** `producerId`: −1 for a record that belongs to no transaction. */
+  /** Called for each record. `producerId` is −1 if the record is not transactional. */
   readonly onRecord: (record: R, writtenMs: number, producerId: number) => void
   readonly onTransactionEnd: (producerId: number, isCommit: boolean, writtenMs: number) => void
-  /** A record that this version does not know, or a corrupt batch of a partition that has no other replica. */
+  /** Called for a record of an unknown type, or for a corrupt batch of a partition that has no other replica. */
   readonly onSkipped: (offset: number, error: Error | null) => void
 }
 
@@ -47,7 +47,7 @@ function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
   walkBatches(buffer, (position, sizeBytes) => {
     if (sizeBytes <= HEADER_BYTES) return
     const batch = buffer.subarray(position, position + sizeBytes)
-    // A flipped bit can decode as a valid offset or transaction state.
+    // Verify the CRC, because a record with a flipped bit can still decode as a valid offset or transaction state.
     if (readCrc(batch, 0) !== computeCrc(batch, 0, sizeBytes)) {
       const error = new Error('the batch fails its CRC check')
       if (options.replica.isSoleReplica) return onSkipped(readBaseOffset(batch, 0), error)
@@ -70,13 +70,13 @@ function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
   })
 }
 
-const ABORT = 0
-const COMMIT = 1
+const ABORT_MARKER = 0
+const COMMIT_MARKER = 1
 
-/** A marker's key: int16 version, int16 type. */
+/** Replays a transaction marker, whose key is an int16 version followed by an int16 type. */
 function replayMarker<R>(batch: Buffer, producerId: number, { onTransactionEnd }: ReplayOptions<R>): void {
   forEachRecord(batch, {}, ({ key, timestamp }) => {
     const type = key !== null && key.length >= 4 ? key.readInt16BE(2) : -1
-    if (type === ABORT || type === COMMIT) onTransactionEnd(producerId, type === COMMIT, timestamp)
+    if (type === ABORT_MARKER || type === COMMIT_MARKER) onTransactionEnd(producerId, type === COMMIT_MARKER, timestamp)
   })
 }

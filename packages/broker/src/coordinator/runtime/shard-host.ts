@@ -49,11 +49,11 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
 interface SkippableTimer<R> {
   readonly operation: TimerOperation<R>
   readonly delayMs: number
-  /** Null for a periodic expiry scan. */
+  /** The timer's wall-clock deadline, or null for a periodic expiry scan. */
   readonly deadline: Deadline | null
 }
 
-type State = 'loading' | 'active' | 'failed' | 'closed'
+type ShardState = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
  * Defers each response until the log is committed up to the state that it reflects. Records are appended synchronously
@@ -67,7 +67,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly #deferredResponses: DeferredResponses
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
-  #state: State = 'loading'
+  #state: ShardState = 'loading'
   /** The operations to run as soon as the shard is loaded. */
   #afterLoad: (() => void)[] = []
   /** The log end offset after the last append. */
@@ -207,7 +207,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const nextDueTimer = (): [string, SkippableTimer<R>] | undefined =>
       [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
     for (let dueTimer = nextDueTimer(); dueTimer !== undefined; dueTimer = nextDueTimer())
-      await this.#fire(dueTimer[0], dueTimer[1].operation)
+      await this.#runTimer(dueTimer[0], dueTimer[1].operation)
     await this.execute(nothing)
   }
 
@@ -223,7 +223,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#shard.unloaded(error)
   }
 
-  /** FetchWatcher: the high watermark has moved, or the leadership has ended. */
+  /** Implements FetchWatcher. Called when the high watermark has advanced or the leadership has ended. */
   wake(): void {
     if (this.leadership.endedBy !== null) return this.close('NOT_COORDINATOR')
     this.#deferredResponses.advance(this.leadership.replica.highWatermark)
@@ -298,7 +298,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#skippableTimers.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
-      this.#fire(key, operation).catch((error: unknown) => {
+      this.#runTimer(key, operation).catch((error: unknown) => {
         if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
       })
     })
@@ -319,7 +319,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
   }
 
-  async #fire(key: string, operation: TimerOperation<R>): Promise<void> {
+  async #runTimer(key: string, operation: TimerOperation<R>): Promise<void> {
     const isSkippable = this.#skippableTimers.has(key)
     this.#cancelTimer(key)
     try {

@@ -3,9 +3,9 @@ import type { ErrorName } from '@streambus/protocol'
 
 /** The result of a shard operation, like Kafka's CoordinatorResult: records to append, and a response. */
 export interface CoordinatorResult<R, T> {
-  /** Appended atomically, as one batch. */
+  /** The records to append atomically, as one batch. */
   readonly records: readonly R[]
-  /** The records belong to a transaction of this producer, and take effect when it is committed. */
+  /** If set, the records belong to this producer's transaction, and take effect when it is committed. */
   readonly transaction?: TransactionalWrite
   /** The response. It is sent once all records so far are committed, so it never reveals state that may be lost. */
   readonly response: T
@@ -13,7 +13,7 @@ export interface CoordinatorResult<R, T> {
    * For reads that must not be stale: the response waits until this broker has confirmed that it is still the leader.
    */
   readonly confirmsLeadership?: true
-  /** The shard has already applied the records, so they are not replayed. */
+  /** Whether the shard has already applied the records, so that they must not be replayed. */
   readonly isApplied?: boolean
   /** Called after the commit, before the response is sent. */
   readonly committed?: () => void
@@ -24,7 +24,7 @@ export interface CoordinatorResult<R, T> {
 export interface TransactionalWrite {
   readonly producerId: number
   readonly producerEpoch: number
-  /** See Log.transactionOf. */
+  /** The verification guard: the offset of the producer's last marker. The append fails if a newer marker exists. */
   readonly admission: number
 }
 
@@ -38,9 +38,9 @@ export interface CoordinatorShard<R> {
    * time. `producerId` identifies the record's open transaction; −1 if it has none.
    */
   replay(record: R, writtenMs: number, producerId: number): void
-  /** Implemented by shards whose records can be transactional. */
+  /** Applies a transaction marker. Only shards with transactional records implement this. */
   transactionEnded?(producerId: number, isCommit: boolean, nowMs: number): void
-  /** The log is replayed: the shard may set its timers. */
+  /** Called when the whole log has been replayed. The shard may now set its timers. */
   loaded(nowMs: number): void
   /** Must fail pending requests with `error`. The shard's timers are already cancelled. */
   unloaded(error: ErrorName): void
@@ -56,7 +56,7 @@ export interface Deadline {
 
 /** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
-  /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
+  /** Sets or replaces the key's timer. Advancing broker time in a test has no effect, as session timeouts require. */
   set(key: string, delayMs: number, operation: TimerOperation<R>): void
   /** Like `set`, for a deadline of stored state. The timer fires earlier if a test advances broker time. */
   setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void

@@ -1,7 +1,7 @@
 // Timers that are cheap to postpone, because every heartbeat postpones a session timeout.
 import type { Clock, Timer } from '@streambus/base'
 
-interface Entry {
+interface TimerEntry {
   /** The deadline on the monotonic clock. */
   dueMs: number
   run: () => void
@@ -15,7 +15,7 @@ interface Entry {
  */
 export class Timers {
   readonly #clock: Clock
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, TimerEntry>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -25,7 +25,7 @@ export class Timers {
     return this.#entries.size
   }
 
-  /** Replaces the timer of that key. */
+  /** Sets the key's timer, and replaces any existing one. */
   set(key: string, delayMs: number, run: () => void): void {
     const dueMs = this.#clock.monotonicMs() + delayMs
     const entry = this.#entries.get(key)
@@ -62,7 +62,7 @@ export class Timers {
     entry.run()
   }
 
-  #reschedule(key: string, entry: Entry, delayMs: number): void {
+  #reschedule(key: string, entry: TimerEntry, delayMs: number): void {
     entry.timer.cancel()
     entry.firesAtMs = this.#clock.monotonicMs() + delayMs
     entry.timer = this.#clock.after(delayMs, () => this.#onFire(key))

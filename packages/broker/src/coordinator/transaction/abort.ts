@@ -14,7 +14,7 @@ export function abortHandlers(
 ): RpcHandlers<'abortTransaction' | 'abortHanging'> {
   const { coordinator, markers } = transactions
   return {
-    // On the coordinator: fences the producer, as InitProducerId does.
+    // Runs on the transaction coordinator. Fences the producer, as InitProducerId does.
     async abortTransaction(transactionalId, { producerId, producerEpoch }) {
       const transaction = await coordinator.describe(transactionalId)
       const isSameProducer = transaction?.producerId === producerId && transaction.producerEpoch === producerEpoch
@@ -22,7 +22,7 @@ export function abortHandlers(
       await coordinator.init(transactionalId, { timeoutMs: transaction.timeoutMs, current: null })
       return true
     },
-    // On the partition's leader: writes the abort marker that no coordinator will write.
+    // Runs on the partition leader. Writes the abort marker of a hanging transaction, which no coordinator will.
     async abortHanging({ topic, partition, producerId, firstOffset }) {
       const leader = partitions.leader(topic, partition)
       if (typeof leader === 'string') throw new CoordinatorError(leader, 'the leader of its partition is changing')
@@ -32,7 +32,7 @@ export function abortHandlers(
         .find(each => each.topic === topic && each.partition === partition && each.producerId === producerId)
       if (transaction === undefined)
         throw new CoordinatorError('INVALID_TXN_STATE', 'the transaction is open, but not known to be hanging')
-      // The epoch is −1 in a partition that has had no marker of this producer.
+      // The coordinator epoch is −1 if this producer has no marker in the partition yet.
       const coordinatorEpoch = Math.max(0, transaction.coordinatorEpoch)
       const marker = {
         producerId,

@@ -11,8 +11,8 @@ export interface HoldKind {
   readonly holdMsMax: number
   readonly drainMsMax: number
   /**
-   * After `drainMsMax`, earlier commits need only have started their markers, because the backup completes them in its
-   * copy. They stay incomplete during the hold, so their producers cannot open another transaction.
+   * Whether the hold succeeds after `drainMsMax` if earlier commits have at least started their markers, which the
+   * backup completes in its copy. Their producers cannot begin another transaction until the hold ends.
    */
   readonly allowsPendingMarkers?: boolean
 }
@@ -25,10 +25,10 @@ interface Hold {
   readonly expiry: Timer
   /** The sequence number of the first commit that was decided during the hold. */
   readonly firstDelayed: number
-  /** How many earlier commits lack markers, including those that another hold delays. */
+  /** How many commits from before this hold have not written all their markers, including delayed commits. */
   undrainedCount: number
   readonly drained: (isDrained: boolean) => void
-  /** Set once the hold has stopped waiting for earlier commits; resolves at its end. */
+  /** Set if the hold succeeded with markers still pending. Resolves when the hold ends. */
   ended?: PromiseWithResolvers<void>
 }
 
@@ -41,7 +41,7 @@ interface DelayedCommit {
 
 export class CommitHold {
   readonly #clock: Pick<Clock, 'after'>
-  /** The active holds, oldest first. */
+  /** The active holds (periods in which a backup delays commit markers), oldest first. */
   #holds: readonly Hold[] = []
   #delayedCommits: DelayedCommit[] = []
   #nextCommitNumber = 0
@@ -51,7 +51,7 @@ export class CommitHold {
     this.#clock = clock
   }
 
-  /** Runs `write`, which writes all markers of one commit: in this turn, or when the current holds have ended. */
+  /** Calls `write` to write all markers of one commit, either immediately or when the active holds have ended. */
   run(transactionalId: string, write: () => Promise<void>): Promise<void> {
     const number = this.#nextCommitNumber++
     this.#unfinishedCount++
@@ -62,14 +62,14 @@ export class CommitHold {
     })
   }
 
-  /** Resolves with true when the id's delayed markers start, or false on `close`. Null if none are delayed. */
+  /** Resolves with true when the transaction's markers are released, or false on `close`. Null if none are delayed. */
   whenReleased(transactionalId: string): Promise<boolean> | null {
     return this.#delayedCommits.findLast(each => each.transactionalId === transactionalId)?.released.promise ?? null
   }
 
   /**
-   * Starts a hold. `held` means that all markers of earlier commits are written (but see `allowsPendingMarkers`), and
-   * no marker of a later commit is.
+   * Starts delaying commit markers. Resolves with `held` once all markers of earlier commits are written (but see
+   * `allowsPendingMarkers`). Later commits write no marker until the hold ends.
    */
   async begin(id: string, kind = OPERATOR_BACKUP): Promise<'held' | 'busy' | 'not-drained'> {
     if (this.#holds.some(hold => hold.kind === kind)) return 'busy'
@@ -91,7 +91,7 @@ export class CommitHold {
     return isDrained ? 'held' : 'not-drained'
   }
 
-  /** Returns false if the hold has expired or never existed. */
+  /** Ends a hold and releases the markers that it delayed. Returns false if the hold has expired or never existed. */
   release(id: string): boolean {
     const hold = this.#holds.find(each => each.id === id)
     if (hold === undefined) return false

@@ -13,7 +13,7 @@ interface SlotRange {
 }
 
 export interface SlotPool extends SlotRange {
-  /** The indexes of the members that subscribe to these slots, ascending. */
+  /** The indexes of the members that subscribe to these partitions, ascending. */
   readonly subscribers: readonly number[]
 }
 
@@ -22,15 +22,15 @@ interface SlotTopic extends SlotRange {
 }
 
 /**
- * An assignment under construction. Members are indexed in id order, and partitions are numbered consecutively as
- * "slots", by pool and topic. This makes the result independent of map order and needs little memory.
+ * An assignment under construction. Members are indexed in id order. Each partition has an index, its "slot", ordered
+ * by pool (topics with the same subscribers) and topic. This is independent of map order and needs little memory.
  */
 export class AssignmentBuilder {
   readonly memberIds: readonly string[]
   readonly pools: readonly SlotPool[]
   readonly topics: readonly SlotTopic[]
   readonly slots: number
-  /** Number of slots by member. */
+  /** The number of assigned partitions, by member index. */
   readonly loads: Int32Array
   readonly #owners: Int32Array
 
@@ -61,12 +61,12 @@ export class AssignmentBuilder {
     return this.loads[member] as number
   }
 
-  /** The member that has the slot, or UNASSIGNED. */
+  /** The index of the member that owns the partition at `slot`, or UNASSIGNED. */
   owner(slot: number): number {
     return this.#owners[slot] as number
   }
 
-  /** Assigns a slot to `member`, which may be UNASSIGNED. */
+  /** Assigns the partition at `slot` to `member`, which may be UNASSIGNED. */
   assignSlot(slot: number, member: number): void {
     const previousOwner = this.owner(slot)
     if (previousOwner !== UNASSIGNED) this.loads[previousOwner] = this.load(previousOwner) - 1

@@ -21,7 +21,7 @@ export interface PartitionCounts {
 }
 
 export interface AssignmentSpec {
-  /** By member id. */
+  /** Each member's subscription and current assignment, by member id. */
   readonly members: ReadonlyMap<string, MemberSpec>
   readonly partitionCounts: PartitionCounts
 }

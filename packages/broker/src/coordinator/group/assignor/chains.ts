@@ -8,8 +8,8 @@ import type { AssignmentBuilder } from './assignment-builder.ts'
 const STEPS_MAX = 5_000_000
 
 /**
- * A chain is a series of moves: member A gives a slot to B, B gives a slot of another pool to C, and so on. Applies
- * chains until none leads to a member with at least two slots fewer than the first. The balance is then optimal.
+ * A chain is a series of moves: member A gives a partition to B, B gives one of another topic pool to C, and so on.
+ * Applies chains until none ends at a member with at least two partitions fewer than A. The balance is then optimal.
  */
 export function shiftAlongChains(builder: AssignmentBuilder): void {
   const search = new ChainSearch(builder)
@@ -18,8 +18,8 @@ export function shiftAlongChains(builder: AssignmentBuilder): void {
   while (level - minLoad >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
 }
 
-interface Link {
-  /** The index of the previous link, whose member gives up a slot; −1 at the start of a chain. */
+interface ChainLink {
+  /** The index of the previous link, whose member gives up a partition; −1 at the start of a chain. */
   readonly from: number
   readonly pool: number
   readonly to: number
@@ -28,7 +28,7 @@ interface Link {
 class ChainSearch {
   steps = 0
   readonly #builder: AssignmentBuilder
-  /** Each member's slots, by pool. */
+  /** Each member's slots (partition indexes), by topic pool. */
   readonly #ownedSlots: Map<number, number[]>[]
   /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
   readonly #exhaustedMembers = new Set<number>()
@@ -42,9 +42,9 @@ class ChainSearch {
     }
   }
 
-  /** Moves one slot away from a member that has `level` slots. Returns false if no chain allows it. */
+  /** Moves one partition away from a member that has `level` partitions. Returns false if no chain allows it. */
   shiftOneFrom(level: number): boolean {
-    const chain: Link[] = []
+    const chain: ChainLink[] = []
     const members = new Set(this.#exhaustedMembers)
     const pools = new Set(this.#exhaustedPools)
     this.steps += members.size + pools.size + this.#builder.loads.length
@@ -54,7 +54,7 @@ class ChainSearch {
       chain.push({ from: -1, pool: -1, to: member })
     }
     for (let linkIndex = 0; linkIndex < chain.length; linkIndex++) {
-      const from = (chain[linkIndex] as Link).to
+      const from = (chain[linkIndex] as ChainLink).to
       for (const pool of this.#ownedSlots[from]?.keys() ?? []) {
         this.steps++
         if (pools.has(pool)) continue
@@ -65,7 +65,7 @@ class ChainSearch {
           members.add(to)
           chain.push({ from: linkIndex, pool, to })
           if (this.#builder.load(to) > level - 2) continue
-          this.#shift(chain, chain.length - 1)
+          this.#applyChain(chain, chain.length - 1)
           return true
         }
       }
@@ -75,9 +75,9 @@ class ChainSearch {
     return false
   }
 
-  #shift(chain: readonly Link[], end: number): void {
-    for (let link = chain[end] as Link; link.from >= 0; link = chain[link.from] as Link) {
-      const source = (chain[link.from] as Link).to
+  #applyChain(chain: readonly ChainLink[], end: number): void {
+    for (let link = chain[end] as ChainLink; link.from >= 0; link = chain[link.from] as ChainLink) {
+      const source = (chain[link.from] as ChainLink).to
       const slots = this.#ownedSlots[source]?.get(link.pool) as number[]
       const slot = slots.pop() as number
       if (slots.length === 0) this.#ownedSlots[source]?.delete(link.pool)

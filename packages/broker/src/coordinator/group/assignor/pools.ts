@@ -9,8 +9,8 @@ export interface Pool {
   readonly subscribers: readonly number[]
 }
 
-interface Split {
-  /** The index of the parent split; 0 for the root. */
+interface PoolSplit {
+  /** The index of the pool that this one was split from by the subscription of `members`; 0 for the root. */
   readonly parent: number
   readonly members: readonly number[]
 }
@@ -24,7 +24,7 @@ export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): Pool[] {
     subscriptions.keys(),
     member => subscriptions[member] as ReadonlySet<string>
   )
-  const splits: Split[] = [{ parent: 0, members: [] }]
+  const splits: PoolSplit[] = [{ parent: 0, members: [] }]
   const splitByTopic = new Map<string, number>()
   for (const [subscription, members] of membersBySubscription) {
     // Two topics of a pool stay in the same pool if this subscription includes both.
@@ -40,10 +40,10 @@ export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): Pool[] {
   return [...pools].map(([split, topicIds]) => ({ topicIds, subscribers: subscribersOf(splits, split) }))
 }
 
-function subscribersOf(splits: readonly Split[], lastSplit: number): number[] {
+function subscribersOf(splits: readonly PoolSplit[], lastSplit: number): number[] {
   const subscribers: number[] = []
-  for (let splitIndex = lastSplit; splitIndex !== 0; splitIndex = (splits[splitIndex] as Split).parent) {
-    for (const member of (splits[splitIndex] as Split).members) subscribers.push(member)
+  for (let splitIndex = lastSplit; splitIndex !== 0; splitIndex = (splits[splitIndex] as PoolSplit).parent) {
+    for (const member of (splits[splitIndex] as PoolSplit).members) subscribers.push(member)
   }
   return subscribers.sort((a, b) => a - b)
 }

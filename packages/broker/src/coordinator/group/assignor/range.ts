@@ -24,8 +24,8 @@ function assign({ members, partitionCounts }: AssignmentSpec): ReadonlyMap<strin
   rangeMembers.sort(staticMembersFirst)
   for (const { topicIds, subscribers } of poolsOf(rangeMembers.map(({ topics }) => topics))) {
     for (const topicId of topicIds) {
-      for (const [at, range] of rangesOf(partitionCounts.get(topicId) ?? 0, subscribers.length).entries()) {
-        rangeMembers[subscribers[at] as number]?.assignment.set(topicId, range)
+      for (const [i, range] of rangesOf(partitionCounts.get(topicId) ?? 0, subscribers.length).entries()) {
+        rangeMembers[subscribers[i] as number]?.assignment.set(topicId, range)
       }
     }
   }

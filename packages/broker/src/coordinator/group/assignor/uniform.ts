@@ -5,9 +5,8 @@ import type { AssignmentSpec, MemberAssignment, PartitionAssignor } from './assi
 import { shiftAlongChains } from './chains.ts'
 
 /**
- * Kafka's `uniform`, the default: balance first, then as few moves as possible. With equal subscriptions the numbers
- * of partitions differ by one at most and the fewest possible partitions move; with different ones no chain of moves
- * would improve the balance (`chains.ts` has the limit of that).
+ * With equal subscriptions, partition counts differ by at most one and as few partitions as possible move. With
+ * different subscriptions, no series of moves would improve the balance, unless `chains.ts` reaches its step limit.
  */
 export const uniformAssignor: PartitionAssignor = { name: 'uniform', assign }
 
@@ -47,7 +46,7 @@ function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
 
 /** Unassigns a member's partitions above its quota, starting with the topics of which it has the most. */
 function unassignAboveQuota(builder: AssignmentBuilder, quotas: Int32Array): void {
-  /** Each member's slots, with their rank among that member's slots of the same topic. */
+  /** Each member's partitions, with their rank among that member's partitions of the same topic. */
   const ownedSlots = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
   for (const { first, end } of builder.topics) {
     const ranks = new Map<number, number>()
@@ -83,8 +82,8 @@ function assignRoundRobin(builder: AssignmentBuilder, quotas: Int32Array): void 
 const PASSES_MAX = 16
 
 /**
- * Gives unassigned slots to the least loaded subscribers, then balances each pool, and finally balances across pools
- * along chains of members (A gives to B, so that B can give to C).
+ * Gives unassigned partitions to the least loaded subscribers, then balances each pool (topics with the same
+ * subscribers), and finally balances across pools along chains of members (A gives to B, so that B can give to C).
  */
 function assignHeterogeneous(builder: AssignmentBuilder): void {
   const pools = mostConstrainedFirst(builder)
@@ -97,11 +96,11 @@ function assignHeterogeneous(builder: AssignmentBuilder): void {
   shiftAlongChains(builder)
 }
 
-/** Sorts pools by most slots per subscriber, then by fewest subscribers. Later pools even out the imbalance. */
+/** Sorts pools by most partitions per subscriber, then by fewest subscribers. Later pools even out the imbalance. */
 function mostConstrainedFirst({ pools }: AssignmentBuilder): SlotPool[] {
-  const density = ({ first, end, subscribers }: SlotPool) => (end - first) / subscribers.length
+  const averageLoad = ({ first, end, subscribers }: SlotPool) => (end - first) / subscribers.length
   return pools.toSorted((a, b) => {
-    return density(b) - density(a) || a.subscribers.length - b.subscribers.length || a.first - b.first
+    return averageLoad(b) - averageLoad(a) || a.subscribers.length - b.subscribers.length || a.first - b.first
   })
 }
 
@@ -112,7 +111,7 @@ function assignUnowned(builder: AssignmentBuilder, { first, end, subscribers }: 
   }
 }
 
-/** Balances one pool. Returns true if a slot moved. */
+/** Balances one topic pool among its subscribers. Returns true if a partition moved. */
 function balancePool(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): boolean {
   const ownedSlots = new Map<number, number[]>()
   for (let slot = first; slot < end; slot++) {
@@ -131,7 +130,7 @@ function balancePool(builder: AssignmentBuilder, { first, end, subscribers }: Sl
   return hasMoved
 }
 
-/** Repeatedly yields the least loaded member. The caller must give it one slot before taking the next. */
+/** Repeatedly yields the least loaded member. The caller must assign one partition to each yielded member. */
 function* leastLoaded({ loads }: AssignmentBuilder, members: readonly number[]): Generator<number> {
   const load = (index: number) => loads[order[index] as number] as number
   const order = members.toSorted((a, b) => (loads[a] as number) - (loads[b] as number) || a - b)
@@ -141,7 +140,7 @@ function* leastLoaded({ loads }: AssignmentBuilder, members: readonly number[]):
   }
 }
 
-/** Repeatedly yields the most loaded member in `ownedSlots`. The caller must take one slot from each yielded member. */
+/** Repeatedly yields the most loaded member in `ownedSlots`. The caller must take one partition from each. */
 function* mostLoaded(
   { loads }: AssignmentBuilder,
   ownedSlots: ReadonlyMap<number, readonly number[]>

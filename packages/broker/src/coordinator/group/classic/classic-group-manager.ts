@@ -24,7 +24,7 @@ export interface JoinRequest extends MemberMetadata {
 
 export interface SyncRequest extends MemberIdentity {
   readonly generation: number
-  /** Null if the request omits it. */
+  /** The protocol type that the member expects, or null if the request omits it. */
   readonly protocolType: string | null
   readonly protocol: string | null
   readonly assignments: ReadonlyMap<string, Buffer>
@@ -75,7 +75,7 @@ export class ClassicGroupManager {
   sync(group: ClassicGroup, request: SyncRequest, reply: SyncReply, nowMs: number): GroupResult {
     const member = group.memberFor(request.memberId, request.instanceId)
     group.checkGeneration(request.generation)
-    if (differs(request.protocolType, group.protocolType) || differs(request.protocol, group.protocol)) {
+    if (isMismatch(request.protocolType, group.protocolType) || isMismatch(request.protocol, group.protocol)) {
       const message = `the group has protocol ${group.protocolType}/${group.protocol}`
       throw new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', message)
     }
@@ -306,6 +306,6 @@ export class ClassicGroupManager {
   }
 }
 
-function differs(requested: string | null, actual: string | null): boolean {
+function isMismatch(requested: string | null, actual: string | null): boolean {
   return requested !== null && actual !== null && requested !== actual
 }

@@ -29,7 +29,7 @@ export class ClassicGroup implements Group {
   readonly pendingMembers = new Set<string>()
   /** Members of the current generation that have not sent SyncGroup yet. */
   readonly pendingSync = new Set<string>()
-  /** A member joined during the initial rebalance delay, which extends the delay. */
+  /** Whether a member joined during the initial rebalance delay, which extends the delay. */
   hasNewMember = false
   isStored = false
   readonly #memberIdByInstanceId = new Map<string, string>()
@@ -279,7 +279,7 @@ export class ClassicGroup implements Group {
     return { kind: 'classic-group', groupId: this.groupId, value }
   }
 
-  /** Creates the classic replacement of a group that became empty at `emptySinceMs`. */
+  /** Creates an empty classic group, to replace a consumer protocol group that became empty at `emptySinceMs`. */
   static emptySince(groupId: string, emptySinceMs: number): ClassicGroup {
     const group = new ClassicGroup(groupId, emptySinceMs)
     group.protocolType = CONSUMER_PROTOCOL_TYPE

@@ -40,7 +40,7 @@ export class ClassicMember {
   rebalanceTimeoutMs: number
   /** The supported protocols, in order of preference. */
   protocols: readonly MemberProtocol[]
-  /** Empty until the leader has sent an assignment. */
+  /** The member's encoded assignment. Empty until the group leader has sent it. */
   assignment: Buffer = EMPTY_BUFFER
   /** True while the member's first JoinGroup request is pending. */
   isNew = false
@@ -62,7 +62,7 @@ export class ClassicMember {
     return this.protocols.find(({ name }) => name === protocol)?.metadata ?? EMPTY_BUFFER
   }
 
-  /** Whether joining with these protocols changes nothing. */
+  /** Whether the member already has exactly these protocols and their metadata. */
   hasProtocols(protocols: readonly MemberProtocol[]): boolean {
     return (
       protocols.length === this.protocols.length &&

@@ -79,7 +79,6 @@ export class Rebalance {
     if (group.pendingSync.size === 0) this.#context.timers.cancel(syncKey(group))
   }
 
-  /** Restarts the member's session timeout. */
   touch(group: ClassicGroup, member: ClassicMember): void {
     this.#expectHeartbeat(group, member.memberId, member.isNew ? NEW_MEMBER_JOIN_MS : member.sessionTimeoutMs)
   }
@@ -104,7 +103,6 @@ export class Rebalance {
     this.#context.timers.cancel(sessionKey(group, memberId))
   }
 
-  /** Cancels all timers of the group. */
   forget(group: ClassicGroup): void {
     const { timers } = this.#context
     for (const memberId of [...group.members.keys(), ...group.pendingMembers])
@@ -212,7 +210,7 @@ export class Rebalance {
     const protocolFields = error === 'NONE' ? { protocolType, protocolName: protocol } : {}
     for (const member of group.members.values()) {
       const { assignment } = member
-      // The session timeout was not enforced while the request was pending.
+      // Restart the session timeout, which was not enforced while the request was pending.
       if (member.completeSync({ errorCode: Errors[error].code, ...protocolFields, assignment }))
         this.touch(group, member)
     }

@@ -106,7 +106,7 @@ function groupEpoch(
   const hash = metadataHash(subscribedNames(update.members().values(), update.regexes), topics)
   const haveTopicsChanged = hash !== group.metadataHash
   needsEpochBump ||= haveTopicsChanged
-  // After a change the version stays unchecked, because the write may fail. The next heartbeat checks again.
+  // Cache the check only if nothing changed. An epoch bump may fail to be written, so the next heartbeat checks again.
   if (!needsEpochBump) group.checkedVersion = topicsVersion
   if (!needsEpochBump) return { epoch: group.epoch, reason: null, hash }
   const memberReason: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'

@@ -89,7 +89,7 @@ export class ClassicMembers {
       throw inconsistentProtocolError(`type ${protocolType}`)
     if (protocolName !== null && protocolName !== preferredProtocol?.name)
       throw inconsistentProtocolError(`name ${protocolName}`)
-    // A revoking member needs its assignment first, and rejoins after the revocation.
+    // A member that must revoke partitions needs this assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
       timeouts.expectJoin(group.groupId, member)
       throw rebalanceInProgressError(group)
@@ -148,15 +148,15 @@ function resolveMember(
 }
 
 function applyJoinRequest(
-  before: ConsumerMember,
+  member: ConsumerMember,
   request: JoinRequest,
   subscription: ConsumerSubscription
 ): ConsumerMember {
   const { instanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = request
   return {
-    ...before,
-    instanceId: instanceId ?? before.instanceId,
-    rackId: subscription.rackId ?? before.rackId,
+    ...member,
+    instanceId: instanceId ?? member.instanceId,
+    rackId: subscription.rackId ?? member.rackId,
     clientId,
     clientHost,
     rebalanceTimeoutMs,

@@ -70,7 +70,7 @@ export class ConsumerGroupManager {
     return { records, response, committed }
   }
 
-  /** Throws CoordinatorError. */
+  /** Handles a heartbeat with which a member leaves the group. Throws CoordinatorError. */
   leave(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
     const { timeouts } = this.#context
     const { memberId, memberEpoch, instanceId } = request
@@ -99,7 +99,7 @@ export class ConsumerGroupManager {
   }
 }
 
-/** Refreshes the group's regex subscriptions if needed, then calls `advance`. */
+/** Refreshes the group's regex subscriptions if needed, then applies the heartbeat to the group and the member. */
 export function advanceMember(
   context: ConsumerContext,
   group: ConsumerGroup,
@@ -115,7 +115,7 @@ export function advanceMember(
   return { ...outcome, records: [...records, ...outcome.records] }
 }
 
-/** Throws GROUP_MAX_SIZE_REACHED. */
+/** Throws GROUP_MAX_SIZE_REACHED if the group cannot accept another member. */
 export function checkGroupSize({ settings }: GroupContext, group: ConsumerGroup, memberId: string): void {
   const { membersMax } = settings().consumer
   if (group.members.size < membersMax || group.members.has(memberId)) return
@@ -140,10 +140,16 @@ export function replaceStaticMember(
 }
 
 /** Accepts the previous epoch if the member owns only assigned partitions: the last response may have been lost. */
-function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartbeat['owned']): void {
+function checkEpoch(member: ConsumerMember, epoch: number, ownedPartitions: ConsumerHeartbeat['owned']): void {
   const { memberEpoch, previousEpoch, assigned } = member
   if (epoch === memberEpoch) return
-  if (epoch === previousEpoch && epoch < memberEpoch && owned !== null && includesAll(assigned, owned)) return
+  if (
+    epoch === previousEpoch &&
+    epoch < memberEpoch &&
+    ownedPartitions !== null &&
+    includesAll(assigned, ownedPartitions)
+  )
+    return
   const message = `member ${member.memberId} has epoch ${memberEpoch}, not ${epoch}: it is fenced and must rejoin`
   throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
 }
@@ -155,24 +161,24 @@ const JOIN_DEFAULTS = { rackId: null, serverAssignor: null, subscribedTopics: []
  * Applies the heartbeat's fields to the member, and returns the same object if nothing changed. A joining member does
  * not inherit the subscription of the static member that it replaces.
  */
-function withHeartbeat(before: ConsumerMember, request: ConsumerHeartbeat): ConsumerMember {
+function withHeartbeat(oldMember: ConsumerMember, request: ConsumerHeartbeat): ConsumerMember {
   const { rebalanceTimeoutMs, clientId, clientHost } = request
-  const defaults = request.memberEpoch === JOIN_EPOCH ? JOIN_DEFAULTS : before
+  const defaults = request.memberEpoch === JOIN_EPOCH ? JOIN_DEFAULTS : oldMember
   const fields = {
-    instanceId: request.instanceId ?? before.instanceId,
+    instanceId: request.instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? defaults.rackId,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? oldMember.rebalanceTimeoutMs : rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? defaults.serverAssignor,
-    subscribedTopics: reuseIfEqual(before.subscribedTopics, request.subscribedTopics ?? defaults.subscribedTopics),
+    subscribedTopics: reuseIfEqual(oldMember.subscribedTopics, request.subscribedTopics ?? defaults.subscribedTopics),
     subscribedRegex: request.subscribedRegex ?? defaults.subscribedRegex,
     clientId,
     clientHost,
     classic: null
   }
   const keys = Object.keys(fields) as (keyof typeof fields)[]
-  return keys.every(key => fields[key] === before[key]) ? before : { ...before, ...fields }
+  return keys.every(key => fields[key] === oldMember[key]) ? oldMember : { ...oldMember, ...fields }
 }
 
-function reuseIfEqual(before: readonly string[], after: readonly string[]): readonly string[] {
-  return before.length === after.length && before.every((name, i) => name === after[i]) ? before : after
+function reuseIfEqual(oldNames: readonly string[], newNames: readonly string[]): readonly string[] {
+  return oldNames.length === newNames.length && oldNames.every((name, i) => name === newNames[i]) ? oldNames : newNames
 }

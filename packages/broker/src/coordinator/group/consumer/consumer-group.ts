@@ -23,7 +23,7 @@ export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRec
 /** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedRegex {
   readonly topics: readonly string[]
-  /** The metadata version that this was resolved against. */
+  /** The metadata version at which the regex was resolved. */
   readonly version: number
   readonly resolvedMs: number
 }
@@ -155,7 +155,7 @@ export class ConsumerGroup implements Group {
     return this.#subscriberCounts.has(topic) || this.subscribedTopics().has(topic)
   }
 
-  /** Throws CoordinatorError. */
+  /** Returns the member, or throws CoordinatorError if it is unknown. */
   memberFor(memberId: string): ConsumerMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
@@ -201,7 +201,7 @@ export class ConsumerGroup implements Group {
   }
 
   checkOffsetDeletion(): void {
-    // The subscriptions are always known, so deletion is validated per partition.
+    // There is no group-level check: the subscriptions are always known, so each partition is checked separately.
   }
 
   checkDeletion(): void {
@@ -279,16 +279,16 @@ export class ConsumerGroup implements Group {
   #replayMember({ memberId, value }: ConsumerMemberRecord): void {
     const member = this.#members.get(memberId)
     if (value === null) return member === undefined ? undefined : this.#remove(member)
-    if (member !== undefined && member.instanceId !== value.instanceId) this.#forgetInstance(member)
+    if (member !== undefined && member.instanceId !== value.instanceId) this.#removeInstanceId(member)
     this.#putMember(withMetadata(member ?? newConsumerMember(memberId), value))
     if (value.instanceId !== null) this.#memberIdByInstanceId.set(value.instanceId, memberId)
   }
 
   #putMember(member: ConsumerMember): void {
-    const before = this.#members.get(member.memberId) ?? null
-    this.#updateSubscriberCounts(before, -1)
+    const oldMember = this.#members.get(member.memberId) ?? null
+    this.#updateSubscriberCounts(oldMember, -1)
     this.#updateSubscriberCounts(member, 1)
-    this.#owners.replace(before, member)
+    this.#owners.replace(oldMember, member)
     this.#members.set(member.memberId, member)
   }
 
@@ -296,11 +296,11 @@ export class ConsumerGroup implements Group {
     this.#updateSubscriberCounts(member, -1)
     this.#owners.replace(member, null)
     this.#members.delete(member.memberId)
-    this.#forgetInstance(member)
+    this.#removeInstanceId(member)
   }
 
-  /** Keeps the mapping if a newer member already has the instance id. */
-  #forgetInstance({ instanceId, memberId }: ConsumerMember): void {
+  /** Removes the member's instance id mapping, unless a newer member has taken over that instance id. */
+  #removeInstanceId({ instanceId, memberId }: ConsumerMember): void {
     if (instanceId !== null && this.#memberIdByInstanceId.get(instanceId) === memberId)
       this.#memberIdByInstanceId.delete(instanceId)
   }
@@ -340,14 +340,14 @@ class PartitionOwners {
   }
 
   /** Updates the ownership after a member was added, changed or removed. */
-  replace(before: ConsumerMember | null, after: ConsumerMember | null): void {
-    if (before !== null) {
-      this.#release(before.assigned, before.memberEpoch)
-      this.#release(before.pendingRevocation, before.memberEpoch)
+  replace(oldMember: ConsumerMember | null, newMember: ConsumerMember | null): void {
+    if (oldMember !== null) {
+      this.#release(oldMember.assigned, oldMember.memberEpoch)
+      this.#release(oldMember.pendingRevocation, oldMember.memberEpoch)
     }
-    if (after !== null) {
-      this.#acquire(after.assigned, after.memberEpoch)
-      this.#acquire(after.pendingRevocation, after.memberEpoch)
+    if (newMember !== null) {
+      this.#acquire(newMember.assigned, newMember.memberEpoch)
+      this.#acquire(newMember.pendingRevocation, newMember.memberEpoch)
     }
   }
 

@@ -23,9 +23,9 @@ export interface ConsumerMember {
   readonly subscribedRegex: string
   /** Null if the member requests no particular assignor. */
   readonly serverAssignor: string | null
-  /** Set for a member that uses the classic protocol; null otherwise. */
+  /** The session timeout and protocols of a member that uses the classic protocol; null for other members. */
   readonly classic: { readonly sessionTimeoutMs: number; readonly protocols: readonly MemberProtocol[] } | null
-  /** −2 for a static member that has left temporarily. */
+  /** The member epoch, or −2 for a static member that has left temporarily. */
   readonly memberEpoch: number
   /** The previous member epoch, which the member still sends if the response with the new one was lost. */
   readonly previousEpoch: number
@@ -97,12 +97,12 @@ export function withAssignment(member: ConsumerMember, value: CurrentAssignmentV
   }
 }
 
-/** Sets the assignment epochs: retained partitions keep those of `before`, and new ones get the member epoch. */
-export function withEpochs(member: ConsumerMember, before: ConsumerMember): ConsumerMember {
+/** Sets the assignment epochs. Retained partitions keep those of `oldMember`, and new ones get the member epoch. */
+export function withEpochs(member: ConsumerMember, oldMember: ConsumerMember): ConsumerMember {
   const partitionEpochs = new Map<string, Map<number, number>>()
   for (const partitions of [member.assigned, member.pendingRevocation]) {
     for (const [topicId, partitionIds] of partitions) {
-      const previousEpochs = before.partitionEpochs.get(topicId)
+      const previousEpochs = oldMember.partitionEpochs.get(topicId)
       const epochs = partitionEpochs.get(topicId) ?? new Map<number, number>()
       for (const partition of partitionIds) epochs.set(partition, previousEpochs?.get(partition) ?? member.memberEpoch)
       partitionEpochs.set(topicId, epochs)

@@ -32,9 +32,9 @@ export interface ConsumerHeartbeat {
 export interface HeartbeatResponse {
   readonly memberId: string
   readonly memberEpoch: number
-  /** 0 in the response to a leaving member. */
+  /** The time until the member's next heartbeat; 0 in the response to a leaving member. */
   readonly heartbeatIntervalMs: number
-  /** Null if the assignment is unchanged. */
+  /** The member's new assignment, or null if it is unchanged. */
   readonly assignment: TopicPartitions | null
 }
 

@@ -39,7 +39,6 @@ export class MemberTimeouts {
     }
   }
 
-  /** Restarts the member's session timeout. */
   touch(groupId: string, member: ConsumerMember): void {
     const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#context.timing(groupId).sessionTimeoutMs
     this.#startTimeout('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
@@ -149,7 +148,7 @@ export class MemberTimeouts {
   }
 }
 
-// The prefix avoids the timer keys of classic groups. The member id precedes the group id because it has no spaces.
+// The prefix avoids collisions with classic groups. Member ids have no spaces, so this order is unambiguous.
 function timerKey(kind: TimeoutKind, groupId: string, memberId: string): string {
   return `consumer ${kind} ${memberId} ${groupId}`
 }

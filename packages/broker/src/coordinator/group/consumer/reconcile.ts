@@ -12,9 +12,9 @@ export interface ReconciliationInput {
   /** The group's assignment epoch, to which `target` belongs. */
   readonly targetEpoch: number
   readonly target: TopicPartitions
-  /** Partitions of other topics are revoked immediately, even if the target still includes them. */
+  /** The subscribed topics. Partitions of other topics are revoked immediately, even if the target includes them. */
   readonly subscribedTopicIds: ReadonlySet<string>
-  /** The member's subscription has changed, and the target may not reflect that yet. */
+  /** Whether the member's subscription has changed. The target assignment may not reflect that yet. */
   readonly subscriptionChanged: boolean
   /**
    * The partitions that the member reports as owned; null if omitted. A member's requests must be processed in order,
@@ -47,19 +47,19 @@ interface AssignmentDiff {
   readonly retained: number[]
   readonly revoked: number[]
   readonly added: number[]
-  /** Other members still own some of the target partitions. */
+  /** Whether other members still own some of the target partitions. */
   readonly hasUnreleased: boolean
 }
 
 /**
- * The next epoch of a member that has revoked its partitions, which fences its earlier commits for partitions that
- * other members may own now. If the member released them itself and the target is outdated, the epoch stays.
+ * The member epoch after a revocation. The bump fences the member's earlier commits for partitions that others may now
+ * own. It never exceeds the target epoch, so a member that unsubscribed before a new target keeps its epoch.
  */
 function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: ReconciliationInput): number {
   return Math.min(memberEpoch + 1, targetEpoch)
 }
 
-/** `memberEpoch` is the member's epoch if it must revoke partitions before it can move to the target epoch. */
+/** Moves the member to the target epoch or, if it must revoke partitions first, to `memberEpoch`. */
 function towardsTarget<M extends MemberProgress>(
   member: M,
   input: ReconciliationInput,
@@ -130,16 +130,16 @@ function revokeUnsubscribed<M extends MemberProgress>(member: M, input: Reconcil
 }
 
 /** Whether the member may still own any of `partitions`. True if it did not report its partitions. */
-function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boolean {
-  if (owned === null) return true
-  for (const [topicId, partitionIds] of owned) {
+function mayOwn(ownedPartitions: TopicPartitions | null, partitions: TopicPartitions): boolean {
+  if (ownedPartitions === null) return true
+  for (const [topicId, partitionIds] of ownedPartitions) {
     const partitionSet = new Set(partitions.get(topicId))
     if (partitionIds.some(partition => partitionSet.has(partition))) return true
   }
   return false
 }
 
-/** Any change also updates `previousEpoch`, so the epoch before that is no longer accepted. */
+/** Applies `nextProgress`. Any change also updates `previousEpoch`, so that older epochs are no longer accepted. */
 function transition<M extends MemberProgress>(member: M, nextProgress: Omit<MemberProgress, 'previousEpoch'>): M {
   const isUnchanged =
     member.state === nextProgress.state &&

@@ -34,7 +34,7 @@ interface RefreshProgress {
   readonly nowMs: number
 }
 
-interface Refresh {
+interface CompletedRefresh {
   readonly version: number
   readonly atMs: number
 }
@@ -46,7 +46,7 @@ interface Refresh {
  */
 export class RegexRefresh {
   readonly #options: RegexOptions
-  readonly #lastRefresh = new WeakMap<ConsumerGroup, Refresh>()
+  readonly #lastRefresh = new WeakMap<ConsumerGroup, CompletedRefresh>()
   readonly #refreshingGroups = new Set<string>()
 
   constructor(options: RegexOptions) {
@@ -95,7 +95,7 @@ export class RegexRefresh {
     return topicsVersion + acls.version
   }
 
-  /** Returns null while the compiler is loading. */
+  /** Starts matching the regexes against all topics. Returns null while the regex compiler is loading. */
   #startMatching(regexTexts: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
     const { patterns, topics } = this.#options
     const { compile } = patterns
@@ -143,7 +143,7 @@ export class RegexRefresh {
       const isSame = previousTopics?.length === topics.length && previousTopics.every((name, i) => name === topics[i])
       if (!isSame) changedRegexes.push([text, { topics, version, resolvedMs: nowMs }])
     }
-    // A refresh with changes is not remembered, because its write may fail. The next heartbeat checks again.
+    // Record the refresh only if nothing changed. Changes may fail to be written, so the next heartbeat checks again.
     if (changedRegexes.length === 0) this.#lastRefresh.set(group, { version, atMs: nowMs })
     return changedRegexes
   }

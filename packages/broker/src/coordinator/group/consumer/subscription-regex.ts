@@ -2,7 +2,7 @@
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 
-/** A pattern of topic names, in the syntax of RE2 as with Kafka. */
+/** A regular expression for topic names. As in Kafka, it has RE2 syntax. */
 export type TopicPattern = NamePattern
 
 export type PatternCompiler = (text: string, limits?: PatternLimits) => TopicPattern
@@ -36,7 +36,7 @@ export class LazyPatterns {
   #compile: PatternCompiler | null = null
   #loadPromise: Promise<PatternCompiler> | null = null
 
-  /** Null until the compiler is loaded. */
+  /** The regex compiler, or null until it is loaded. */
   get compile(): PatternCompiler | null {
     return this.#compile
   }

@@ -24,7 +24,7 @@ export interface TargetOutput {
   readonly target: ReadonlyMap<string, TopicPartitions>
   /** The entries of `target` that are new or changed, and must be written. */
   readonly changed: ReadonlyMap<string, TopicPartitions>
-  /** Members that had a target and are gone. */
+  /** The ids of members that had a target assignment and have left the group. */
   readonly removed: readonly string[]
 }
 

@@ -13,7 +13,7 @@ export interface PartitionCommit extends TopicPartition {
   readonly topicId: string
   readonly offset: number
   readonly leaderEpoch: number
-  /** Null is stored as an empty string, as in Kafka. */
+  /** The client's offset metadata. As in Kafka, null is stored as an empty string. */
   readonly metadata: string | null
 }
 
@@ -25,7 +25,7 @@ export interface TopicPartition {
 export interface ExpiryResult {
   readonly expiredCount: number
   readonly retainedCount: number
-  /** More offsets have expired than fit in the batch. */
+  /** Whether more offsets have expired than fit in the batch. */
   readonly hasMore: boolean
 }
 
@@ -112,7 +112,7 @@ export class OffsetMetadataManager {
     for (const [topic, partitions] of store.of(groupId)) {
       const isSubscribed = group.isSubscribedTo(topic)
       for (const [partition, offset] of partitions) {
-        // A tombstone would also delete the pending offset of an open transaction.
+        // Keep an offset with a pending transactional commit, because the tombstone would delete that commit too.
         const isRetained =
           isSubscribed || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
         if (isRetained) {

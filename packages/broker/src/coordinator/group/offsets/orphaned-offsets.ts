@@ -46,11 +46,11 @@ export class OrphanedOffsets {
       const { groupId, topic, partition } = record
       if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record })
     }
-    return this.#sweep()
+    return this.#writeTombstones()
   }
 
   /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
-  #sweep(): GroupResult {
+  #writeTombstones(): GroupResult {
     const pendingRecords = new Set<OrphanedOffset['committed']>(
       this.#orphans.length === 0 ? [] : this.#pendingOffsets.open()
     )
@@ -62,7 +62,9 @@ export class OrphanedOffsets {
     const tombstones = new Tombstones()
     const { records } = tombstones
     for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
-    this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () => this.#sweep())
+    this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () =>
+      this.#writeTombstones()
+    )
     return { records, response: undefined }
   }
 }

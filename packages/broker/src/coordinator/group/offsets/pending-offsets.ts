@@ -20,12 +20,12 @@ export class PendingOffsets {
     pendingOffsets.set(keyOf(record), { record, order: ++this.#order })
   }
 
-  /** Notes a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
+  /** Records a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
   supersede(record: OffsetRecord): void {
     if (this.#offsetsByProducer.size > 0) this.#appliedOrderByKey.set(keyOf(record), ++this.#order)
   }
 
-  /** The producer's transaction has ended. Returns the offsets that take effect now, in their order. */
+  /** Ends the producer's transaction. Returns the offsets that take effect now, in order. */
   end(producerId: number, isCommit: boolean): OffsetRecord[] {
     const pendingOffsets = this.#offsetsByProducer.get(producerId)
     if (pendingOffsets === undefined) return []

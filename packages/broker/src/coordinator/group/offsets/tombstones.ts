@@ -17,7 +17,7 @@ export class Tombstones {
     return this.addRecord(tombstone(groupId, topic, partition), topic)
   }
 
-  /** Like `add`. `topic`: the name or id in the record's key. */
+  /** Like `add`, for any tombstone. `topic` is the topic name or id in the record's key. */
   addRecord(record: GroupRecord, topic: string): boolean {
     const bytes = this.#bytes + OVERHEAD_BYTES + (record.groupId.length + topic.length) * BYTES_PER_CODE_UNIT
     if (this.records.length > 0 && (this.records.length >= COUNT_MAX || bytes > BYTES_MAX)) return false

@@ -9,7 +9,7 @@ import type { Group, GroupResult } from '../group.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
 
-/** The size limit of a load response. The page of in-flight records that reaches the limit is the last page. */
+/** The size limit of a load response. The response ends with the page of in-flight records that reaches the limit. */
 const LOAD_BYTES_MAX = 256 * 1024
 const PAGE_FRAME_BYTES = 16
 const SWEEP_TIMER_KEY = 'obsolete-share-state'
@@ -36,7 +36,10 @@ export class ShareStateManager {
     this.#options = options
   }
 
-  /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
+  /**
+   * Returns the state to a partition leader, and makes that leader its owner. Obsolete pages of in-flight records would
+   * then be valid again, so they are deleted first. In that case the response is null, and the caller must retry.
+   */
   load(request: ShareLoad): GroupResult<ShareLoadResponse | null> {
     const { ownerId, fromSlot } = request
     const state = this.#options.store.get(request)
@@ -57,7 +60,7 @@ export class ShareStateManager {
     const state = this.#options.store.get(write)
     // A partition leader has only one write in flight, so a sequence gap means that its state has diverged.
     if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fencedError()
-    // A repeated write also appends, because the commit proves to the leader that it is not fenced.
+    // A retried write still appends a record, because its commit proves to the partition leader that it is not fenced.
     if (write.sequence <= state.sequence) return { records: [progressRecord(state)], response: undefined }
     return {
       records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)],
@@ -82,7 +85,7 @@ export class ShareStateManager {
   reset(group: SubscribingGroup, startOffsets: readonly StartOffsets[]): ShareProgressRecord[] {
     const { groupId } = group
     const records = startOffsets.flatMap(({ topic, offsets }) => [
-      // Left without state, the topic's other partitions would later count as added, and start at 0.
+      // Initialize the topic's other partitions too, or they would later count as newly created and start at offset 0.
       ...this.initialize(group, topic).filter(({ partition }) => !offsets.has(partition)),
       ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
     ])
@@ -102,7 +105,7 @@ export class ShareStateManager {
     }
   }
 
-  /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
+  /** One batch of tombstones for the group's share partitions. `sweepSoon` deletes their in-flight records later. */
   deletion(groupId: string): ReturnType<typeof firstBatch> {
     const batch = firstBatch(Array.from(this.#options.store.partitionsOf(groupId), progressTombstone))
     if (batch.records.length > 0) this.sweepSoon()
@@ -127,7 +130,7 @@ export class ShareStateManager {
     const { store, topics } = this.#options
     for (const groupId of store.groupIds()) {
       for (const [topicId, partitions] of store.topicsOf(groupId)) {
-        // Only deleted topics count: an unknown topic may be newer than this broker's metadata.
+        // Keep the state of a topic that is merely unknown, because it may be newer than this broker's metadata.
         if (topics.wasDeleted(topicId)) yield* Array.from(partitions.values(), progressTombstone)
       }
     }

@@ -4,23 +4,23 @@ import type { SharePartitionId, ShareProgress } from '../../../rpc/share-state.t
 
 export interface SharePartitionState extends SharePartitionId {
   readonly progress: ShareProgress
-  /** Identifies the leader's load of the state, for fencing. Null if not loaded since it was initialized or reset. */
+  /** The fencing token of the partition leader that loaded the state. Null after an initialization or reset. */
   readonly ownerId: string | null
-  /** The sequence of the owner's last write; 0: none. */
+  /** The sequence number of the owner's last write, or 0 before its first write. */
   readonly sequence: number
 }
 
-type Partitions = Map<number, SharePartitionState>
+type StatesByPartition = Map<number, SharePartitionState>
 
 const EMPTY_MAP: ReadonlyMap<never, never> = new Map<never, never>()
 
 /**
- * A page stores up to 64 in-flight records, and is valid only while its share partition has an owner. So one record
- * resets or deletes a share partition atomically, although the tombstones of its obsolete pages may need many batches.
+ * Stores in-flight records in pages of up to 64. Pages are valid only while a partition leader owns the state. One
+ * record can thus reset or delete a share partition atomically, even if the pages' tombstones need many batches.
  */
 export class ShareStateStore {
-  /** By group id, topic id and partition. */
-  readonly #states = new Map<string, Map<string, Partitions>>()
+  /** The share partition states by group id, topic id and partition. */
+  readonly #states = new Map<string, Map<string, StatesByPartition>>()
   readonly #pages = new Map<string, { readonly id: SharePartitionId; readonly bySlot: Map<number, Uint8Array> }>()
 
   groupIds(): IterableIterator<string> {
@@ -40,7 +40,7 @@ export class ShareStateStore {
     return this.#states.get(groupId)?.get(topicId)?.get(partition)
   }
 
-  /** The share partition's pages by slot number, including obsolete ones. */
+  /** The share partition's pages of in-flight records by slot (page number), including obsolete pages. */
   pagesOf(id: SharePartitionId): ReadonlyMap<number, Uint8Array> {
     return this.#pages.get(keyOf(id))?.bySlot ?? EMPTY_MAP
   }
@@ -50,8 +50,8 @@ export class ShareStateStore {
   }
 
   replayProgress({ groupId, topicId, partition, value }: ShareProgressRecord): void {
-    const topics = this.#states.get(groupId) ?? new Map<string, Partitions>()
-    const partitions: Partitions = topics.get(topicId) ?? new Map()
+    const topics = this.#states.get(groupId) ?? new Map<string, StatesByPartition>()
+    const partitions: StatesByPartition = topics.get(topicId) ?? new Map()
     if (value === null) partitions.delete(partition)
     else {
       const { ownerId, sequence, startOffset, nextOffset, unfinishedCount, leaderEpoch } = value
@@ -69,7 +69,7 @@ export class ShareStateStore {
     const key = keyOf(id)
     const pages = this.#pages.get(key) ?? { id, bySlot: new Map<number, Uint8Array>() }
     if (value === null) pages.bySlot.delete(slot)
-    // The copy keeps a page from pinning the buffer of a request or a log read.
+    // Copy the bytes, so that the page does not keep the whole buffer of a request or log read in memory.
     else pages.bySlot.set(slot, new Uint8Array(value.bytes))
     if (pages.bySlot.size > 0) this.#pages.set(key, pages)
     else this.#pages.delete(key)

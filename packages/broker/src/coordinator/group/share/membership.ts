@@ -15,7 +15,7 @@ export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
 /** While a subscribed topic is missing, the heartbeat interval grows from `min` to `max`. */
 const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
-/** Kafka's member state: a share member has nothing to revoke or to wait for. */
+/** Kafka's code for the Stable member state. Share members are always stable, as they never revoke partitions. */
 const STABLE_STATE = 0
 
 export type ShareHeartbeat = Pick<
@@ -57,7 +57,7 @@ export class Membership {
     const topics = topicNames.flatMap(name => this.#options.topics.topicByName(name) ?? [])
     const metadataRecord = memberRecord(groupId, existingMember, { ...request, subscribedTopics: topicNames })
     const isCurrent = existingMember !== undefined && metadataRecord === null && isAssigned(existingMember, topics)
-    const assigned = isCurrent
+    const memberAssignment = isCurrent
       ? existingMember.assigned
       : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
     const epoch = isCurrent ? existingMember.memberEpoch : group.epoch + 1
@@ -67,12 +67,12 @@ export class Membership {
       memberId,
       memberEpoch: epoch,
       heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
-      assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? assigned : null
+      assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? memberAssignment : null
     }
     this.#restartSessionTimeout(groupId, memberId, settings)
     if (isCurrent) return { records: [], response }
 
-    const assignedPartitions = toList(assigned)
+    const assignedPartitions = toList(memberAssignment)
     const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE_STATE, assignedPartitions }
     const records: GroupRecord[] = [
       nextEpochRecord(group),
@@ -138,7 +138,7 @@ function validateMember(group: ShareGroup, request: ShareHeartbeat, membersMax: 
   throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
 }
 
-/** Null if the heartbeat changes nothing in the member's record. */
+/** Builds the member's metadata record, or returns null if the heartbeat does not change it. */
 function memberRecord(
   groupId: string,
   existingMember: ShareMember | undefined,
@@ -151,7 +151,7 @@ function memberRecord(
     existingMember.clientHost === clientHost &&
     existingMember.rackId === rackId &&
     existingMember.subscribedTopics.length === subscribedTopics.length &&
-    existingMember.subscribedTopics.every((name, at) => name === subscribedTopics[at])
+    existingMember.subscribedTopics.every((name, i) => name === subscribedTopics[i])
   const value = { rackId, clientId, clientHost, subscribedTopicNames: subscribedTopics }
   return isSame ? null : { kind: 'share-member', groupId, memberId, value }
 }

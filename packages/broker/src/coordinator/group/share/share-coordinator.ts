@@ -21,7 +21,7 @@ const TOO_MANY_PARTITIONS =
   'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
   'Name fewer topics at once, or raise max.message.bytes of that topic.'
 
-/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
+/** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
 export class ShareCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #image: Pick<MetadataImage, 'protocolVersion'>
@@ -40,7 +40,7 @@ export class ShareCoordinator {
     return this.#execute(groupId, shard => respondIfLeader(shard.snapshot(shard.existing(groupId))))
   }
 
-  /** Empty if there is no such share group. */
+  /** The state of the group's share partitions. Empty if there is no such share group. */
   partitions(groupId: string): Promise<ShareGroupSnapshot['partitions']> {
     return this.#execute(groupId, shard => {
       const group = shard.find(groupId)
@@ -52,7 +52,7 @@ export class ShareCoordinator {
     return this.#execute(groupId, shard => shard.alterOffsets(groupId, startOffsets))
   }
 
-  /** Resolves with the topics that had state. */
+  /** Deletes the group's share state for these topics, and resolves with the ids of those that had state. */
   deleteOffsets(groupId: string, topicIds: readonly string[]): Promise<ReadonlySet<string>> {
     return this.#execute(groupId, shard => shard.deleteOffsets(groupId, topicIds))
   }

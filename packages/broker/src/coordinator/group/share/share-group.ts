@@ -19,7 +19,7 @@ export interface ShareMember {
   readonly rackId: string | null
   readonly clientId: string
   readonly clientHost: string
-  /** Sorted, without duplicates. */
+  /** The subscribed topic names, sorted and without duplicates. */
   readonly subscribedTopics: readonly string[]
   /** The wall time at which the subscription was written. */
   readonly subscribedMs: number
@@ -88,7 +88,7 @@ export class ShareGroup implements Group {
     return [...this.#members.values()].some(({ subscribedTopics }) => subscribedTopics.includes(topic))
   }
 
-  /** Throws CoordinatorError. */
+  /** Returns the member, or throws CoordinatorError if it is unknown. */
   memberFor(memberId: string): ShareMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
@@ -122,7 +122,7 @@ export class ShareGroup implements Group {
     return [...members, { kind: 'share-group', groupId, value: null }]
   }
 
-  /** True if the record deletes the group. After a compaction, the records may come in any order. */
+  /** Applies a record, and returns true if it deletes the group. After compaction, records may come in any order. */
   replay(record: MembershipRecord, writtenMs: number): boolean {
     if (record.kind === 'share-group') {
       this.#epoch = record.value?.epoch ?? 0
@@ -130,7 +130,7 @@ export class ShareGroup implements Group {
     }
     const { memberId } = record
     const member = this.#members.get(memberId) ?? { ...NEW_MEMBER, memberId }
-    // Both tombstones of a member are in one batch.
+    // A member's metadata and assignment tombstones are in one batch, so either one can remove the member.
     if (record.value === null) this.#members.delete(memberId)
     else if (record.kind === 'share-member') {
       const { subscribedTopicNames: subscribedTopics, ...client } = record.value
@@ -143,7 +143,7 @@ export class ShareGroup implements Group {
   }
 }
 
-/** The metadata hash stays 0: every heartbeat compares the member's assignment with the topics. */
+/** Bumps the group epoch. No metadata hash is needed: every heartbeat compares the assignment with the topics. */
 export function nextEpochRecord({ groupId, epoch }: ShareGroup): ShareGroupRecord {
   return { kind: 'share-group', groupId, value: { epoch: epoch + 1, metadataHash: 0 } }
 }

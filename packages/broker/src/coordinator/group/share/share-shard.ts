@@ -12,7 +12,7 @@ import { checkShareHeartbeat, Membership, type ShareHeartbeat } from './membersh
 import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
 
 export interface ShareShardOptions extends GroupContext {
-  /** The shard's groups of all types, which have one namespace. */
+  /** The shard's groups of all types, by id. Group ids are unique across types. */
   readonly groups: Pick<Map<string, Group>, 'get' | 'set' | 'delete' | 'values'>
 }
 
@@ -22,7 +22,7 @@ export interface ShareGroupSnapshot {
   readonly epoch: number
   readonly assignor: string
   readonly members: readonly ShareMember[]
-  /** Sorted by topic name and partition. Topics that are not in this broker's metadata are left out. */
+  /** The share partition states, sorted by topic and partition. Omits topics that this broker's metadata lacks. */
   readonly partitions: readonly (SharePartitionState & { readonly topic: string })[]
 }
 
@@ -90,7 +90,7 @@ export class ShareShard {
     return this.#membership.heartbeat(group, request, nowMs)
   }
 
-  /** Creates the group if needed. */
+  /** Sets the start offsets of share partitions, and creates the group if needed. */
   alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): GroupResult {
     const group = this.#findOrCreate(groupId)
     group.checkDeletion()
@@ -99,13 +99,13 @@ export class ShareShard {
     return { records: [nextEpochRecord(group), ...records], response: undefined }
   }
 
-  /** Responds with the topics that had state. */
+  /** Deletes the group's share state for these topics, and responds with the ids of those that had state. */
   deleteOffsets(groupId: string, topicIds: readonly string[]): GroupResult<ReadonlySet<string>> {
     this.existing(groupId).checkDeletion()
     return this.states.deleteTopics(groupId, topicIds)
   }
 
-  /** A new group exists once its first record is written. */
+  /** A new group is added to the shard only when its first record is written. */
   #findOrCreate(groupId: string): ShareGroup {
     return this.#options.groups.get(groupId) ? this.existing(groupId) : new ShareGroup(groupId, this.store)
   }
