@@ -12,7 +12,7 @@ export interface LocalAdmin {
   readonly send: LocalConnection['send']
   readonly handleSchemaRequest: SchemaRoute['handle']
   readonly hasPassword: (user: string, mechanism: ScramMechanism, password: string) => Promise<boolean>
-  /** Includes brokers that are down. */
+  /** The number of registered brokers, including those that are down. */
   readonly registeredBrokerCount: () => number
 }
 

@@ -50,7 +50,7 @@ export interface RunOptions {
   readonly configFile?: string
   /** Settings by name. They override the environment and the config file. */
   readonly flags?: Readonly<Record<string, string>>
-  /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
+  /** Runs before the broker prints that it is ready. If it rejects, startup fails and the broker shuts down. */
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
   /** For the testkit, which adds its hooks. Default: `new Broker(options)`. */
   readonly createBroker?: (options: BrokerOptions) => Broker
@@ -107,8 +107,8 @@ async function serve(
   try {
     const addresses = await broker.start(stopRequested)
     if (onStarted !== undefined && !stopRequested.aborted) {
-      const hook = onStarted(localAdmin(broker, nodeClock, log), stopRequested, addresses)
-      await Promise.race([hook, once(stopRequested, 'abort')]).catch(async (error: unknown) => {
+      const hookResult = onStarted(localAdmin(broker, nodeClock, log), stopRequested, addresses)
+      await Promise.race([hookResult, once(stopRequested, 'abort')]).catch(async (error: unknown) => {
         await broker.stop()
         throw error
       })
@@ -156,7 +156,7 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
       err: error instanceof Error ? error : new Error(String(error))
     })
     try {
-      // While a disk hangs, the kernel may keep the process alive and its sockets open.
+      // Close the sockets explicitly: while a disk hangs, the kernel may keep the exiting process alive.
       broker.disconnect()
     } finally {
       // Not process.abort: the error is already logged, and a core dump would add nothing.

@@ -223,7 +223,7 @@ class ProduceCall {
     } catch (error) {
       // 3. The batch is too large to decompress in one event loop turn.
       if (error instanceof DecompressionLimitError) return copy => leader.appendLarge(copy, this.#context.apiVersion)
-      // 4. The error is valid only if this broker is still the leader, which `#appendAsync` confirms.
+      // 4. A producer state error from a stale leader may be wrong, so `#appendAsync` confirms the leadership first.
       if (isProducerStateError(error) && leader.inSync !== null) return () => Promise.reject(error)
       throw error
     }
@@ -395,7 +395,7 @@ const PRODUCER_STATE_ERRORS: ReadonlySet<string> = new Set([
   'OUT_OF_ORDER_SEQUENCE_NUMBER'
 ])
 
-/** Whether the error depends on the producer's earlier batches, of which a newer leader may have more. */
+/** Whether the error depends on the producer's earlier batches, some of which a stale leader may lack. */
 function isProducerStateError(error: unknown): boolean {
   return error instanceof AppendError && PRODUCER_STATE_ERRORS.has(error.errorName)
 }

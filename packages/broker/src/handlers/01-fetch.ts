@@ -17,7 +17,7 @@ type Rejection = SessionError | 'CLUSTER_AUTHORIZATION_FAILED' | 'INVALID_REQUES
 export function fetchHandler(services: FetchDependencies): HandlerOf<typeof fetchApi> {
   return {
     api: fetchApi,
-    // A follower reports its fsynced offsets while its previous request is parked.
+    // A follower sends another Fetch to report its fsynced offsets while its previous Fetch is still waiting.
     pipelined: true,
     handle: (request, context) => {
       if (request.replicaState.replicaId >= 0) {

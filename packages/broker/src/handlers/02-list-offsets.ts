@@ -15,8 +15,8 @@ import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
 
 const READ_COMMITTED = 1
-const LATEST = -1
-const EARLIEST = -2
+const LATEST_TIMESTAMP = -1
+const EARLIEST_TIMESTAMP = -2
 const MAX_TIMESTAMP = -3
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5
@@ -25,7 +25,7 @@ const LEADER_EPOCH_SINCE = 4
 const OFFSET_NOT_AVAILABLE_SINCE = 5
 /** The special timestamps whose result does not depend on the end offset. */
 const START_TIMESTAMPS: ReadonlySet<number> = new Set([
-  EARLIEST,
+  EARLIEST_TIMESTAMP,
   EARLIEST_LOCAL,
   LATEST_TIERED,
   EARLIEST_PENDING_UPLOAD
@@ -39,8 +39,8 @@ const PARTITIONS_PER_STEP = 32
 const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 /** The first version that knows each special timestamp. */
 const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
-  [LATEST, 1],
-  [EARLIEST, 1],
+  [LATEST_TIMESTAMP, 1],
+  [EARLIEST_TIMESTAMP, 1],
   [MAX_TIMESTAMP, 7],
   [EARLIEST_LOCAL, 8],
   [LATEST_TIERED, 9],
@@ -62,7 +62,7 @@ type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 
 /** Waits for pending commits, so that the end offset includes the records that were acknowledged with acks=1. */
 export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typeof listOffsetsApi> {
   const { partitions, clock } = services
-  // Producers on the same connection do not wait for an fsync that only this response needs.
+  // Pipelined, so that waiting for a commit does not block Produce requests on the same connection.
   return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
     const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
     const endOffsetLeaders = request.topics.flatMap(({ name, partitions: partitionRequests }) =>
@@ -232,7 +232,7 @@ function findOffset(
     return { offset, timestamp: -1, leaderEpoch: includesEpoch ? epochAt(replica, offset) : -1 }
   }
   const endOffset = replica.readableEndOffset(isolation)
-  if (timestamp === LATEST)
+  if (timestamp === LATEST_TIMESTAMP)
     return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
   if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOT_FOUND
   const match = offsetForTimestamp(replica, timestamp)
@@ -244,7 +244,7 @@ function findOffset(
 function startOffset({ clientLogStart, sharedLogStart, remote, settings }: Replica, timestamp: number): number {
   const remoteEnd = remote?.segments.at(-1)?.endOffset ?? 0
   switch (timestamp) {
-    case EARLIEST:
+    case EARLIEST_TIMESTAMP:
       return clientLogStart
     case EARLIEST_LOCAL:
       return Math.max(clientLogStart, sharedLogStart)

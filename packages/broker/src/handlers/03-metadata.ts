@@ -26,7 +26,7 @@ const UNSLICED_PARTITIONS_MAX = 2_000
 
 type Response = HandlerResponse<ResponseOf<typeof metadataApi>>
 
-interface Call {
+interface MetadataCall {
   readonly request: MetadataRequest
   readonly context: RequestContext
 }
@@ -48,7 +48,7 @@ export function metadataHandler(options: MetadataServices): HandlerOf<typeof met
   })
 }
 
-function respond(services: MetadataSources, call: Call): Response | Promise<Response> {
+function respond(services: MetadataSources, call: MetadataCall): Response | Promise<Response> {
   const { topics } = call.request
   const isAllTopics = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
   if (isAllTopics) return describeAll(services, call)
@@ -60,7 +60,7 @@ function respond(services: MetadataSources, call: Call): Response | Promise<Resp
 /** The topics to auto-create: requested by name, unknown, and allowed by the request, the broker and the ACLs. */
 function missingNames(
   { controller, settings }: MetadataSources,
-  { request, context: { access } }: Call,
+  { request, context: { access } }: MetadataCall,
   topics: readonly TopicRequest[]
 ): Set<string> {
   const names = new Set<string>()
@@ -82,7 +82,7 @@ function mayCreate(access: Access, name: string): boolean {
 async function createAndDescribe(
   services: MetadataSources,
   { topics, missing }: { topics: readonly TopicRequest[]; missing: Set<string> },
-  call: Call
+  call: MetadataCall
 ): Promise<Response> {
   const { controller, offsetsTopic } = services
   // The offsets topic has its own settings, and may be requested before any group exists.
@@ -95,7 +95,7 @@ async function createAndDescribe(
   return describeRequested(services, topics, call, creationErrors)
 }
 
-function describeAll(services: MetadataSources, call: Call): Response | Promise<Response> {
+function describeAll(services: MetadataSources, call: MetadataCall): Response | Promise<Response> {
   const { access } = call.context
   const allTopics = [...services.controller.image.topics()]
   const topics =
@@ -106,7 +106,7 @@ function describeAll(services: MetadataSources, call: Call): Response | Promise<
 /** Builds a small response synchronously, and a large one time-sliced. */
 function buildResponse<T>(
   services: MetadataSources,
-  call: Call,
+  call: MetadataCall,
   { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicResponse }
 ): Response | Promise<Response> {
   const { clock, controller } = services
@@ -123,7 +123,7 @@ function buildResponse<T>(
 function describeRequested(
   services: MetadataSources,
   requestedTopics: readonly TopicRequest[],
-  call: Call,
+  call: MetadataCall,
   creationErrors: ReadonlyMap<string, number> = new Map()
 ): Response | Promise<Response> {
   const { controller, settings } = services
@@ -155,7 +155,7 @@ function describeRequested(
 /** All response fields but the topics. Broker addresses are those of the client's listener. */
 function clusterFields(
   { controller, nodeId, advertised }: MetadataSources,
-  { request, context: { session, access } }: Call
+  { request, context: { session, access } }: MetadataCall
 ) {
   const { image } = controller
   const isBrokersOnly = request.topics?.length === 0
@@ -174,7 +174,7 @@ function clusterFields(
 function describe(
   { partitions, controller, nodeId }: MetadataSources,
   topic: TopicImage,
-  { request, context }: Call
+  { request, context }: MetadataCall
 ): TopicResponse {
   const { brokers } = controller.image
   return {

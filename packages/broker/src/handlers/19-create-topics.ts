@@ -63,7 +63,7 @@ export function createTopicsHandler(
         return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
       })
     }
-    // No group of `groupBy` is empty.
+    // The cast is safe, because `Map.groupBy` never creates an empty group.
     const byName = Map.groupBy(topics, ({ name }) => name) as Map<string, TopicEntries>
     const results = await mapSequentially(clock, batchesOf([...byName.values()], TOPICS_PER_COMMAND), createBatch)
     return encodeSliced(clock, createTopicsApi, context.apiVersion, { topics: results.flat() })
@@ -105,7 +105,7 @@ function parseTopic([topic, ...duplicates]: TopicEntries): NewTopic | ApiError {
   return { name, partitionCount, replicationFactor, assignments, configs }
 }
 
-/** Replicas by partition; null when the request leaves them to the broker. */
+/** The requested replica ids of each partition, or null if the request has no manual assignment. */
 function assignmentsOf(topic: TopicRequest): (readonly number[])[] | ApiError | null {
   const { assignments, numPartitions, replicationFactor } = topic
   if (assignments.length === 0) return null

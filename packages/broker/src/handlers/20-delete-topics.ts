@@ -40,8 +40,8 @@ export function deleteTopicsHandler(
     const { image } = services.controller
     const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
       name === null ? image.topicById(topicId) : image.topicByName(name)
-    // Clients treat an unknown topic as deleted, and this broker may have missed its creation. A name may also belong
-    // to a newer topic by now.
+    // Unless all topics were found by id, the metadata must be up to date. A stale image may lack a new topic, which
+    // the client would then treat as deleted, or map a name to an older topic.
     const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
     const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
     const topics = targets.map(find)

@@ -25,7 +25,7 @@ export interface DeleteRecordsDependencies {
 }
 
 /** A requested partition whose remote log start must be moved before the local one. */
-interface Trim {
+interface RemoteTrim {
   readonly leader: Leadership
   readonly offset: number
   readonly previousStart: number
@@ -96,8 +96,8 @@ function trimsOf(
   { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>,
   uncommittedLeaders: ReadonlySet<Leadership>
-): ReadonlyMap<PartitionRequest, Trim> {
-  const trims = new Map<PartitionRequest, Trim>()
+): ReadonlyMap<PartitionRequest, RemoteTrim> {
+  const trims = new Map<PartitionRequest, RemoteTrim>()
   for (const { name, partitions: partitionRequests } of topics) {
     for (const partition of partitionRequests) {
       const leader = partitions.leader(name, partition.partitionIndex)
@@ -111,14 +111,14 @@ function trimsOf(
   return trims
 }
 
-async function commitTrims(controller: TrimController, trims: readonly Trim[]): Promise<void> {
+async function commitTrims(controller: TrimController, trims: readonly RemoteTrim[]): Promise<void> {
   const offsets = new Map<Leadership, number>()
   for (const { leader, offset } of trims) offsets.set(leader, Math.max(offset, offsets.get(leader) ?? 0))
   const errors = await trimRemoteLogs(controller, offsets)
   for (const trim of trims) trim.error = errors.get(trim.leader)
 }
 
-/** Turns `response` into an error unless the followers have its low watermark in time. */
+/** Turns `response` into an error unless the followers reach the new log start offset before the deadline. */
 function waitForLogStartReplication(
   leader: Leadership,
   response: PartitionResponse,
@@ -154,7 +154,7 @@ function* deleteFromPartition(
   if (uncommittedLeaders.has(leader)) return errorResponse(Errors.REQUEST_TIMED_OUT.code)
   if (isOnlyCompacted) return errorResponse(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
-  // Records that are appended during the deletion are kept.
+  // Resolve −1 to the high watermark now, so that records appended during the deletion are kept.
   const target = offset === -1 ? replica.highWatermark : offset
   if (target <= replica.highWatermark) yield* replica.prepareLogStart(target)
   if (leader.endedBy !== null) return errorResponse(Errors[leader.endedBy].code)

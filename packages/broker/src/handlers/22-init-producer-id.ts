@@ -51,7 +51,7 @@ async function initIdempotentProducer(producerIds: ProducerIds) {
     return { errorCode: Errors.NONE.code, producerId: await producerIds.take(), producerEpoch: 0 }
   } catch (error) {
     if (!(error instanceof ProposalRefused)) throw error
-    // The error is retriable, because a full disk may get free space again.
+    // No producer id could be allocated. The error is retriable, because a cause such as a full disk may be temporary.
     return { errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code, producerEpoch: -1 }
   }
 }

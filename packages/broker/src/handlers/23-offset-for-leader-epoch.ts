@@ -31,7 +31,7 @@ export function offsetForLeaderEpochHandler(
     if (typeof leader === 'string') return errorResponse(request, leader)
     const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
     const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
-    // A newer leader may know the epoch.
+    // If the client knows a later epoch, this leader may be stale and must be confirmed before it responds.
     if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmedResponses.push({ leader, response })
     return response
   }
@@ -63,7 +63,7 @@ function errorResponse({ partition }: PartitionRequest, error: ErrorName): Parti
   return { partition, errorCode: Errors[error].code, leaderEpoch: -1, endOffset: -1 }
 }
 
-/** The client retries, and the download continues meanwhile. */
+/** Ignores the error for remote data that is not downloaded yet. The download continues, and the client retries. */
 function ignoreRemoteMiss(error: unknown): void {
   if (!(error instanceof RemoteMiss)) throw error
 }

@@ -54,7 +54,7 @@ function rowsFor(
   const rows = describeSettings(configs, resource, overrides)
   if (resource !== 'broker') return rows
   if (name === '') return defaultsOf(rows, overrides)
-  // A value from a configuration file that was written for Kafka has no effect, so it is replaced.
+  // Replace any protocol version from a Kafka configuration file, because that value has no effect here.
   return [...rows.filter(row => row.name !== PROTOCOL_VERSION.name), PROTOCOL_VERSION_ROW]
 }
 

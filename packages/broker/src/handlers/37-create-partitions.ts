@@ -46,10 +46,10 @@ function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): 
   for (const { name, count } of topics) {
     if (seenNames.has(name)) errors.set(name, invalid(`topic ${name} appears twice in the request`))
     seenNames.add(name)
-    const increase = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
-    if (addedCount + increase <= PARTITIONS_PER_REQUEST_MAX) addedCount += increase
+    const newPartitionCount = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
+    if (addedCount + newPartitionCount <= PARTITIONS_PER_REQUEST_MAX) addedCount += newPartitionCount
     else if (!errors.has(name)) {
-      const errorMessage = `${increase} more partitions: a request may add at most ${PARTITIONS_PER_REQUEST_MAX} in all`
+      const errorMessage = `${newPartitionCount} more partitions: a request may add at most ${PARTITIONS_PER_REQUEST_MAX} in all`
       errors.set(name, { errorCode: Errors.INVALID_PARTITIONS.code, errorMessage })
     }
   }

@@ -8,7 +8,7 @@ import { standardError } from './errors.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
-type Result = ResponseOf<typeof describeUserScramCredentialsApi>['results'][number]
+type UserResult = ResponseOf<typeof describeUserScramCredentialsApi>['results'][number]
 
 export function describeUserScramCredentialsHandler({
   image
@@ -27,7 +27,7 @@ export function describeUserScramCredentialsHandler({
   })
 }
 
-function describe({ scramUsers }: MetadataImage, user: string, isRepeated: boolean): Result {
+function describe({ scramUsers }: MetadataImage, user: string, isRepeated: boolean): UserResult {
   const credentialInfos = [...SCRAM_CODES].flatMap(([mechanism, name]) => {
     const credential = scramUsers.find(user, name)
     return credential === undefined ? [] : [{ mechanism, iterations: credential.iterations }]

@@ -11,8 +11,8 @@ import type { Services } from './services.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
-const UPGRADE = 1
-const DOWNGRADES: ReadonlySet<number> = new Set([2, 3])
+const UPGRADE_TYPE = 1
+const DOWNGRADE_TYPES: ReadonlySet<number> = new Set([2, 3])
 const SUCCESS: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
@@ -108,8 +108,8 @@ function problemOf(
   // Earlier releases report the same share group features as level 1, so scripts may still request that level.
   if (feature === SHARE && level === 1 && currentLevel > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
-  const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
-  if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
+  const isDowngrade = allowDowngrade || DOWNGRADE_TYPES.has(upgradeType)
+  if (!isDowngrade && upgradeType !== UPGRADE_TYPE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
   if (level > currentLevel && isDowngrade) return `${name} is ${currentLevel}: ${level} would not be a downgrade`
   if (level < currentLevel && !isDowngrade)
     return `${name} is ${currentLevel}: ${level} must be requested as a downgrade`

@@ -43,7 +43,7 @@ async function filterOf(
   return ({ transactionalId, state, producerId, startedMs }) => {
     if (states.size > 0 && !states.has(state)) return false
     if (producerIds.size > 0 && !producerIds.has(producerId)) return false
-    // As in Kafka, a completed transaction's duration also runs until now, and an id without a transaction matches.
+    // As in Kafka, the duration is the time since the start, even after completion. Ids without a transaction match.
     if (durationFilter >= 0 && nowMs - startedMs <= durationFilter) return false
     return pattern === null || pattern.matches(transactionalId)
   }

@@ -114,7 +114,7 @@ function describePartition(
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: [...partition.replicas],
     isrNodes: [...partition.isr],
-    // Null is allowed by the protocol and fatal to Kafka's Java client.
+    // Never send null: the protocol allows it, but Kafka's Java client fails on it.
     eligibleLeaderReplicas: [...(partition.eligible ?? [])],
     lastKnownElr: [],
     offlineReplicas: isLeaderless && offlineIds.length === 0 ? [...partition.replicas] : offlineIds

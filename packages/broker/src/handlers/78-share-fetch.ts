@@ -26,7 +26,7 @@ type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][n
 type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
-  // Pipelined: the session's next request ends this request's wait, so that an acknowledgement is not delayed.
+  // Pipelined, so that the session's next request can end this long poll and its acknowledgements are not delayed.
   return pipelinedHandler(shareFetchApi, (request, context) => {
     const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
     if (session instanceof ShareSession) return respond(services, { request, context, session })

@@ -44,7 +44,7 @@ export class AdvertisedBrokers {
     return Array.from(this.#image.brokers.values()).filter(({ nodeId, isFenced }) => {
       const fencedAtMs = this.#fencedAtMs.get(nodeId)
       if (!isFenced) return true
-      // Null means just fenced: the image changes before its listeners are called.
+      // Null here means that the broker was just fenced: the image is updated before `#trackFencing` runs.
       return fencedAtMs === null || (fencedAtMs !== undefined && nowMs - fencedAtMs < FENCED_GRACE_MS)
     })
   }

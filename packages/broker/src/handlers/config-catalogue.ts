@@ -66,7 +66,7 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
   const layers = (): DynamicLayers => dynamicLayers(config, image)
   let cachedLayers = layers()
   let defaults = describeTopicDefaults(config, cachedLayers)
-  // A change of dynamic settings replaces the maps of the image; until then all topics share one description.
+  // The defaults are cached until a dynamic broker setting changes, which replaces the image's config maps.
   const topicDefaults = (): readonly DescribedSetting[] => {
     const currentLayers = layers()
     if (currentLayers.broker === cachedLayers.broker && currentLayers.clusterDefault === cachedLayers.clusterDefault)

@@ -9,24 +9,23 @@ import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
 import { invalidConfig } from './errors.ts'
 
-/** `current` has the resource's overrides before the change. */
 export function configChanges(
   configs: ConfigCatalogue,
   { resource, operations, isReplacement }: ConfigAlteration,
-  current: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): ConfigChanges {
   const rows = operations.some(each => each.do === 'append' || each.do === 'subtract')
-    ? new Map(describeSettings(configs, resource, current).map(row => [row.name, row]))
+    ? new Map(describeSettings(configs, resource, overrides).map(row => [row.name, row]))
     : null
   const changes = new Map<string, string | null>()
   for (const operation of operations) {
     const { name } = operation
-    const value = resultOf(operation, rows?.get(name), current.get(name))
+    const value = resultOf(operation, rows?.get(name), overrides.get(name))
     if (value !== null && typeof value !== 'string') return value
     changes.set(name, value)
   }
-  if (isReplacement) for (const key of current.keys()) if (!changes.has(key)) changes.set(key, null)
-  return validateChanges({ configs, resource }, current, changes)
+  if (isReplacement) for (const key of overrides.keys()) if (!changes.has(key)) changes.set(key, null)
+  return validateChanges({ configs, resource }, overrides, changes)
 }
 
 /** Returns the key's new value, null to delete it, or an error. `override` is its stored value. */

@@ -29,7 +29,7 @@ export interface NodeEndpoint {
   readonly rack: string | null
 }
 
-/** The new leader learns of its election at the same time as this broker, so an immediate retry would be too early. */
+/** Delays a redirect to the new leader, which may not have learned of its election if the client retries at once. */
 const LEADER_HINT_DELAY_MS = 10
 
 /** Produce calls the partition's number `index`, and the other APIs `partitionIndex`. */

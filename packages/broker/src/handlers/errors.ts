@@ -52,7 +52,7 @@ export function transactionErrorOf(
   return error.errorName === 'PRODUCER_FENCED' && !supportsProducerFenced ? 'INVALID_PRODUCER_EPOCH' : error.errorName
 }
 
-/** Converts the controller's result for a partition. The client sent a topic name, so it expects no topic id error. */
+/** Converts the controller's result for a partition. Avoids topic id errors, because the client sent a topic name. */
 export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'): ErrorFields {
   const { code, message } = Errors[error === 'UNKNOWN_TOPIC_ID' ? 'UNKNOWN_TOPIC_OR_PARTITION' : error]
   return { errorCode: code, errorMessage: error === 'NONE' ? null : message }

@@ -17,7 +17,7 @@ export const METADATA: Feature = {
   minVersion: metadataLevelOf(0),
   maxVersion: metadataLevelOf(LATEST_VERSION)
 }
-const GROUPS: Feature = { name: 'group.version', minVersion: 0, maxVersion: 1 }
+const GROUP_FEATURE: Feature = { name: 'group.version', minVersion: 0, maxVersion: 1 }
 export const TRANSACTIONS: Feature = { name: 'transaction.version', minVersion: 0, maxVersion: 2 }
 /**
  * Level 1 is share groups (KIP-932), and level 2 adds dead-letter topics (KIP-1191). One metadata.version enables both,
@@ -25,7 +25,7 @@ export const TRANSACTIONS: Feature = { name: 'transaction.version', minVersion: 
  */
 export const SHARE: Feature = { name: 'share.version', minVersion: 0, maxVersion: 2 }
 
-export const FEATURES: readonly Feature[] = [METADATA, GROUPS, SHARE, TRANSACTIONS]
+export const FEATURES: readonly Feature[] = [METADATA, GROUP_FEATURE, SHARE, TRANSACTIONS]
 
 /** The current values of the versions that can change at run time. */
 export interface Versions {

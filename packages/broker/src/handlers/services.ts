@@ -33,7 +33,7 @@ export interface HandlerServices {
   /** The current broker settings, including the dynamic ones. */
   readonly settings: () => ConfigValues
   readonly configs: ConfigCatalogue
-  /** Why this broker could not apply a config change, which the controller cannot know; null if it can. */
+  /** Validates a config change on this broker, where the controller cannot. Resolves with an error message or null. */
   readonly localProblem?: (change: ConfigAlteration) => Promise<string | null>
   readonly hasAuthorizer: boolean
 

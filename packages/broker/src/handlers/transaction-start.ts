@@ -27,18 +27,17 @@ export function beginsTransaction({ log }: Replica, batch: Buffer): boolean {
 }
 
 /**
- * Calls the coordinator, and repeats the call if a marker was appended meanwhile, because its response may then refer
- * to the previous transaction. Resolves with the admission: a number that changes with each marker, like Kafka's
- * verification guard.
+ * Calls the coordinator, and repeats the call if a marker was appended meanwhile, because the response may then refer
+ * to the previous transaction. Resolves with the verification guard, a number that changes with each marker.
  */
 export async function verifyWithCoordinator(
-  admission: () => number,
+  currentGuard: () => number,
   callCoordinator: () => Promise<void>
 ): Promise<number> {
   for (;;) {
-    const initialAdmission = admission()
+    const initialGuard = currentGuard()
     await callCoordinator()
-    if (admission() === initialAdmission) return initialAdmission
+    if (currentGuard() === initialGuard) return initialGuard
   }
 }
 
@@ -60,7 +59,7 @@ export class TransactionStart {
 
   /**
    * Verifies or adds the partition at the coordinator, so that it will get the transaction's marker. Resolves with the
-   * admission for `batch`. Rejects with CoordinatorError or AppendError.
+   * verification guard for `batch`. Rejects with CoordinatorError or AppendError.
    */
   admit(replica: Replica, batch: Buffer): Promise<number> {
     const producerId = readProducerId(batch, 0)
@@ -77,10 +76,10 @@ export class TransactionStart {
     if (!this.#isImplicit) {
       await this.#transactions.verify(this.#transactionalId, producer, new Map([[topic, new Set([index])]]))
     } else if (baseSequence === 0 || knownEpoch === producer.producerEpoch) {
-      // An unchanged epoch means that the client has just switched to this protocol: franz-go keeps its sequences.
+      // Within a known epoch the sequence need not be 0: franz-go keeps its sequences when it switches to KIP-890.
       await this.#addPartition(producer, topic, index)
     } else if (producer.producerEpoch < knownEpoch) {
-      // The transaction was ended without its producer. Only this error lets clients abort and continue.
+      // The transaction has ended, unknown to its producer. Only this error lets clients abort and continue.
       const message = `epoch ${producer.producerEpoch} is older than ${knownEpoch}: the transaction has ended`
       throw new AppendError('INVALID_PRODUCER_EPOCH', message)
     } else {

@@ -47,10 +47,10 @@ export function readLimited(request: IncomingMessage, bytesMax: number): Promise
   return promise
 }
 
-/** The time limit of a streamed response, whose source may hold much memory. */
+/** The time limit for sending a streamed response, because its source may use much memory until then. */
 const STREAM_MS_MAX = 300_000
 
-type Pieces = NonNullable<AdminResponse['pieces']>
+type BodyChunks = NonNullable<AdminResponse['pieces']>
 
 export interface Delivery {
   readonly request: IncomingMessage
@@ -73,28 +73,28 @@ export async function send(delivery: Delivery, result: AdminResponse): Promise<n
   // The connection cannot be reused if the request body was not fully read, or if the server is stopping.
   if (!request.complete || isLast) response.setHeader('Connection', 'close')
   if (stream !== undefined) return sendStream(response, stream)
-  if (pieces !== undefined && request.method !== 'HEAD') return sendPieces(response, pieces)
+  if (pieces !== undefined && request.method !== 'HEAD') return sendChunks(response, pieces)
   const bytes = pieces === undefined ? Buffer.byteLength(text) : lengthOf(pieces)
   response.setHeader('Content-Length', bytes)
   response.end(request.method === 'HEAD' ? undefined : text)
   return request.method === 'HEAD' ? 0 : bytes
 }
 
-async function sendPieces(response: ServerResponse, pieces: Pieces): Promise<number> {
-  const bytes = lengthOf(pieces)
+async function sendChunks(response: ServerResponse, chunks: BodyChunks): Promise<number> {
+  const bytes = lengthOf(chunks)
   response.setHeader('Content-Length', bytes)
-  for (const [index, piece] of pieces.entries()) {
+  for (const [index, chunk] of chunks.entries()) {
     if (index > 0) await nextTurn()
     if (response.destroyed) break
-    // Encode the piece now. Otherwise the socket would later encode all buffered strings in one turn.
-    response.write(typeof piece === 'string' ? Buffer.from(piece) : piece)
+    // Encode the chunk now. Otherwise the socket would later encode all buffered strings in one event loop turn.
+    response.write(typeof chunk === 'string' ? Buffer.from(chunk) : chunk)
   }
   response.end()
   return bytes
 }
 
-function lengthOf(pieces: Pieces): number {
-  return pieces.reduce<number>((bytes, piece) => bytes + Buffer.byteLength(piece), 0)
+function lengthOf(chunks: BodyChunks): number {
+  return chunks.reduce<number>((bytes, chunk) => bytes + Buffer.byteLength(chunk), 0)
 }
 
 async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8Array | string>): Promise<number> {
@@ -108,7 +108,7 @@ async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8A
   try {
     await pipeline(Readable.from(countBytes()), response, { signal: AbortSignal.timeout(STREAM_MS_MAX) })
   } catch {
-    // The client disconnected or timed out, or the source failed. The missing last chunk shows the truncation.
+    // The client disconnected or timed out, or the source failed. Omit the final HTTP chunk to signal the truncation.
     response.destroy()
   }
   return bytes
@@ -133,28 +133,28 @@ export function acceptsGzip(acceptEncoding: string | undefined): boolean {
 export class GzipCache {
   readonly #cache = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
 
-  of(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
-    let gzipChunks = this.#cache.get(pieces)
-    if (gzipChunks === undefined) this.#cache.set(pieces, (gzipChunks = compress(pieces)))
+  of(chunks: readonly string[]): Promise<readonly Uint8Array[]> {
+    let gzipChunks = this.#cache.get(chunks)
+    if (gzipChunks === undefined) this.#cache.set(chunks, (gzipChunks = compress(chunks)))
     return gzipChunks
   }
 }
 
-async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
+async function compress(texts: readonly string[]): Promise<readonly Uint8Array[]> {
   // zlib is loaded on first use, which saves 2 ms at startup.
   const { constants, createGzip } = process.getBuiltinModule('node:zlib')
   const chunks: Uint8Array[] = []
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
-  await pipeline(Readable.from(encodePerTurn(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
+  await pipeline(Readable.from(encodePerTurn(texts)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
     for await (const chunk of source) chunks.push(chunk)
   })
   return chunks
 }
 
-/** Encodes one piece per event loop turn: 4 MB at once would block the loop for 10 ms. */
-async function* encodePerTurn(pieces: readonly string[]): AsyncGenerator<Buffer> {
-  for (const piece of pieces) {
-    yield Buffer.from(piece)
+/** Encodes one chunk per event loop turn: 4 MB at once would block the loop for 10 ms. */
+async function* encodePerTurn(chunks: readonly string[]): AsyncGenerator<Buffer> {
+  for (const chunk of chunks) {
+    yield Buffer.from(chunk)
     await nextTurn()
   }
 }

@@ -37,20 +37,20 @@ export class ClientErrors {
       socket.destroy()
       return
     }
-    const [status, phrase] = STATUS_LINES.get(error.code ?? '') ?? [400, 'Bad Request']
+    const [status, reasonPhrase] = STATUS_LINES.get(error.code ?? '') ?? [400, 'Bad Request']
     metrics.cells.httpRequests.child('other', 'unmatched', String(status)).add(1)
     // Kafka clients get this response too: our client and librdkafka then report that this is an HTTP port.
     const hint = `this port speaks HTTP/1.1; GET / lists what it serves; Kafka clients connect to ${kafkaAddress()}`
     const { contentType, text } = failure(status, 'bad_request', hint)
-    const head = [
-      `HTTP/1.1 ${status} ${phrase}`,
+    const headerLines = [
+      `HTTP/1.1 ${status} ${reasonPhrase}`,
       `Content-Type: ${contentType}`,
       `Content-Length: ${Buffer.byteLength(text)}`,
       `X-Correlation-ID: ${correlationId(undefined, prng)}`,
       'Connection: close'
     ]
-    socket.end(`${head.join('\r\n')}\r\n\r\n${text}`)
-    // The client might keep the connection half open. An immediate reset could overtake the response.
+    socket.end(`${headerLines.join('\r\n')}\r\n\r\n${text}`)
+    // Destroy the socket in case the client keeps it half open, but later: a TCP reset could discard the response.
     const timer = clock.after(LINGER_MS, () => socket.destroy())
     socket.once('close', () => timer.cancel())
   }

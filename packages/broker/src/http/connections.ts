@@ -42,7 +42,7 @@ export class AdminConnections {
     socket.once('close', () => this.#inFlightBySocket.delete(socket))
   }
 
-  /** Marks the connection as busy. Call once the request is complete, because its body may never arrive. */
+  /** Marks the connection as busy. Call after the body has arrived, so that a stalled upload can still be evicted. */
   began(socket: Socket): void {
     const inFlightCount = this.#inFlightBySocket.get(socket)
     if (inFlightCount !== undefined) this.#inFlightBySocket.set(socket, inFlightCount + 1)

@@ -81,11 +81,11 @@ export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSign
   let timer = schedule()
   await sleepUnlessAborted(clock, ms, signal)
   timer.cancel()
-  return { ticks: delays.length, delayMs: summarise(delays) }
+  return { ticks: delays.length, delayMs: delayStatistics(delays) }
 }
 
-/** Nearest-rank quantiles; zeros for no values. */
-function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
+/** Computes the statistics with nearest-rank quantiles. All are 0 if `delays` is empty. */
+function delayStatistics(delays: readonly number[]): EventLoopReport['delayMs'] {
   const sortedDelays = delays.toSorted((a, b) => a - b)
   const delayAt = (quantile: number): number =>
     roundToThreeDecimals(sortedDelays[Math.max(0, Math.ceil(quantile * sortedDelays.length) - 1)] ?? 0)

@@ -68,7 +68,7 @@ async function checkStorage(sources: HealthSources): Promise<CheckResult> {
     .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
   const error = problems.find(({ state }) => state === 'error')
   if (error === undefined) return combineResults([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
-  // A directory that rejects writes still serves reads, and the requests that free space.
+  // The broker is down only if all directories are offline: an unwritable one still serves reads and deletions.
   return results.every(({ isOffline = false }) => isOffline) ? { ...error, isOutage: true } : error
 }
 
@@ -210,10 +210,10 @@ export function remoteProblems(
     const message = `the object store is unusable (${state}): uploads, cuts and remote reads fail. See the broker log`
     return [{ state: 'degraded', message }]
   }
-  // Only the active controller runs the backup, and its log has the cause.
+  // Only the active controller reports an overdue backup, because it runs the backup and logs the cause.
   if (!isOverdue || view.cluster().controllerId !== view.brokerId) return []
-  const age = ageMs === null ? 'has no restorable cut' : `has had no cut for ${Math.round(ageMs / 1000)} s`
-  return [{ state: 'warning', message: `the continuous backup ${age}. See the broker log` }]
+  const ageText = ageMs === null ? 'has no restorable cut' : `has had no cut for ${Math.round(ageMs / 1000)} s`
+  return [{ state: 'warning', message: `the continuous backup ${ageText}. See the broker log` }]
 }
 
 /** Creates the health checks and binds them to the metrics, so that they also run before each scrape. */

@@ -12,7 +12,7 @@ export interface MountedRequest extends ConsoleRequest {
   readonly caller: Caller
   /** The principal of the user, the token or the client certificate, in that order. Default: `User:ANONYMOUS`. */
   readonly principal: string
-  /** False if the caller has logged in with a role below `admin`. */
+  /** Whether the caller may act as an admin. False if it has logged in with a lower role. */
   readonly isAdmin: boolean
   /** The caller's permissions. Undefined if no authorizer is configured. */
   readonly access?: HttpAccess | undefined

@@ -40,7 +40,7 @@ export interface Route {
   readonly path: string
   /** A one-line description, which `GET /` lists. */
   readonly summary: string
-  /** Default 'open'. */
+  /** Whether the route requires a bearer token. Default: 'open'. */
   readonly access?: Access
   /** The required cluster operation. Unset for routes that filter their response by ACL or that serve probes. */
   readonly clusterOperation?: Operation
@@ -107,7 +107,7 @@ export type RouteMatch =
   | { readonly kind: 'wrong-method'; readonly allow: readonly string[] }
   | { readonly kind: 'unknown' }
 
-interface Entry {
+interface RouteEntry {
   readonly route: Route
   readonly segments: readonly string[]
 }
@@ -115,17 +115,17 @@ interface Entry {
 /** HEAD is served wherever GET is, unless the route has `hasNoHead`. Throws if two routes have the same pattern. */
 export class Router {
   readonly routes: readonly Route[]
-  readonly #entries: readonly Entry[]
+  readonly #entries: readonly RouteEntry[]
 
   constructor(routes: readonly Route[]) {
     this.routes = routes
-    this.#entries = routes.map(route => ({ route, segments: split(route.path) }))
+    this.#entries = routes.map(route => ({ route, segments: splitPath(route.path) }))
     const patterns = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:[^/]+/g, ':')}`))
     assert(patterns.size === routes.length, 'each route has its own pattern')
   }
 
   find(method: string, path: string): RouteMatch {
-    const segments = split(path)
+    const segments = splitPath(path)
     const routeMethod = method === 'HEAD' ? 'GET' : method
     const allow = new Set<string>()
     for (const { route, segments: pattern } of this.#entries) {
@@ -141,7 +141,7 @@ export class Router {
 }
 
 /** Splits a path into segments, ignoring a trailing slash. */
-function split(path: string): string[] {
+function splitPath(path: string): string[] {
   const segments = path.split('/').slice(1)
   if (segments.at(-1) === '') segments.pop()
   return segments

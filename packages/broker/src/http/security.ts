@@ -24,7 +24,7 @@ export interface HttpAccessOptions extends Telemetry {
   readonly config: Config
   readonly disk: Disk
   readonly audit: AuditEvents | null
-  /** Null while the broker starts or stops. */
+  /** Returns the running broker's parts, or null during startup and shutdown. */
   readonly running: () => { readonly controller: Commands } | null
 }
 
@@ -93,8 +93,8 @@ function openTokens({ config, disk, clock, log, repeated }: HttpAccessOptions, i
 }
 
 export function warnOfOpenAddress({ host }: Address, tokens: Tokens, log: Log): void {
-  const levels = tokens.isConfigured ? '' : ', and change log levels: set admin.tokens'
-  const message = `admin.listener is bound to ${host || 'all addresses'}: any client that can connect can see topics, groups and metrics${levels}`
+  const logLevelText = tokens.isConfigured ? '' : ', and change log levels: set admin.tokens'
+  const message = `admin.listener is bound to ${host || 'all addresses'}: any client that can connect can see topics, groups and metrics${logLevelText}`
   log.warn(message, { event: 'open_listener', host })
 }
 
@@ -104,12 +104,12 @@ type Caller = ConstructorParameters<typeof CallerAccess>[1]
 
 /** Reuses each caller's authorization state, which caches its decisions, across requests. */
 function cachedCallerAccess(policy: HttpPolicy, listener: string): (caller: Caller) => CallerAccess {
-  const callers = new Map<string, CallerAccess>()
+  const accessByCaller = new Map<string, CallerAccess>()
   return caller => {
     const key = `${caller.host} ${caller.principal}`
-    const access = callers.get(key) ?? new CallerAccess(policy, caller, listener)
-    if (callers.size >= CALLERS_MAX) callers.clear()
-    callers.set(key, access)
+    const access = accessByCaller.get(key) ?? new CallerAccess(policy, caller, listener)
+    if (accessByCaller.size >= CALLERS_MAX) accessByCaller.clear()
+    accessByCaller.set(key, access)
     return access
   }
 }
@@ -127,7 +127,7 @@ export async function httpsOf(listener: string, options: HttpsOptions): Promise<
   const certificate = await CertificateReloader.open(listener, { ...options, image, probe })
   let appliedSettings: string | null = null
   let isOverridden = false
-  /** Whether dynamic settings override the static ones. The last result holds while the broker stops. */
+  /** Whether dynamic TLS settings override the static ones. During shutdown, returns the last known result. */
   const hasDynamicTls = (): boolean => {
     if (image() !== null) isOverridden = hasTlsSettings(dynamicLayers(options.config, image()))
     return isOverridden

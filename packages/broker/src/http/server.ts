@@ -59,7 +59,7 @@ export interface AdminServerOptions extends Telemetry {
   readonly accessOf?: ((caller: RequestOrigin) => HttpAccess) | null
   /** Whether a path is exempt from ACLs, for probes and Prometheus. Default: no path is. */
   readonly isOpen?: (path: string) => boolean
-  /** Default: plaintext HTTP. */
+  /** The TLS configuration. Without it, the server uses plaintext HTTP. */
   readonly tls?: AdminTls | null
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
   readonly kafkaAddress: () => string
@@ -83,9 +83,9 @@ export interface AdminTls {
   readonly close: () => void
 }
 
-type Target = RouteMatch | { readonly kind: 'mounted'; readonly api: MountedApi }
+type RouteTarget = RouteMatch | { readonly kind: 'mounted'; readonly api: MountedApi }
 
-interface Exchange {
+interface HttpExchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly id: string
@@ -93,7 +93,7 @@ interface Exchange {
   readonly query: URLSearchParams
   readonly startedMs: number
   isBeingHandled: boolean
-  /** Null unless the request has gone through password authentication. */
+  /** The result of password authentication, or null if none was attempted. */
   login: Login | null
 }
 
@@ -125,7 +125,7 @@ export class AdminServer {
         keepAliveTimeout: limits.keepAliveMs,
         connectionsCheckingInterval: limits.checkMs
       },
-      (request, response) => void this.#serve(request, response)
+      (request, response) => void this.#handleRequest(request, response)
     )
     this.#server.timeout = limits.idleMs
     this.#acceptor = this.#createAcceptor(options)
@@ -218,12 +218,12 @@ export class AdminServer {
     this.#acceptor?.close()
   }
 
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { clock, prng } = this.#options
     const id = correlationId(request.headers['x-correlation-id'], prng)
     const startedMs = clock.monotonicMs()
     const { path, query } = parseTarget(request.url ?? '/')
-    const exchange: Exchange = { request, response, id, path, query, startedMs, isBeingHandled: false, login: null }
+    const exchange: HttpExchange = { request, response, id, path, query, startedMs, isBeingHandled: false, login: null }
     const target = this.#find(request.method ?? '', path)
     this.#addInFlight(1)
     const result = await this.#respondOrFail(target, exchange)
@@ -243,12 +243,12 @@ export class AdminServer {
     httpRequestsInFlight.set(httpRequestsInFlight.value + change)
   }
 
-  #find(method: string, path: string): Target {
+  #find(method: string, path: string): RouteTarget {
     const api = this.#options.mounted?.find(each => each.owns(path))
     return api === undefined ? this.#router.find(method, path) : { kind: 'mounted', api }
   }
 
-  async #respondOrFail(target: Target, exchange: Exchange): Promise<AdminResponse> {
+  async #respondOrFail(target: RouteTarget, exchange: HttpExchange): Promise<AdminResponse> {
     const { request, id } = exchange
     try {
       return await this.#respond(target, exchange)
@@ -268,7 +268,7 @@ export class AdminServer {
     }
   }
 
-  async #respond(target: Target, exchange: Exchange): Promise<AdminResponse> {
+  async #respond(target: RouteTarget, exchange: HttpExchange): Promise<AdminResponse> {
     const { request, response, id, path, query } = exchange
     const { tls = null } = this.#options
     if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return httpsRedirect(request)
@@ -334,7 +334,7 @@ export class AdminServer {
   }
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */
-  async #authenticate(exchange: Exchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
+  async #authenticate(exchange: HttpExchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
     const { request, path } = exchange
     const { users = null, tokens } = this.#options
     if (users === null || (route !== null && users.isOpen(path)) || tokens.accepts(request.headers.authorization))
@@ -348,19 +348,19 @@ export class AdminServer {
     return failure(403, 'forbidden', `the role ${role} does not permit this request; roles are assigned in admin.users`)
   }
 
-  #accessOf(exchange: Exchange): HttpAccess | undefined {
+  #accessOf(exchange: HttpExchange): HttpAccess | undefined {
     const host = exchange.request.socket.remoteAddress ?? ''
     return this.#options.accessOf?.({ principal: this.#principalOf(exchange), host })
   }
 
   /** Call after authentication. The principal is the user, else the token, else the client certificate. */
-  #principalOf({ request: { headers, socket }, login }: Exchange): string {
+  #principalOf({ request: { headers, socket }, login }: HttpExchange): string {
     if (login !== null) return `User:${login.user}`
     if (this.#options.tokens.accepts(headers.authorization)) return TOKEN_PRINCIPAL
     return this.#acceptor?.principalOf(socket) ?? ANONYMOUS
   }
 
-  #callerOf({ request, login }: Exchange): Caller {
+  #callerOf({ request, login }: HttpExchange): Caller {
     const client_host = clientText(String(request.socket.remoteAddress))
     const user = login?.user ?? null
     if (user !== null) return { client_host, user: clientText(user) }
@@ -369,7 +369,7 @@ export class AdminServer {
   }
 
   /** Audits denials, changes and reads of sensitive data. */
-  #audit(exchange: Exchange, target: Target, { status, route = '', changed = {} }: AdminResponse): void {
+  #audit(exchange: HttpExchange, target: RouteTarget, { status, route = '', changed = {} }: AdminResponse): void {
     const { request, id, isBeingHandled, login } = exchange
     const isDenied = DENIED_STATUSES.has(status)
     const isAction =
@@ -397,8 +397,8 @@ export class AdminServer {
   }
 
   #report(
-    { request, id, path, query, startedMs }: Exchange,
-    target: Target,
+    { request, id, path, query, startedMs }: HttpExchange,
+    target: RouteTarget,
     { status, bodyBytes, route: pattern }: Pick<AdminResponse, 'status' | 'route'> & { readonly bodyBytes: number }
   ): void {
     const { metrics, clock, log } = this.#options
@@ -431,7 +431,7 @@ function aclError({ clusterOperation }: Route, access: HttpAccess | undefined): 
   return failure(403, 'forbidden', `the ACLs do not allow ${clusterOperation} on the cluster`)
 }
 
-function isAudited(target: Target, method = '', route: string): boolean {
+function isAudited(target: RouteTarget, method = '', route: string): boolean {
   if (target.kind === 'mounted') return !READ_METHODS.has(method) && target.api.isChange?.(method, route) === true
   return target.kind === 'route' && (target.route.method !== 'GET' || target.route.isAudited === true)
 }

@@ -25,7 +25,7 @@ const TLS_HANDSHAKE_BYTE = 0x16
 /** Intercepts the server's `connection` event. Create it before adding other listeners for that event. */
 export class TlsDetectingAcceptor {
   readonly #options: TlsDetectingAcceptorOptions
-  readonly #serve: (socket: Socket) => void
+  readonly #passToHttpServer: (socket: Socket) => void
   readonly #pendingSockets = new Set<Socket>()
   readonly #principals = new WeakMap<Socket, string>()
 
@@ -33,10 +33,10 @@ export class TlsDetectingAcceptor {
     this.#options = options
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
-    this.#serve = socket => {
+    this.#passToHttpServer = socket => {
       for (const listener of listeners) listener.call(server, socket)
     }
-    server.on('connection', (tcpSocket: Socket) => this.#receive(tcpSocket))
+    server.on('connection', (tcpSocket: Socket) => this.#onConnection(tcpSocket))
   }
 
   /** The principal of the client's certificate, if it has presented one. */
@@ -49,7 +49,7 @@ export class TlsDetectingAcceptor {
     for (const socket of this.#pendingSockets) socket.destroy()
   }
 
-  #receive(tcpSocket: Socket): void {
+  #onConnection(tcpSocket: Socket): void {
     const { clock, limitMs } = this.#options
     this.#pendingSockets.add(tcpSocket)
     const timer = clock.after(limitMs, () => tcpSocket.destroy())
@@ -66,7 +66,7 @@ export class TlsDetectingAcceptor {
       tcpSocket.unshift(firstByte)
       if (firstByte[0] === TLS_HANDSHAKE_BYTE) return this.#handshake(tcpSocket, stopWaiting)
       stopWaiting()
-      this.#serve(tcpSocket)
+      this.#passToHttpServer(tcpSocket)
     })
   }
 
@@ -77,11 +77,11 @@ export class TlsDetectingAcceptor {
         if (principal !== null) this.#principals.set(socket, principal)
         stopWaiting()
         onSecure(tcpSocket, socket)
-        this.#serve(socket)
+        this.#passToHttpServer(socket)
       },
       rejected: reason => {
         onHandshakeFailed(tcpSocket, reason)
-        // Otherwise the rejected client would wait until `limitMs`.
+        // Close the socket now, or the rejected client would wait until `limitMs` expires.
         tcpSocket.destroy()
       }
     })

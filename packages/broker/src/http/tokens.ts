@@ -47,7 +47,7 @@ export class Tokens {
   /** Loads the token file at startup. Returns a message for the operator if it is unusable, otherwise null. */
   problem(): string | null {
     const { filePath } = this.#options
-    return filePath === null ? null : this.#read(filePath)
+    return filePath === null ? null : this.#loadFile(filePath)
   }
 
   accepts(authorization: string | undefined): boolean {
@@ -57,7 +57,7 @@ export class Tokens {
   /** Where the presented token is configured; null if it is invalid. The comparison takes constant time. */
   locationOf(authorization: string | undefined): string | null {
     const token = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1]
-    this.#reread()
+    this.#reloadIfDue()
     const presentedDigest = digest(token ?? '')
     let location: string | null = null
     for (const entry of [...this.#configTokens, ...this.#fileTokens]) {
@@ -66,15 +66,15 @@ export class Tokens {
     return location
   }
 
-  #reread(): void {
+  #reloadIfDue(): void {
     const { filePath, clock, onProblem } = this.#options
     if (filePath === null || clock.monotonicMs() - this.#readMs < REREAD_MS) return
-    const problem = this.#read(filePath)
+    const problem = this.#loadFile(filePath)
     if (problem !== null) onProblem(problem)
   }
 
   /** Loads the token file. On failure it returns the problem, and the file counts as empty. */
-  #read(path: string): string | null {
+  #loadFile(path: string): string | null {
     this.#readMs = this.#options.clock.monotonicMs()
     this.#fileTokens = []
     const { disk, format } = this.#options

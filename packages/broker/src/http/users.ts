@@ -30,7 +30,7 @@ export function isOpenPath(path: string, isMetricsOpen: boolean): boolean {
 export interface Login {
   /** The username that the client sent, if any. */
   readonly user: string | null
-  /** The username is in `admin.users`, even if the password is wrong. */
+  /** Whether the username is in `admin.users`, regardless of the password. */
   readonly isUser: boolean
   /** The user's role, or the error response. */
   readonly result: Role | AdminResponse

@@ -12,17 +12,17 @@ export type { BrokerInfo, BrokerState, Endpoint, PartitionImage }
 
 export interface TopicImage {
   readonly name: string
-  /** 22 characters of base64url; a re-created topic has another one. */
+  /** The topic id, as 22 characters of base64url. A recreated topic gets a new id. */
   readonly id: string
   readonly partitions: readonly PartitionImage[]
   /** The topic's own settings, without the broker's defaults. */
   readonly configs: ReadonlyMap<string, string>
-  /** The settings that the controller stored as defaults, if any. Their values depend on the replication factor. */
+  /** The keys of `configs` that no user set: defaults that the controller derived from the replication factor. */
   readonly automatic?: ReadonlySet<string>
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
-  /** Increases with each registration in the cluster, which fences requests from a broker's earlier process. */
+  /** The broker epoch. It increases with each registration, which fences requests from a broker's earlier process. */
   readonly epoch: number
 }
 
@@ -31,7 +31,7 @@ export interface MetadataImage {
   readonly clusterId: string
   /** The inter-broker protocol version that all brokers support and use. */
   readonly protocolVersion: number
-  /** A live broker that takes admin requests; −1 before one has registered. */
+  /** The controller id that clients see: a live broker that accepts admin requests, or −1 before any registration. */
   readonly controllerId: number
   readonly brokers: ReadonlyMap<number, RegisteredBroker>
   /** The highest broker epoch ever assigned. Epochs are never reused. */
@@ -89,7 +89,7 @@ export class MetadataState implements MetadataImage {
   readonly remote = new RemoteTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
-  /** The ids of deleted topics, oldest first, as evidence for a broker that was down during the deletion. */
+  /** The ids of deleted topics, oldest first, so that a broker that was down can learn of the deletions. */
   readonly #deletedTopicIds = new Set<string>()
   readonly #nameByCollisionKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
@@ -118,7 +118,7 @@ export class MetadataState implements MetadataImage {
     return this.#byName.values()
   }
 
-  /** The topic whose name has this collision key, if any. */
+  /** The name of the topic whose `collisionKey` equals `key`, if any. */
   collidingTopic(key: string): string | undefined {
     return this.#nameByCollisionKey.get(key)
   }
@@ -227,7 +227,7 @@ export class MetadataState implements MetadataImage {
         this.protocolVersion = record.version
         return null
       case 'broker':
-        this.#register(record)
+        this.#registerBroker(record)
         return null
       case 'broker-state':
         this.#setBrokerState(record)
@@ -287,18 +287,18 @@ export class MetadataState implements MetadataImage {
     this.#byName.set(draft.name, draft)
   }
 
-  #draft(topic: TopicImage): TopicDraft {
+  #editableTopic(topic: TopicImage): TopicDraft {
     const existingDraft = this.#drafts.get(topic.name)
     if (existingDraft !== undefined) return existingDraft
     const { partitions, configs, automatic } = topic
-    const copies = { partitions: [...partitions], configs: new Map(configs), automatic: new Set(automatic) }
-    const draft = { ...topic, ...copies }
+    const copiedFields = { partitions: [...partitions], configs: new Map(configs), automatic: new Set(automatic) }
+    const draft = { ...topic, ...copiedFields }
     this.#setDraft(draft)
     return draft
   }
 
   /** After an unclean shutdown, bumps the broker's leader epochs so that clients detect lost records (KIP-320). */
-  #register(record: Extract<MetadataRecord, { type: 'broker' }>): void {
+  #registerBroker(record: Extract<MetadataRecord, { type: 'broker' }>): void {
     const { type: _, isClean, ...broker } = record
     const { nodeId } = broker
     this.brokers.set(nodeId, { epoch: 0, ...broker, isFenced: false, isStopping: false })
@@ -306,7 +306,7 @@ export class MetadataState implements MetadataImage {
     this.controllerId = nodeId
     if (isClean) return
     for (const topic of this.#byName.values()) {
-      const { partitions } = this.#draft(topic)
+      const { partitions } = this.#editableTopic(topic)
       for (const [index, partition] of partitions.entries()) {
         if (partition.leader !== nodeId) continue
         partitions[index] = { ...partition, leaderEpoch: partition.leaderEpoch + 1 }
@@ -336,7 +336,7 @@ export class MetadataState implements MetadataImage {
     const topic = this.topicById(record.topicId)
     assert(topic !== undefined, 'a partition belongs to a topic')
     const { type: _, topicId: __, ...partition } = record
-    const { partitions } = this.#draft(topic)
+    const { partitions } = this.#editableTopic(topic)
     if (partitions[record.index] === undefined) {
       this.partitionCount++
       this.topicsVersion++
@@ -349,8 +349,8 @@ export class MetadataState implements MetadataImage {
     const topic = this.topicById(record.topicId)
     assert(topic !== undefined, 'a remote log belongs to a topic')
     this.remote.apply(record)
-    // Listeners detect a change by the identity of the topic's image.
-    return this.#draft(topic).name
+    // Copy the topic's image, because listeners detect changes by object identity.
+    return this.#editableTopic(topic).name
   }
 
   #removeTopic(topicId: string): string {
@@ -391,7 +391,7 @@ export class MetadataState implements MetadataImage {
     }
     const topic = this.#byName.get(name)
     assert(topic !== undefined, 'topic settings belong to a topic')
-    const { configs, automatic } = this.#draft(topic)
+    const { configs, automatic } = this.#editableTopic(topic)
     setOrDelete(configs, key, value)
     if (isAutomatic) automatic.add(key)
     else automatic.delete(key)

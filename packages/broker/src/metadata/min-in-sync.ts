@@ -5,7 +5,7 @@ export const MIN_IN_SYNC = 'min.insync.replicas'
 /** From this replication factor on the default is 2: one disk may be lost, and one broker may be down. */
 const REPLICAS_FOR_MIN_ISR_2 = 3
 
-/** The configured min.insync.replicas; null: it is not set anywhere, so the replication factor decides. */
+/** The configured min.insync.replicas, or null if it is unset and the default for the replication factor applies. */
 export type MinInSyncSetting = number | null
 
 type TopicConfigs = Pick<TopicImage, 'configs' | 'automatic'>
@@ -27,8 +27,8 @@ export function effectiveMinInSync(setting: MinInSyncSetting, partition: Assignm
 }
 
 /**
- * The setting of a topic on a broker whose own setting is `brokerSetting`. A default that is stored for older brokers
- * (see MinInSyncPolicy) is a lower bound: the controller may rely on it.
+ * A topic's min.insync.replicas, or else `brokerSetting`. If the topic's value is a default that the controller stored
+ * for older brokers (see MinInSyncPolicy), the larger of the two applies: the controller may rely on its value.
  */
 export function minInSyncOfTopic(
   { configs, automatic }: TopicConfigs,

@@ -14,7 +14,7 @@ export function versionUpgradeProblem(image: MetadataImage, version: number): st
   return `broker ${ids} does not support metadata.version ${level}: upgrade it, or remove it from the cluster`
 }
 
-/** A warning for the operator while the version allows data loss and every broker supports a safe one; else null. */
+/** Returns a warning if the current version can lose data and all brokers support a safe version; otherwise null. */
 export function unsafeVersionWarning({ protocolVersion, brokers }: MetadataImage): string | null {
   if (protocolVersion >= LOG_COMPARISON_VERSION || brokers.size < 2) return null
   const supportedVersion = Math.min(...Array.from(brokers.values(), ({ maxVersion = 0 }) => maxVersion))

@@ -26,26 +26,23 @@ export interface PartitionImage {
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Eligible leader replicas (ELR, KIP-966): outside the ISR, but with all committed records. Undefined: none. */
+  /** Eligible leader replicas (ELR, KIP-966), if any: replicas outside the ISR that have all committed records. */
   readonly eligible?: readonly number[]
-  /** The `eligible` replicas whose broker has had an unclean restart: a log may be shorter than it was. */
+  /** The ELR members whose broker has had an unclean restart, and whose log may therefore have lost records. */
   readonly unverified?: readonly number[]
-  /** The last leader epoch that began with an unclean election. Undefined: none. */
+  /** The last leader epoch that began with an unclean election, if any. */
   readonly uncleanEpoch?: number
   /**
    * The new leader's log end at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
    * an election that does not record the end, as by an older controller, leaves the previous value in place.
    */
   readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
-  /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
+  /** Set if the leader of `leaderEpoch` missed a record deletion. It must start its log at `offset` before serving. */
   readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
-  /** During a reassignment, the replicas being added and removed. Undefined: none. */
+  /** The replicas that a reassignment in progress is adding and removing, if any. */
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
-  /**
-   * Id of the log directory of each replica (KIP-858); '' when its broker has not chosen yet. Undefined: written before
-   * this was recorded.
-   */
+  /** The log directory id of each replica (KIP-858), or '' until its broker has chosen one. Absent in old records. */
   readonly directories?: readonly string[]
 }
 
@@ -55,7 +52,7 @@ export interface BrokerState {
   readonly isFenced: boolean
   /** The broker is in controlled shutdown, so its leaderships move to other brokers. */
   readonly isStopping: boolean
-  /** One of the broker's disks is full, so elections prefer other ISR members. Undefined: false. */
+  /** True if one of the broker's disks is full, so that elections prefer other ISR members. */
   readonly isFull?: boolean
 }
 
@@ -70,21 +67,21 @@ export interface BrokerInfo extends Endpoint {
   /** The endpoints by listener name. Undefined in registrations of earlier releases. */
   readonly endpoints?: Readonly<Record<string, Endpoint>>
   readonly rack: string | null
-  /** The highest inter-broker protocol version of the broker's release. Undefined: 0. */
+  /** The highest inter-broker protocol version that the broker supports. Default: 0. */
   readonly maxVersion?: number
-  /** The broker's release stores the broker epoch in the clean shutdown marker. Undefined: false. */
+  /** True if the broker's release stores the broker epoch in its clean shutdown marker. */
   readonly hasEpochMarker?: boolean
 }
 
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
-  /** `deletedTopicIds`: in snapshots only, oldest first. */
+  /** Sets the cluster id. Only snapshots have `deletedTopicIds`, oldest first. */
   | { readonly type: 'cluster'; readonly clusterId: string; readonly deletedTopicIds?: readonly string[] }
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number }
   /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */
   | ({ readonly type: 'broker'; readonly isClean: boolean; readonly epoch?: number } & BrokerInfo)
-  /** A registration resets all these flags. */
+  /** Sets a broker's state flags. Its next registration resets them. */
   | ({ readonly type: 'broker-state'; readonly nodeId: number } & BrokerState)
   /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
@@ -216,7 +213,7 @@ export function versionNeededBy(record: MetadataRecord): number {
   return version
 }
 
-/** A remote segment counts as a record, since it is about as large. */
+/** The size limit of a chunk. Each remote segment counts as one record, because it is about as large. */
 const RECORDS_PER_CHUNK = 1_000
 
 /** Splits the records of a whole image into Raft entries or snapshot chunks of bounded size. */

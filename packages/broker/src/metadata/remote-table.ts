@@ -14,7 +14,7 @@ export interface RemoteSegment {
   /** The largest record timestamp or, if no record has one, the time of the last append. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
-  /** Where the object is until a restored cluster has copied it to its own prefix; see `urlsOf`. */
+  /** After a restore, the source URLs of the object until this cluster has copied it. `urlsOf` parses them. */
   readonly origin?: string
 }
 
@@ -41,7 +41,7 @@ export interface RemoteLogRecord extends RemoteBounds {
   readonly topicId: string
   readonly index: number
   readonly added: readonly RemoteSegment[]
-  /** The segments that begin below this offset no longer have an `origin`. */
+  /** The segments that begin below this offset have been copied after a restore, and lose their `origin`. */
   readonly copiedOffset?: number
 }
 
@@ -51,7 +51,7 @@ export interface RemoteStoreRecord {
   readonly storeId: string
   /** The time of the latest complete backup (cut) in this store. */
   readonly lastCutMs?: number
-  /** The latest backup has expired while backups were disabled. Its time stays, for `tiered/stale-copy.ts`. */
+  /** True if the latest backup expired while backups were disabled. `tiered/stale-copy.ts` still needs `lastCutMs`. */
   readonly isCutExpired?: boolean
 }
 
@@ -103,14 +103,14 @@ export class RemoteTable {
   }
 }
 
-/** No leader has appended since the unclean election, so a replica's log may differ from the segments. */
+/** Whether an unclean election followed the last upload, so that local logs may differ from the remote segments. */
 export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
   return log.endOffset > 0 && uncleanEpoch > log.leaderEpoch
 }
 
 /**
- * The prefixes that may hold a segment, in the order to try them. There are several after the restore of a restored
- * cluster, which may have copied the segment since its backup. Spaces separate the URLs, which contain none.
+ * Splits a segment's `origin` into the URL prefixes to try, in order. There are several if the source cluster was
+ * itself restored, because it may have copied the segment after its backup. The URLs contain no spaces.
  */
 export function urlsOf(origin: string): string[] {
   return origin.split(' ')

@@ -16,9 +16,8 @@ export interface Acceptor {
 }
 
 /**
- * Node gives `onread` (reads into the caller's buffer) only to sockets that it constructs itself, so a new socket is
- * built around the accepted handle. `handle` is what net.Server itself passes; the option is not documented, hence
- * the check, and the test that a Node upgrade would break first.
+ * Builds a new socket around the accepted handle, because Node supports `onread` (reads into the caller's buffer) only
+ * as a constructor option. The `handle` option, which net.Server also uses, is undocumented, so a test covers it.
  */
 export function adopt(tcpSocket: net.Socket, onread: ReadInto): net.Socket {
   const handle = takeHandle(tcpSocket)
@@ -27,8 +26,8 @@ export function adopt(tcpSocket: net.Socket, onread: ReadInto): net.Socket {
 }
 
 /**
- * Makes a plaintext socket that is already in use read into `target`. Any other socket keeps emitting 'data' events,
- * possibly several before an awaiting caller resumes.
+ * Makes an open plaintext socket read into `target`. Other sockets, such as TLS, are returned unchanged. They keep
+ * emitting 'data' events, possibly several before an awaiting caller resumes.
  */
 export function readInto(socket: net.Socket, target: ReadInto): net.Socket {
   if (socket.constructor !== net.Socket) return socket

@@ -17,7 +17,7 @@ const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
 
 export interface CertificateReloaderOptions {
   readonly config: Config
-  /** Null while the broker starts. */
+  /** Returns the metadata image, or null during startup and shutdown. */
   readonly image: () => MetadataImage | null
   readonly disk: Disk
   readonly clock: Clock
@@ -54,7 +54,7 @@ export class CertificateReloader {
     return new CertificateReloader(listener, options, await listenerTls(listener, options))
   }
 
-  /** The port opened before the metadata was loaded, and has not applied any dynamic settings yet. */
+  /** Whether the port opened before the metadata was loaded, and has not applied any dynamic settings yet. */
   get isProvisional(): boolean {
     return this.#isProvisional
   }
@@ -62,7 +62,7 @@ export class CertificateReloader {
   /** Applies what has changed in files and settings. An unusable change leaves the listener as it is. */
   reload(): void {
     const { config, image } = this.#options
-    // The HTTP ports outlive the metadata: they keep their dynamic settings while the broker stops.
+    // The image is unavailable during shutdown, but the HTTP ports are still open and must keep their settings.
     if (image() === null && this.#hasSeenMetadata) return
     this.#hasSeenMetadata ||= image() !== null
     try {
@@ -87,8 +87,8 @@ export class CertificateReloader {
   }
 
   /**
-   * A dynamic setting can only be corrected on a running broker, so an unusable dynamic keystore yields to the static
-   * one. Dynamic truststores and ssl.client.auth never do, because that could admit more clients.
+   * Falls back to the static keystore if the dynamic one is unusable, because only a running broker can correct a
+   * dynamic setting. The truststore and ssl.client.auth never fall back, because that could admit more clients.
    */
   #initialState(): TlsState {
     const { broker, clusterDefault } = dynamicLayers(this.#options.config, this.#options.image())
@@ -135,7 +135,7 @@ export async function listenerTls(
   return new Tls(listener, { disk, clock }, !hasLogin(config, listener))
 }
 
-/** Without a login the client certificate is the only identity. */
+/** Whether the listener requires SASL or a password. If not, only a certificate identifies the client. */
 function hasLogin(config: Config, listener: string): boolean {
   const protocol = protocolOf(config, listener)
   if (protocol !== null) return protocol !== 'SSL'

@@ -151,7 +151,7 @@ export class Connection implements OutboxOwner {
 
   onResponseReady(): void {
     if (this.#isInRead || this.#isFlushScheduled || this.#isClosed) return
-    // A group commit completes many responses in one turn. A microtask later, they are sent in one write.
+    // One fsync can complete many responses. Flushing in a microtask sends them all in one socket write.
     this.#isFlushScheduled = true
     microtask(() => {
       this.#isFlushScheduled = false
@@ -222,14 +222,14 @@ export class Connection implements OutboxOwner {
       this.#reader.addToBacklog(count)
       return false
     }
-    if (!this.#consume(() => this.#reader.advance(count))) return false
+    if (!this.#readAndFlush(() => this.#reader.advance(count))) return false
     if (!this.#mustPause()) return true
     this.#isReadStopped = true
     return false
   }
 
   /** Runs one step of the frame reader, and sends the responses that are ready. Returns false if the socket closed. */
-  #consume(step: () => void): boolean {
+  #readAndFlush(step: () => void): boolean {
     this.#isInRead = true
     try {
       step()
@@ -247,14 +247,14 @@ export class Connection implements OutboxOwner {
 
   /** Processes the buffered frames. Returns false if the socket closed. */
   #processBuffered(): boolean {
-    // Time has passed while the frames were buffered.
+    // Refresh the cached time, which became stale while the frames were buffered.
     this.#options.clock.read()
-    return this.#consume(() => this.#reader.resume())
+    return this.#readAndFlush(() => this.#reader.resume())
   }
 
   #onFrame(frame: Buffer): boolean {
     this.#options.probe.requestFramed()
-    // A buffered frame arrived with the last read at the latest, because the socket is not read while frames wait.
+    // The last read is an upper bound for a buffered frame's arrival: the socket is not read while frames wait.
     const exchange = this.#outbox.enqueue(this.#lastActivityMs)
     this.#options.execute(frame, this.#options.session, exchange)
     if (this.#isClosed) return false

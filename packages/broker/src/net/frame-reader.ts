@@ -77,7 +77,7 @@ export class FrameReader {
     if (this.#isTargetPartial) {
       this.#partialBytes += count
       this.#completePartial()
-    } else this.#consume(this.#options.scratch, count, false)
+    } else this.#splitFrames(this.#options.scratch, count, false)
     if (this.#backlog !== null) this.#chargeBacklog()
   }
 
@@ -103,8 +103,8 @@ export class FrameReader {
         ? this.#backlog
         : Buffer.concat([this.#backlog, ...this.#backlogTail])
     this.#clearBacklog()
-    if (backlog !== null) this.#consume(backlog, backlog.length, true)
-    else if (this.#partialFrame !== null && this.#partialBytes === this.#partialFrame.length) this.#grow()
+    if (backlog !== null) this.#splitFrames(backlog, backlog.length, true)
+    else if (this.#partialFrame !== null && this.#partialBytes === this.#partialFrame.length) this.#growBuffer()
     this.#chargeBacklog()
   }
 
@@ -115,7 +115,7 @@ export class FrameReader {
     this.#isReleased = true
     this.#clearBacklog()
     this.#chargeBacklog()
-    this.#uncharge()
+    this.#releaseBudget()
   }
 
   #clearBacklog(): void {
@@ -140,12 +140,12 @@ export class FrameReader {
   }
 
   /** `isBacklog` means that `buffer` is this reader's backlog, not the shared scratch buffer. */
-  #consume(buffer: Buffer, end: number, isBacklog: boolean): void {
+  #splitFrames(buffer: Buffer, end: number, isBacklog: boolean): void {
     let position = 0
     while (position < end && !this.#isReleased) {
       if (this.#partialFrame !== null) {
         const frameBuffer: Buffer = this.#partialFrame
-        if (this.#partialBytes === frameBuffer.length && !this.#grow()) break
+        if (this.#partialBytes === frameBuffer.length && !this.#growBuffer()) break
         position += this.#fillPartial(buffer, position, end)
         if (!this.#completePartial()) break
         continue
@@ -181,7 +181,7 @@ export class FrameReader {
     const trustedBytes = Math.max(UNTRUSTED_BYTES, receivedBytes, this.#largestFrameBytes)
     let bufferBytes = Math.min(totalBytes, trustedBytes)
     // If the budget is exhausted, start with the uncharged size, and grow when more data arrives.
-    if (!this.#charge(bufferBytes)) bufferBytes = Math.min(bufferBytes, Math.max(UNTRUSTED_BYTES, receivedBytes))
+    if (!this.#chargeBudget(bufferBytes)) bufferBytes = Math.min(bufferBytes, Math.max(UNTRUSTED_BYTES, receivedBytes))
     this.#partialFrame = this.#options.pool.take(bufferBytes)
     buffer.copy(this.#partialFrame, 0, start, end)
     this.#partialBytes = receivedBytes
@@ -192,8 +192,8 @@ export class FrameReader {
     const frameBuffer = this.#partialFrame as Buffer
     if (this.#partialBytes < LENGTH_BYTES) return true
     const totalBytes = this.#checkedTotalBytes(frameBuffer, 0)
-    if (this.#partialBytes < totalBytes) return this.#partialBytes < frameBuffer.length || this.#grow()
-    // Detached first: the handler may close the connection, which releases the reader.
+    if (this.#partialBytes < totalBytes) return this.#partialBytes < frameBuffer.length || this.#growBuffer()
+    // Clear the field before `onFrame`, which may close the connection and thereby release this reader's buffers.
     this.#partialFrame = null
     this.#partialBytes = 0
     this.#largestFrameBytes = Math.min(Math.max(this.#largestFrameBytes, totalBytes), TRUSTED_BYTES_MAX)
@@ -201,7 +201,7 @@ export class FrameReader {
       return this.#options.onFrame(frameBuffer.subarray(LENGTH_BYTES, totalBytes))
     } finally {
       this.#options.pool.give(frameBuffer)
-      this.#uncharge()
+      this.#releaseBudget()
     }
   }
 
@@ -211,10 +211,10 @@ export class FrameReader {
     return totalBytes
   }
 
-  #grow(): boolean {
+  #growBuffer(): boolean {
     const frameBuffer = this.#partialFrame as Buffer
     const targetBytes = Math.min(frameTotalBytes(frameBuffer), frameBuffer.length * 2)
-    this.#isStarved = !this.#charge(targetBytes)
+    this.#isStarved = !this.#chargeBudget(targetBytes)
     if (this.#isStarved) return false
     const largerBuffer = this.#options.pool.take(targetBytes)
     frameBuffer.copy(largerBuffer, 0, 0, this.#partialBytes)
@@ -223,7 +223,7 @@ export class FrameReader {
     return true
   }
 
-  #charge(bufferBytes: number): boolean {
+  #chargeBudget(bufferBytes: number): boolean {
     const targetBytes = Math.max(0, bufferBytes - UNTRUSTED_BYTES)
     if (targetBytes <= this.#chargedBytes) return true
     if (!this.#options.budget.tryTake(targetBytes - this.#chargedBytes, this.#chargedBytes)) return false
@@ -231,7 +231,7 @@ export class FrameReader {
     return true
   }
 
-  #uncharge(): void {
+  #releaseBudget(): void {
     const bytes = this.#chargedBytes
     this.#chargedBytes = 0
     this.#isStarved = false

@@ -5,11 +5,11 @@ import https from 'node:https'
 const TIMEOUT_MS = 5_000
 const BODY_BYTES_MAX = 1024 * 1024
 
-/** Rejects for every status but 200; redirects are not followed. `ca`: empty for the CAs that Node trusts. */
+/** Rejects unless the status is 200, and follows no redirects. An empty `ca` selects Node's default CAs. */
 export async function httpGet(url: URL, ca: readonly string[]): Promise<string> {
-  const trust = ca.length === 0 ? {} : { ca: [...ca], allowPartialTrustChain: true }
+  const tlsOptions = ca.length === 0 ? {} : { ca: [...ca], allowPartialTrustChain: true }
   const headers = { Accept: 'application/json, application/jwk-set+json', 'User-Agent': 'streambus' }
-  const options = { ...trust, headers, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) }
+  const options = { ...tlsOptions, headers, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) }
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     ;(url.protocol === 'https:' ? https : http).get(url, options, resolve).on('error', reject)
   })

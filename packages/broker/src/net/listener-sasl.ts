@@ -30,15 +30,15 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
   const mechanisms = listenerSettings['sasl.enabled.mechanisms']
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
-  const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
-  const verify = mechanisms.includes('OAUTHBEARER')
+  const listed = jaasUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
+  const verifyToken = mechanisms.includes('OAUTHBEARER')
     ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
   const servers: Readonly<Record<MechanismName, () => SaslServer>> = {
     PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
     'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
     'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
-    OAUTHBEARER: () => oauthBearer(verify as VerifyToken)
+    OAUTHBEARER: () => oauthBearer(verifyToken as VerifyToken)
   }
   const reauthMs = new Map(mechanisms.map(each => [each, settingsOf(each)['connections.max.reauth.ms']]))
   const rules: SaslConfig = {
@@ -61,7 +61,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
 }
 
 /** The PLAIN users of a JAAS entry; empty for another mechanism's entry. Throws a message for the operator. */
-function listedUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
+function jaasUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
   const entry = parseJaas(jaas)
   if (jaas.trim() === '' || ('module' in entry && !entry.module.endsWith('.PlainLoginModule'))) return new Map()
   const users = usersOfJaas(jaas)

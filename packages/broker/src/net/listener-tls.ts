@@ -28,7 +28,7 @@ export class ListenerTls {
   readonly #host: { readonly disk: Disk; readonly clock: Clock }
   readonly #requiresMapping: boolean
   /** Caches parsed keystores: key derivation takes tens of milliseconds, and the files are reread every ten seconds. */
-  readonly #stores = new Map<string, Keystore>()
+  readonly #keystoreCache = new Map<string, Keystore>()
 
   /** `requiresMapping`: the certificate is the client's only identity, so it has to match a mapping rule. */
   constructor(listener: string, host: { readonly disk: Disk; readonly clock: Clock }, requiresMapping: boolean) {
@@ -57,7 +57,7 @@ export class ListenerTls {
       throw new TlsProblem(`ssl.client.auth is ${clientAuth}, and there is no truststore: set ssl.truststore.location`)
     }
     const anchors = certificatesIn(material.ca?.join('') ?? '', 'the truststore')
-    // Java does not check the validity period of a trust anchor, and OpenSSL does.
+    // Accept expired trust anchors, as Java does. OpenSSL would reject them.
     const ca = anchors.map(each => (each.ca && Date.parse(each.validTo) < clock.wallMs() ? withoutExpiry(each) : each))
     const options = {
       ...material,
@@ -78,15 +78,15 @@ export class ListenerTls {
 
   #open(bytes: Buffer, password: string): Keystore {
     const key = `${createHash('sha256').update(bytes).digest('hex')} ${password}`
-    const cachedStore = this.#stores.get(key)
+    const cachedStore = this.#keystoreCache.get(key)
     if (cachedStore !== undefined) return cachedStore
-    if (this.#stores.size >= CACHED_STORES_MAX) this.#stores.clear()
+    if (this.#keystoreCache.size >= CACHED_STORES_MAX) this.#keystoreCache.clear()
     const store = readKeystore(bytes, password)
-    this.#stores.set(key, store)
+    this.#keystoreCache.set(key, store)
     return store
   }
 
-  /** OpenSSL's errors name neither the listener nor a remedy. */
+  /** Adds the listener's name and an explanation to the OpenSSL errors that `run` throws. */
   #withErrorContext<T>(run: () => T): T {
     try {
       return run()

@@ -14,7 +14,7 @@ const SWEEP_MS = 1_000
  * reads and a copy, and throughput falls from 0.55 to 0.42 times that of a bare socket.
  */
 const SCRATCH_BYTES = 256 * 1024
-const BACKLOG = 1_024
+const LISTEN_BACKLOG = 1_024
 /** How long a slow consumer may keep a deleted segment file open, and thereby its disk space in use. */
 const DELETED_FILE_PIN_MS_MAX = 60_000
 
@@ -24,7 +24,7 @@ export interface ListenerLimits {
   readonly frameBytesMax: number
   readonly inFlightMax: number
   readonly idleMs: number
-  /** How long a frame may make no progress. */
+  /** How long a partly received request may get no further bytes before its connection is closed. */
   readonly frameStallMs: number
   /** The timeout for the TLS handshake and authentication together. */
   readonly authenticationTimeoutMs: number
@@ -140,7 +140,7 @@ export class Listener {
     }
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
-      this.#server.listen({ host, port, backlog: BACKLOG }, () => {
+      this.#server.listen({ host, port, backlog: LISTEN_BACKLOG }, () => {
         this.#server.off('error', reject)
         // libuv retries accept errors such as EMFILE. Without an 'error' listener, they would crash the process.
         this.#server.on('error', () => this.#options.probe.rejected('descriptors'))

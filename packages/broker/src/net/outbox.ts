@@ -10,7 +10,7 @@ import type { ConnectionScheduler } from './turns.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
 const BACKPRESSURE_BYTES = 256 * 1024
-/** The most that is buffered for a fast client: one read and one write are the cheapest way to send records. */
+/** The largest response buffer for a fast client. Sending records in one write is cheaper than streaming them. */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024
 /** A client counts as slow if writing a response or a chunk takes longer than this. */
 const SLOW_WRITE_MS = 1_000
@@ -139,7 +139,7 @@ export class Outbox implements Evictable {
     return this.#readyBytes + this.#options.socket.writableLength > BACKPRESSURE_BYTES
   }
 
-  /** How long unsent responses have kept deleted segment files open, since the first call that saw it; otherwise 0. */
+  /** How long unsent responses have kept deleted segment files open, or 0. Timed from the first call that sees this. */
   deletedFilesPinnedMs(nowMs: number): number {
     const isPinning = this.#responses.some(response => response.isStreamed && response.parts?.some(isLastUser))
     if (!isPinning) this.#pinnedSinceMs = -1
@@ -159,7 +159,7 @@ export class Outbox implements Evictable {
 
   /** Reserves the slot for the response to a new request. */
   enqueue(arrivedMs: number): Exchange {
-    // The kernel buffers megabytes for a client that reads nothing. Only its next request shows that it has read.
+    // A completed write may only have reached the kernel's buffer. A later request shows that the client has read it.
     if (this.#lastWriteBytes > this.#fastReadBytes && arrivedMs >= this.#lastWriteMs) {
       this.#fastReadBytes = 2 ** Math.ceil(Math.log2(this.#lastWriteBytes))
     }
@@ -172,7 +172,7 @@ export class Outbox implements Evictable {
   ready(response: PendingResponse): void {
     if (this.#isClosed) return response.release()
     this.#readyBytes += response.bytes
-    this.#charge(response.heldBytes)
+    this.#chargeMemory(response.heldBytes)
     this.owner.onResponseReady()
   }
 
@@ -197,7 +197,7 @@ export class Outbox implements Evictable {
   close(): void {
     this.#isClosed = true
     this.#options.budget.markUnblocked(this)
-    this.#charge(-this.#heldBytes)
+    this.#chargeMemory(-this.#heldBytes)
     // A response that is being written is released when its write completes, usually with an error.
     for (const response of this.#responses.splice(this.#chunkWriter === null ? 0 : 1))
       if (response.parts !== null) response.release()
@@ -215,7 +215,7 @@ export class Outbox implements Evictable {
     return response !== undefined && response.parts !== null && !response.isStreamed
   }
 
-  #charge(bytes: number): void {
+  #chargeMemory(bytes: number): void {
     this.#heldBytes += bytes
     if (bytes > 0) this.#options.budget.take(bytes)
     else this.#options.budget.release(-bytes)
@@ -231,7 +231,7 @@ export class Outbox implements Evictable {
     }
   }
 
-  /** Calls `onWritten` when this response, which must then be non-empty, and all earlier ones are written. */
+  /** Writes a response. `onWritten` runs once it and all earlier ones are written, and needs a non-empty response. */
   #write(response: PendingResponse, onWritten: ((error?: Error | null) => void) | null): void {
     const { socket } = this.#options
     const parts = response.parts as readonly Buffer[]
@@ -255,7 +255,7 @@ export class Outbox implements Evictable {
     for (const response of responses) {
       if (response.bytes === 0) continue
       bytes += response.bytes
-      this.#charge(-response.heldBytes)
+      this.#chargeMemory(-response.heldBytes)
       response.onSent?.sent(flushedMs, sentMs)
     }
     bytesOut(bytes)
@@ -305,7 +305,7 @@ export class Outbox implements Evictable {
     if (this.#isClosed) return
     const { clock, bytesOut } = this.#options
     this.#readyBytes -= response.bytes
-    this.#charge(-response.heldBytes)
+    this.#chargeMemory(-response.heldBytes)
     this.#onResponseWritten(response.bytes)
     bytesOut(response.bytes)
     response.onSent?.sent(flushedMs, clock.latestMs)

@@ -18,7 +18,7 @@ export interface TlsAcceptorOptions {
   readonly protocols: readonly string[]
   /** OpenSSL or IANA names. An empty list selects the secure defaults. */
   readonly cipherSuites: readonly string[]
-  /** The principal of a client with this certificate. Null: no mapping rule matches, and the client is rejected. */
+  /** Maps a client certificate to its principal. Returns null if no mapping rule matches, which rejects the client. */
   readonly principalOf: (certificate: X509Certificate) => string | null
 }
 
@@ -137,14 +137,14 @@ function contextOf({ cert, key, passphrase, ca, clientAuth, protocols, cipherSui
     ...cipherOptions(cipherSuites, protocols),
     ...(cipherSuites.some(suite => /(^|_)DHE/.test(suite)) && { dhparam: 'auto' }),
     honorCipherOrder: true,
-    // A resumed session has the certificate of its first connection, which may have been revoked or replaced since.
+    // With mTLS, disable session tickets: a resumed session could reuse a revoked or replaced certificate.
     secureOptions: clientAuth === 'none' ? 0 : constants.SSL_OP_NO_TICKET
   })
 }
 
 /** The default TLS 1.3 suites, fastest first on CPUs with AES instructions, which nearly all brokers have. */
 const PREFERRED_SUITES = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
-/** Java lists it among the cipher suites, but it only signals secure renegotiation. */
+/** A pseudo cipher suite in Java's lists, which only signals secure renegotiation. */
 const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV'
 
 /** As in Java, a protocol version is served only if the list has a suite for it. Throws TlsProblem. */
@@ -162,7 +162,7 @@ function cipherOptions(
   return { ciphers, minVersion, maxVersion }
 }
 
-/** TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 is ECDHE-RSA-AES256-GCM-SHA384. TLS 1.3 suites have one name only. */
+/** Converts an IANA cipher suite name to OpenSSL's, such as ECDHE-RSA-AES256-GCM-SHA384. TLS 1.3 names are the same. */
 function openSslName(suite: string): string {
   const [, keyExchange, cipher = ''] = /^(?:TLS|SSL)_(\w+)_WITH_(\w+)$/.exec(suite) ?? []
   const bulkCipher = cipher

@@ -18,7 +18,7 @@ export interface TlsChangeOptions {
   readonly configs: ConfigCatalogue
 }
 
-/** Why a listener of this broker could not start with the change; null when all can. */
+/** Resolves with an error message if a listener of this broker could not start with the change, otherwise null. */
 export async function tlsChangeProblem(options: TlsChangeOptions, change: ConfigAlteration): Promise<string | null> {
   if (change.resource !== 'broker') return null
   const { config, image, configs } = options

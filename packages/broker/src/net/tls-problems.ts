@@ -42,7 +42,7 @@ function rejectionCause({ certificate: pem, name, address, nowMs }: HandshakeDet
 }
 
 /** Explanations by OpenSSL error code. */
-const PROBLEMS: readonly (readonly [RegExp, string])[] = [
+const EXPLANATIONS: readonly (readonly [RegExp, string])[] = [
   [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, 'the client has no certificate, but ssl.client.auth is required'],
   [
     /WRONG_VERSION_NUMBER|HTTP_REQUEST|PACKET_LENGTH/,
@@ -64,7 +64,7 @@ export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, 
   if (/ALERT_(UNKNOWN_CA|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|(BAD|UNSUPPORTED)_CERTIFICATE)/.test(code)) {
     return explainAlert(details)
   }
-  const match = PROBLEMS.find(([pattern]) => pattern.test(code))
+  const match = EXPLANATIONS.find(([pattern]) => pattern.test(code))
   if (match !== undefined) return match[1]
   if (code === 'ECONNRESET' || code === 'EPIPE') return 'the client disconnected during the TLS handshake'
   return `TLS failed: ${code || message}`

@@ -27,14 +27,14 @@ function nodeOptions({ onServerName, ...tlsOptions }: TlsSocketOptions): tls.TLS
 }
 
 /** Undocumented members of TLSSocket. If a Node upgrade changes them, tls-acceptor.test.ts fails. */
-interface Internals {
+interface TlsSocketInternals {
   _handle: { verifyError(): NodeJS.ErrnoException | null } | null
   _tlsOptions: { readonly acceptedHandle: object | null }
   connecting: boolean
   _releaseControl(): boolean
 }
 
-/** Without a handle, Node creates an unconnected one, so that the socket fails with ordinary errors. */
+/** Node's private `_wrapHandle`. For a null handle it creates an unconnected one, which fails with ordinary errors. */
 type WrapHandle = (wrap: null, handle: object | null, isWriting: boolean) => object
 
 const { _wrapHandle: wrapHandle } = tls.TLSSocket.prototype as unknown as { readonly _wrapHandle: WrapHandle }
@@ -50,7 +50,7 @@ export class TlsSocket extends tls.TLSSocket {
       undefined as unknown as net.Socket,
       { ...options, acceptedHandle: takeHandle(tcpSocket) } as tls.TLSSocketOptions
     )
-    const internals = this as unknown as Internals
+    const internals = this as unknown as TlsSocketInternals
     internals.connecting = false
     // After the handshake, errors are emitted as on any other socket.
     this.once('secure', () => internals._releaseControl())
@@ -58,7 +58,7 @@ export class TlsSocket extends tls.TLSSocket {
 
   /** Called by the constructor of TLSSocket. */
   _wrapHandle(): object {
-    const { _tlsOptions } = this as unknown as Internals
+    const { _tlsOptions } = this as unknown as TlsSocketInternals
     return wrapHandle.call(this, null, _tlsOptions.acceptedHandle, false)
   }
 }
@@ -66,12 +66,12 @@ export class TlsSocket extends tls.TLSSocket {
 /** Wraps `tcpSocket` in a TLS stream. Bytes that were read from it and unshifted are part of the handshake. */
 export function tlsStream(tcpSocket: net.Socket, tlsOptions: TlsSocketOptions): tls.TLSSocket {
   const socket = new tls.TLSSocket(tcpSocket, nodeOptions(tlsOptions))
-  socket.once('secure', () => (socket as unknown as Internals)._releaseControl())
+  socket.once('secure', () => (socket as unknown as TlsSocketInternals)._releaseControl())
   return socket
 }
 
 /** OpenSSL's reason why the client certificate is invalid, or null if it is valid. Call it after the handshake. */
 export function certificateVerifyError(socket: tls.TLSSocket): string | null {
-  const { _handle } = socket as unknown as Internals
+  const { _handle } = socket as unknown as TlsSocketInternals
   return _handle === null ? 'the connection is closed' : (_handle.verifyError()?.message ?? null)
 }

@@ -83,7 +83,7 @@ export class HangingSearch {
       this.#lastSearchMs = clock.monotonicMs()
       this.#search(candidates).catch(bug)
     }
-    // This excludes transactions that were merely completing during the search.
+    // Requiring that a transaction is still open excludes those that were merely completing during the search.
     return candidates.filter(each => this.#hangingKeys.has(transactionKeyOf(each)))
   }
 
@@ -93,7 +93,7 @@ export class HangingSearch {
       const responses = await queryCoordinators([...new Set(candidates.map(({ producerId }) => producerId))])
       const shards = new Set(responses.flatMap(each => each.shards))
       const knownKeys = new Set(responses.flatMap(({ places }) => places))
-      // During a coordinator failover, no broker reports that shard's transactions.
+      // If a __transaction_state partition has no coordinator (failover), its transactions would wrongly look hanging.
       const hangingTransactions =
         shards.size < shardCount() ? [] : candidates.filter(each => !knownKeys.has(partitionKeyOf(each)))
       this.#hangingKeys = new Set(hangingTransactions.map(transactionKeyOf))

@@ -19,14 +19,14 @@ export interface MarkerWriterOptions {
   /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
-  /** Whether this broker is still the id's coordinator in that epoch. */
+  /** Whether this broker is still the coordinator of the transactional id, in `coordinatorEpoch`. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Whether all records that the coordinator loaded in that epoch are committed. */
+  /** Whether the __transaction_state records that were loaded at the start of `coordinatorEpoch` are all committed. */
   readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
   readonly others: OtherBrokers
 }
 
-/** `failed` is retriable. A number is the newer coordinator epoch that fenced the marker. */
+/** The result of writing a marker. `failed` is retriable; a number is the newer coordinator epoch that fenced it. */
 export type MarkerResult = 'done' | 'failed' | number
 
 interface MarkerPartition {
@@ -41,7 +41,7 @@ export interface PendingCommit extends MarkerPartition {
 /** Retries each marker until it is written, because an open transaction blocks read_committed consumers. */
 export class MarkerWriter {
   readonly #options: MarkerWriterOptions
-  readonly #retries = new Set<Timer>()
+  readonly #retryTimers = new Set<Timer>()
   readonly #pendingCommits = new Map<PendingCommit, () => boolean>()
   #pendingCount = 0
   #isClosed = false
@@ -55,9 +55,7 @@ export class MarkerWriter {
     return this.#pendingCount
   }
 
-  /**
-   * The commit markers that are not replicated yet. The next coordinator writes those of an ended coordinator epoch.
-   */
+  /** The commit markers that are not replicated yet, except those that a newer coordinator is responsible for. */
   get pendingCommits(): PendingCommit[] {
     return [...this.#pendingCommits].flatMap(([commit, isCurrent]) => (isCurrent() ? [commit] : []))
   }
@@ -93,8 +91,8 @@ export class MarkerWriter {
 
   close(): void {
     this.#isClosed = true
-    for (const timer of this.#retries) timer.cancel()
-    this.#retries.clear()
+    for (const timer of this.#retryTimers) timer.cancel()
+    this.#retryTimers.clear()
   }
 
   async #writeTo(target: MarkerPartition, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
@@ -102,7 +100,8 @@ export class MarkerWriter {
       const result = await this.#attemptOnLeader(target, currentMarker)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
-        // This coordinator is current, so a client sent the higher epoch, or __transaction_state was recreated.
+        // No newer coordinator exists, so adopt the higher epoch. It comes from a client's WriteTxnMarkers request, or
+        // from before __transaction_state was recreated.
         currentMarker = { ...marker, coordinatorEpoch: result }
         continue
       }
@@ -123,7 +122,7 @@ export class MarkerWriter {
     }
   }
 
-  /** Serves a remote coordinator. An unknown topic is retriable, because this broker may still be starting. */
+  /** Like `attempt`, but an unknown topic is retriable, because this broker may still be starting. */
   async attemptForRemoteCoordinator(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
     const leader = this.#options.partitions.leader(target.topic, target.index)
     return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(target, marker)
@@ -160,9 +159,9 @@ export class MarkerWriter {
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
     const appendResult = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {
-      const failed = (error: WaitFailure): void =>
+      const onFailed = (error: WaitFailure): void =>
         reject(new CoordinatorError(error, `the marker in ${topic}-${index} is not committed`))
-      leader.whenCommitted(appendResult, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
+      leader.whenCommitted(appendResult, COMMIT_TIMEOUT_MS, { committed: resolve, failed: onFailed })
     })
   }
 
@@ -171,10 +170,10 @@ export class MarkerWriter {
     return new Promise(resolve => {
       if (this.#isClosed) return
       const timer = this.#options.clock.after(RETRY_MS, () => {
-        this.#retries.delete(timer)
+        this.#retryTimers.delete(timer)
         resolve()
       })
-      this.#retries.add(timer)
+      this.#retryTimers.add(timer)
     })
   }
 }

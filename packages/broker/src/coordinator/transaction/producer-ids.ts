@@ -17,7 +17,7 @@ export class ProducerIds {
     this.#allocateBlock = allocateBlock
   }
 
-  /** Rejects when the controller cannot commit a block. */
+  /** Resolves with an unused producer id. Rejects if the controller cannot commit a new block of ids. */
   async take(): Promise<number> {
     while (this.#nextId >= this.#blockEnd) {
       this.#pendingRefill ??= this.#refill()

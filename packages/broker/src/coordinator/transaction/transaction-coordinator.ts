@@ -24,7 +24,7 @@ export interface TransactionCoordinatorOptions {
   readonly groups: Pick<Groups, 'topic' | 'runtime'>
 }
 
-/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
+/** Each method resolves once the state that it reports is committed, or rejects with CoordinatorError. */
 export class TransactionCoordinator {
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly #options: TransactionCoordinatorOptions
@@ -133,7 +133,7 @@ export class TransactionCoordinator {
         transaction = shard.find(transactionalId)
         return run(shard, nowMs)
       })
-      // If the original EndTxn timed out, its markers have not started, and a backup would not wait for them.
+      // Start the markers if an earlier EndTxn timed out before doing so. A backup waits only for started markers.
       if (transaction !== undefined) this.#runtime.shardOf(transactionalId)?.decided(transaction)
       return response
     } finally {
@@ -141,7 +141,7 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
+  /** Waits while a backup delays the commit, up to HOLD_MS_MAX (below client timeouts). Rejects on shard unload. */
   async #awaitCommitHold(transactionalId: string): Promise<void> {
     const holdReleased = this.#options.hold.whenReleased(transactionalId)
     if (holdReleased === null) return
@@ -152,7 +152,7 @@ export class TransactionCoordinator {
       throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 
-  /** Allocates a producer id only if `run` needs one, and then calls it again. */
+  /** Calls `run` without a producer id. If the result is `needs-id`, allocates an id and calls `run` again. */
   async #withProducerId<T>(run: (newProducerId: number | null) => Promise<T | 'needs-id'>): Promise<T> {
     const response = await run(null)
     if (response !== 'needs-id') return response
@@ -165,7 +165,7 @@ export class TransactionCoordinator {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
   }
 
-  /** Waits for the previous transaction to complete, which is faster than a client retry. */
+  /** Runs an operation. If the previous transaction is still completing, waits for it: a client retry is slower. */
   async #execute<T>(
     transactionalId: string,
     run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
@@ -176,7 +176,7 @@ export class TransactionCoordinator {
       const response: T = await this.#runtime.execute(transactionalId, run)
       if (response !== ('ending' satisfies RetryReason)) return response as Exclude<T, 'ending'>
       const remainingMs = untilMs - clock.monotonicMs()
-      if (remainingMs <= 0 || !(await this.#hasEnded(transactionalId, remainingMs))) {
+      if (remainingMs <= 0 || !(await this.#awaitCompletion(transactionalId, remainingMs))) {
         throw new CoordinatorError(
           'CONCURRENT_TRANSACTIONS',
           `the previous transaction of ${transactionalId} is still completing`
@@ -185,17 +185,17 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Resolves with false on timeout. */
-  #hasEnded(transactionalId: string, timeoutMs: number): Promise<boolean> {
+  /** Resolves with true once the transaction has completed, or with false on timeout. */
+  #awaitCompletion(transactionalId: string, timeoutMs: number): Promise<boolean> {
     return new Promise(resolve => {
       const timer = this.#options.clock.after(timeoutMs, () => resolve(false))
-      const done = (): void => {
+      const onEnded = (): void => {
         timer.cancel()
         resolve(true)
       }
       const shard = this.#runtime.shardOf(transactionalId)
-      if (shard === null) done()
-      else shard.whenEnded(transactionalId, done)
+      if (shard === null) onEnded()
+      else shard.whenEnded(transactionalId, onEnded)
     })
   }
 }

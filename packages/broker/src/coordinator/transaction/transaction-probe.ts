@@ -15,9 +15,9 @@ export const TRANSACTION_STATES = [
 export type TransactionState = (typeof TRANSACTION_STATES)[number]
 
 export interface TransactionProbe {
-  /** The first partition was added. */
+  /** Called when a transaction's first partition is added. */
   started(): void
-  /** All markers are written; `durationMs`: since the first partition was added. */
+  /** Called when all commit markers are written. `durationMs` is the time since the transaction started. */
   committed(durationMs: number): void
   aborted(durationMs: number, reason: AbortReason): void
   /** An attempt to write a marker failed. */

@@ -29,7 +29,7 @@ export function transactionRouter(
   return Object.fromEntries(methods) as unknown as TransactionRouter
 }
 
-/** The RPC handlers for remote partition leaders. Errors cross the connection by name only. */
+/** The RPC handlers for remote partition leaders. Only the name of an error is sent to the caller. */
 export function transactionServices(coordinator: TransactionCoordinator): Services {
   return new Map(
     METHOD_NAMES.map(name => {

@@ -19,7 +19,7 @@ import {
 } from './transaction.ts'
 import type { AbortReason, TransactionProbe } from './transaction-probe.ts'
 
-/** The interval at which a timed-out PrepareCommit or PrepareAbort record is checked again. */
+/** How often to check whether a PrepareCommit or PrepareAbort record was committed after its write timed out. */
 const RETRY_MS = 500
 /** These limits make the tombstones of expired transactional ids fit in one batch. */
 const EXPIRED_MAX = 1_000
@@ -70,7 +70,7 @@ export type RetryReason = 'ending' | 'needs-id'
 
 type ShardResult<T> = CoordinatorResult<TransactionChange, T>
 
-/** Operations throw CoordinatorError. */
+/** The state machine of one __transaction_state partition. Its operations throw CoordinatorError. */
 export class TransactionShard implements CoordinatorShard<TransactionChange> {
   readonly #options: TransactionShardOptions
   readonly #transactions = new Map<string, Transaction>()
@@ -106,7 +106,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       else this.decided(transaction)
     }
     this.#options.timers.setSweep(EXPIRY_TIMER_KEY, this.#options.settings().expiryCheckMs, laterMs =>
-      this.#expire(laterMs)
+      this.#expireIdleIds(laterMs)
     )
   }
 
@@ -115,11 +115,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#transactions.clear()
   }
 
-  /** Calls `done` once the transaction is no longer in PrepareCommit or PrepareAbort. */
-  whenEnded(transactionalId: string, done: () => void): void {
-    const present = this.#transactions.get(transactionalId)
-    if (present === undefined || !isEnding(present)) return done()
-    this.#completionCallbacks.set(transactionalId, [...(this.#completionCallbacks.get(transactionalId) ?? []), done])
+  /** Calls `onEnded` once the transaction is no longer in PrepareCommit or PrepareAbort. */
+  whenEnded(transactionalId: string, onEnded: () => void): void {
+    const txn = this.#transactions.get(transactionalId)
+    if (txn === undefined || !isEnding(txn)) return onEnded()
+    this.#completionCallbacks.set(transactionalId, [...(this.#completionCallbacks.get(transactionalId) ?? []), onEnded])
   }
 
   /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
@@ -130,24 +130,24 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       const message = `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`
       throw new CoordinatorError('INVALID_TRANSACTION_TIMEOUT', message)
     }
-    const present = this.#transactions.get(transactionalId)
+    const txn = this.#transactions.get(transactionalId)
     const emptyTxn = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
-    if (present === undefined) {
+    if (txn === undefined) {
       if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
       return write({ ...emptyTxn, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
     }
-    const { producerId, producerEpoch, previousProducerId, resumedEpoch } = present
+    const { producerId, producerEpoch, previousProducerId, resumedEpoch } = txn
     const isRetry =
       current !== null &&
       current.producerEpoch === resumedEpoch &&
       (current.producerId === producerId || current.producerId === previousProducerId)
-    // This precedes the fencing check, because the producer may already use its next id and epoch.
-    if (isEnding(present)) return respond('ending')
-    if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
-    if (present.state === 'Ongoing') {
+    // Checked before fencing: while a transaction completes, its producer may already use its next id and epoch.
+    if (isEnding(txn)) return respond('ending')
+    if (current !== null && !isRetry) checkProducer(txn, current, 'PRODUCER_FENCED')
+    if (txn.state === 'Ongoing') {
       const epochFields = { resumedEpoch: current?.producerEpoch ?? -1 }
-      return this.#abort({ ...present, ...epochFields }, { nowMs, reason: 'fenced', response: 'ending' })
+      return this.#abort({ ...txn, ...epochFields }, { nowMs, reason: 'fenced', response: 'ending' })
     }
     if (isRetry) return respond({ producerId, producerEpoch })
     const retryFields = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
@@ -164,13 +164,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   add(transactionalId: string, producer: ProducerIdAndEpoch, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
-    const present = this.#requireTransaction(transactionalId, producer)
-    const isOngoing = present.state === 'Ongoing'
-    if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
-    const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
-    const allPartitions = union(before.partitions, partitions)
+    const txn = this.#requireTransaction(transactionalId, producer)
+    const isOngoing = txn.state === 'Ongoing'
+    if (isOngoing && hasAll(txn.partitions, partitions)) return respond('added')
+    const baseTxn = isOngoing ? txn : { ...txn, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
+    const allPartitions = union(baseTxn.partitions, partitions)
     const result = write<'added'>(
-      { ...before, state: 'Ongoing', partitions: allPartitions, updatedMs: nowMs, version },
+      { ...baseTxn, state: 'Ongoing', partitions: allPartitions, updatedMs: nowMs, version },
       'added'
     )
     return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
@@ -178,8 +178,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   /** Checks that the partitions are in the ongoing transaction. Other writes would create a hanging transaction. */
   verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): ShardResult<void> {
-    const present = this.#requireTransaction(transactionalId, producer)
-    if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
+    const txn = this.#requireTransaction(transactionalId, producer)
+    if (txn.state === 'Ongoing' && hasAll(txn.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
     const message = `these partitions were not added to the transaction of ${transactionalId}`
     throw new CoordinatorError('INVALID_TXN_STATE', message)
@@ -192,11 +192,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     isCommit: boolean,
     nowMs: number
   ): ShardResult<'ended' | RetryReason> {
-    const present = this.#requireTransaction(transactionalId, producer)
-    const { state } = present
+    const txn = this.#requireTransaction(transactionalId, producer)
+    const { state } = txn
     if (state === 'Ongoing') {
-      if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', response: 'ended' })
-      return this.#prepare({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
+      if (!isCommit) return this.#abort(txn, { nowMs, reason: 'client', response: 'ended' })
+      return this.#prepare({ ...txn, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
     }
     // The request is a retry after a lost response.
     if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return respond('ended')
@@ -222,17 +222,17 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       throw new CoordinatorError('INVALID_TXN_STATE', message)
     }
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
-    const present = this.#requireTransaction(transactionalId, producer)
-    const isOngoing = present.state === 'Ongoing'
+    const txn = this.#requireTransaction(transactionalId, producer)
+    const isOngoing = txn.state === 'Ongoing'
     if (!isOngoing && isCommit)
       throw new CoordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
-    const isEpochExhausted = isExhausted(present.producerEpoch)
+    const isEpochExhausted = isExhausted(txn.producerEpoch)
     if (isEpochExhausted && newProducerId === null) return respond('needs-id')
     if (!isCommit) this.#abortReasons.set(transactionalId, 'client')
     const transaction: Transaction = {
-      ...present,
+      ...txn,
       ...(isOngoing ? {} : { partitions: NO_PARTITIONS, startedMs: nowMs }),
-      producerEpoch: present.producerEpoch + 1,
+      producerEpoch: txn.producerEpoch + 1,
       nextProducerId: isEpochExhausted ? (newProducerId ?? -1) : -1,
       state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
       updatedMs: nowMs,
@@ -241,7 +241,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#prepare(transaction, nextProducerOf(transaction))
   }
 
-  /** Called with a committed state. Starts the markers, once, if it is the current PrepareCommit or PrepareAbort. */
+  /** Call once `transaction` is committed to the log. If it is the current Prepare state, starts its markers once. */
   decided(transaction: Transaction): void {
     const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
     if (!isCurrent || !isEnding(transaction) || this.#reportedDecisions.has(transaction)) return
@@ -251,44 +251,44 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   /** Writes CompleteCommit or CompleteAbort after all markers are written. */
   complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): ShardResult<void> {
-    const present = this.#transactions.get(transactionalId)
-    if (present === undefined || !isEnding(present)) return nothing()
-    if (present.producerId !== producerId || present.producerEpoch !== producerEpoch) return nothing()
-    const isCommit = present.state === 'PrepareCommit'
+    const txn = this.#transactions.get(transactionalId)
+    if (txn === undefined || !isEnding(txn)) return nothing()
+    if (txn.producerId !== producerId || txn.producerEpoch !== producerEpoch) return nothing()
+    const isCommit = txn.state === 'PrepareCommit'
     const { probe } = this.#options
-    const durationMs = Math.max(0, nowMs - present.startedMs)
+    const durationMs = Math.max(0, nowMs - txn.startedMs)
     const committed = (): void => {
       if (isCommit) probe.committed(durationMs)
       else probe.aborted(durationMs, this.#abortReasons.get(transactionalId) ?? 'coordinator')
       this.#abortReasons.delete(transactionalId)
     }
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'
-    const previousProducerId = present.nextProducerId < 0 ? present.previousProducerId : present.producerId
-    const successor = { ...nextProducerOf(present), previousProducerId, nextProducerId: -1 }
+    const previousProducerId = txn.nextProducerId < 0 ? txn.previousProducerId : txn.producerId
+    const nextProducer = { ...nextProducerOf(txn), previousProducerId, nextProducerId: -1 }
     return {
-      ...write({ ...present, ...successor, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
+      ...write({ ...txn, ...nextProducer, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
       committed
     }
   }
 
-  /** Expires the id now, for the testkit's reset. Its transaction must have ended, or it would hang. */
+  /** Deletes a transactional id, for the testkit's reset. Throws if its transaction is open, which would then hang. */
   delete(transactionalId: string): ShardResult<void> {
-    const present = this.#transactions.get(transactionalId)
-    if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
+    const txn = this.#transactions.get(transactionalId)
+    if (txn !== undefined && (txn.state === 'Ongoing' || isEnding(txn)))
       throw new CoordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
     return { records: [{ transactionalId, transaction: null }], response: undefined }
   }
 
-  /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
-  #abort<T>(present: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
+  /** Writes PrepareAbort. Unless the producer requested the abort, also bumps the epoch to fence the producer. */
+  #abort<T>(txn: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
     const { nowMs: updatedMs, reason, response } = abort
-    this.#abortReasons.set(present.transactionalId, reason)
+    this.#abortReasons.set(txn.transactionalId, reason)
     // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
     // by 1, so that the producer's own abort succeeds as a retry and it can continue.
-    const epochIncrement = present.version >= 2 && reason === 'fenced' ? 2 : 1
+    const epochIncrement = txn.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
-      reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + epochIncrement, LAST_EPOCH)
-    return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, response)
+      reason === 'client' ? txn.producerEpoch : Math.min(txn.producerEpoch + epochIncrement, LAST_EPOCH)
+    return this.#prepare({ ...txn, producerEpoch, state: 'PrepareAbort', updatedMs }, response)
   }
 
   #prepare<T>(transaction: Transaction, response: T): ShardResult<T> {
@@ -323,10 +323,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const callbacks = this.#completionCallbacks.get(transactionalId)
     if (callbacks === undefined) return
     this.#completionCallbacks.delete(transactionalId)
-    for (const done of callbacks) done()
+    for (const onEnded of callbacks) onEnded()
   }
 
-  #expire(nowMs: number): ShardResult<void> {
+  #expireIdleIds(nowMs: number): ShardResult<void> {
     const { timers, settings } = this.#options
     const { idExpirationMs, expiryCheckMs } = settings()
     const records: TransactionChange[] = []
@@ -339,26 +339,26 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       records.push({ transactionalId: transaction.transactionalId, transaction: null })
       characters += transaction.transactionalId.length
     }
-    timers.setSweep(EXPIRY_TIMER_KEY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
+    timers.setSweep(EXPIRY_TIMER_KEY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expireIdleIds(laterMs))
     return { records, response: undefined }
   }
 
   /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
   #isPreviousCompleting({ producerId, producerEpoch }: ProducerIdAndEpoch, transactionalId: string): boolean {
-    const present = this.#transactions.get(transactionalId)
-    if (present === undefined || !isEnding(present)) return false
-    const successor = nextProducerOf(present)
-    return successor.producerId === producerId && successor.producerEpoch === producerEpoch
+    const txn = this.#transactions.get(transactionalId)
+    if (txn === undefined || !isEnding(txn)) return false
+    const nextProducer = nextProducerOf(txn)
+    return nextProducer.producerId === producerId && nextProducer.producerEpoch === producerEpoch
   }
 
   #requireTransaction(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
-    const present = this.#transactions.get(transactionalId)
-    if (present === undefined) {
+    const txn = this.#transactions.get(transactionalId)
+    if (txn === undefined) {
       const message = `transactional id ${transactionalId} is unknown to this coordinator`
       throw new CoordinatorError('INVALID_PRODUCER_ID_MAPPING', message)
     }
-    checkProducer(present, producer, 'INVALID_PRODUCER_ID_MAPPING')
-    return present
+    checkProducer(txn, producer, 'INVALID_PRODUCER_ID_MAPPING')
+    return txn
   }
 }
 
@@ -371,18 +371,14 @@ const EMPTY_TRANSACTION = {
 } as const
 
 /** Throws `error` for a wrong producer id, and PRODUCER_FENCED for a wrong epoch. */
-function checkProducer(
-  present: Transaction,
-  { producerId, producerEpoch }: ProducerIdAndEpoch,
-  error: ErrorName
-): void {
-  const { transactionalId } = present
-  if (producerId !== present.producerId) {
-    const message = `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`
+function checkProducer(txn: Transaction, { producerId, producerEpoch }: ProducerIdAndEpoch, error: ErrorName): void {
+  const { transactionalId } = txn
+  if (producerId !== txn.producerId) {
+    const message = `${transactionalId} belongs to producer ${txn.producerId}, not to ${producerId}`
     throw new CoordinatorError(error, message)
   }
-  if (producerEpoch === present.producerEpoch) return
-  const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by a newer instance`
+  if (producerEpoch === txn.producerEpoch) return
+  const message = `epoch ${producerEpoch} of ${transactionalId} is not ${txn.producerEpoch}: the producer was fenced by a newer instance`
   throw new CoordinatorError('PRODUCER_FENCED', message)
 }
 

@@ -9,7 +9,7 @@ export function isTransactionState(text: string): text is TransactionState {
 
 /** A producer that reaches this epoch gets a new producer id instead of another bump. */
 const EXHAUSTED_EPOCH = 32_766
-/** Only markers use this epoch. */
+/** The highest producer epoch, which is reserved for transaction markers. */
 export const LAST_EPOCH = 32_767
 
 export interface ProducerIdAndEpoch {

@@ -110,8 +110,8 @@ export class Transactions {
       shardCount,
       bug,
       queryCoordinators: producerIds => {
-        const leaders = Array.from({ length: shardCount() }, (_, index) => others.leaderOf(this.topic.name, index))
-        const requests = [...new Set(leaders)].map(async leader =>
+        const leaderIds = Array.from({ length: shardCount() }, (_, index) => others.leaderOf(this.topic.name, index))
+        const requests = [...new Set(leaderIds)].map(async leader =>
           leader === null
             ? this.#openPartitionsOf(producerIds)
             : ((await others.call(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
@@ -183,7 +183,10 @@ export class Transactions {
     await Promise.all(completions)
   }
 
-  /** The active shards. Call before a commit hold: a shard loaded later may have a commit with markers missing. */
+  /**
+   * The loaded __transaction_state partitions. Call before a backup starts to delay commit markers: a partition that is
+   * loaded later may have a commit whose markers are only partly written.
+   */
   loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
     this.runtime.onLeadershipChange()
     return this.runtime.activePartitions().flatMap(partitionIndex => {

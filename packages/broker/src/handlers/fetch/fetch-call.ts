@@ -51,7 +51,7 @@ export class FetchCall implements ParkedFetch {
     const partitions = scope.partitions()
     lookUpReaders(partitions, this.#services, request, context)
     let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
-    // A client that never waits would otherwise poll in a tight loop during each download.
+    // Wait for remote data even if the request wants no wait, or the client would busy-poll during the download.
     if ((waitMs <= 0 || this.#hasMinBytes) && partitions.some(isRemote)) {
       waitMs = this.#services.remoteWaitMs?.() ?? 0
       this.#missingBytes = 1
@@ -88,7 +88,7 @@ export class FetchCall implements ParkedFetch {
     this.#readyBytes.set(partition, bytes)
   }
 
-  /** A remote store failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  /** Counts 0 bytes while a remote download is pending or has failed, so that the client does not busy-poll. */
   #bytesLoadedIn(partition: FetchPartition): number {
     try {
       return this.#bytesReadyIn(partition)
@@ -107,7 +107,7 @@ export class FetchCall implements ParkedFetch {
     if (fetchOffset >= replica.readableEndOffset(this.#isolation)) return 0
     const range = remoteRange(replica, fetchOffset)
     if (range !== null) replica.tier.prepare(range)
-    // A read covers one segment, and an older segment does not grow.
+    // A read covers only one segment, so waiting adds no bytes unless that is the active segment.
     if (this.#fetch.request.minBytes <= 1 || range !== null || fetchOffset < replica.log.activeSegment.baseOffset)
       return RESPOND_NOW_BYTES
     return Math.min(this.#bytesFrom(replica, fetchOffset), Math.max(request.partitionMaxBytes, 0))
@@ -171,7 +171,7 @@ function lookUpReaders(
     let reader: ReplicaReader | ErrorName = leader
     partition.preferredReadReplica = -1
     if (typeof leader !== 'string') {
-      // Only the leader always knows that an offset was deleted.
+      // Do not redirect a fetch below the log start offset: a follower may not know that those records were deleted.
       if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
         partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
     } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {

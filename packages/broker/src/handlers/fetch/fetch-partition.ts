@@ -7,7 +7,7 @@ import type { ReplicaReader } from '../../replica/follower-reader.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { RequestContext } from '../handler.ts'
 
-/** A request has the name up to v12, and the id from v13. */
+/** A topic of a Fetch request, identified by name up to v12 and by id from v13. */
 export interface FetchTopic {
   readonly topic: string
   readonly topicId: string
@@ -68,8 +68,8 @@ export class FetchPartition implements FetchWatcher {
 }
 
 /**
- * Compares the client's last fetched epoch with the epoch cache (KIP-320). Null: the logs agree up to the fetch offset.
- * 'unknown': the cache lacks that epoch. Otherwise, where the client must truncate. Throws RemoteMiss.
+ * Returns the epoch end offset to which the client must truncate (KIP-320), null if the logs agree up to the fetch
+ * offset, or 'unknown' if the epoch cache lacks the client's last fetched epoch. Throws RemoteMiss.
  */
 export function divergence(replica: Replica, request: PartitionRequest): EpochEnd | 'unknown' | null {
   const { fetchOffset, lastFetchedEpoch } = request
@@ -83,7 +83,10 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
   return isInGap ? null : { epoch, endOffset }
 }
 
-/** Offsets in a lost first segment stay in range while another replica may have them: a reset would skip records. */
+/**
+ * If this replica has lost its first segment, those offsets stay in range while another replica may have them.
+ * Otherwise the consumer would reset its offset and skip records.
+ */
 export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
   return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset
 }

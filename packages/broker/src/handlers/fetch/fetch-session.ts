@@ -139,7 +139,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 
   report(partition: CachedPartition, response: PartitionResponse): boolean {
-    // A time-sliced read can outlast the session, or the partition's membership in it.
+    // During a time-sliced read, the session may have been closed or the partition removed from it.
     if (this.#isClosed || !this.#pendingPartitions.has(partition)) return true
     partition.watch(this)
     const { highWatermark, lastStableOffset = -1, logStartOffset = -1 } = response
@@ -149,7 +149,7 @@ export class FetchSession implements FetchScope, PartitionListener {
     }
     const hasRecords = response.records?.length !== 0
     if (hasRecords) {
-      // The partition moves behind the partitions that got no share of the byte limit (KAFKA-12330).
+      // Move the partition to the end of the read order, so that the others do not starve (KAFKA-12330).
       this.#pendingPartitions.delete(partition)
       this.#pendingPartitions.add(partition)
     } else if (partition.request.fetchOffset >= (this.#isolation === 'committed' ? lastStableOffset : highWatermark)) {

@@ -35,7 +35,7 @@ export interface FetchSessionsOptions {
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: FetchSessionProbe
-  /** `max.incremental.fetch.session.cache.slots` */
+  /** The maximum number of sessions (`max.incremental.fetch.session.cache.slots`). */
   readonly slots: number
   /** Default: CACHED_PARTITIONS_MAX. */
   readonly partitionsMax?: number
@@ -60,7 +60,7 @@ export class FetchSessions {
 
   /** Applies `request` to its session and returns the session to respond from, or null for a sessionless fetch. */
   sessionFor(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
-    if (isIncremental(request)) return this.#continue(request, context)
+    if (isIncremental(request)) return this.#continueSession(request, context)
     const previousSession = this.#find(request, context)
     if (previousSession !== undefined) this.#remove(previousSession)
     return request.sessionEpoch === OPENING_EPOCH ? this.#open(request, context) : null
@@ -90,7 +90,7 @@ export class FetchSessions {
     return session.usesTopicIds === usesTopicIds(context) ? session : 'FETCH_SESSION_TOPIC_ID_ERROR'
   }
 
-  #continue(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
+  #continueSession(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
     const session = this.#check(request, context)
     if (typeof session === 'string') return session
     this.#update(session, request, context)
@@ -136,14 +136,14 @@ export class FetchSessions {
 
   /** Evicts idle sessions until the additional sessions and partitions fit. Returns whether they fit. */
   #evictIdle(sessionCount: number, partitionCount: number): boolean {
-    const fits = (): boolean =>
+    const hasCapacity = (): boolean =>
       this.#sessions.size + sessionCount <= this.#options.slots &&
       this.#partitionCount + partitionCount <= this.#partitionsMax
-    if (fits() || partitionCount > this.#partitionsMax) return fits()
+    if (hasCapacity() || partitionCount > this.#partitionsMax) return hasCapacity()
     for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EVICTABLE_MS)) {
-      if (!fits()) this.#evict(session, 'cache_full')
+      if (!hasCapacity()) this.#evict(session, 'cache_full')
     }
-    return fits()
+    return hasCapacity()
   }
 
   /** Evicts the smallest session that frees enough capacity for a larger one, which gains more from caching. */

@@ -53,7 +53,8 @@ export class PartitionReads {
     try {
       return this.#respond(reader, request, preferredReadReplica)
     } catch (error) {
-      // At the log end, return an error: an empty response would imply that the client's epoch was validated.
+      // While remote data is loading, respond without records. At the high watermark, return an error instead, because
+      // an empty response there would imply that the client's epoch was validated.
       if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
       return emptyResponse(request, Errors[readErrorOf(error, replica, this.#services)].code, replica)
     }
@@ -106,7 +107,7 @@ export class PartitionReads {
     this.#bytes += batches.length
   }
 
-  /** Counts the records as consumed. */
+  /** Returns the records for the response, and counts them in the consumption metrics. */
   #recordsOf(stream: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
     let ageMs = timestampMs < 0 ? -1 : this.#services.clock.wallMs() - timestampMs

@@ -11,7 +11,7 @@ import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-parti
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
 import { PartitionReads } from './partition-reads.ts'
 
-/** The work budget between two clock readings. An idle partition costs 1, and any other costs BUSY_COST. */
+/** The work between two checks of the time slice. A partition costs BUSY_COST if it has records or an error, else 1. */
 const STEP_COST = 512
 const BUSY_COST = 16
 const LEADER_HINT_SINCE = 16
@@ -40,7 +40,7 @@ export class ResponseBuilder {
   readonly #fetch: ConsumerFetch
   readonly #reads: PartitionReads
   readonly #topics = new Map<FetchTopic, TopicResponse>()
-  /** Responses that report missing records: a newer leader may have them. */
+  /** Out-of-range and diverging-epoch responses, which are valid only if this broker is still the leader. */
   readonly #unconfirmedResponses: UnconfirmedResponse[] = []
   #hasMovedLeaders = false
 
@@ -58,7 +58,7 @@ export class ResponseBuilder {
   build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { clock } = this.#services
     const response = slicedResultOrSync(clock, this.#steps(), TURN_MS)
-    // A time-sliced read may find missing records in a later slice.
+    // A time-sliced read may add unconfirmed responses later, so it always takes this path.
     if (response instanceof Promise || this.#unconfirmedResponses.length > 0) return this.#confirmLeadership(response)
     return delayLeaderHint(response, clock)
   }
@@ -88,7 +88,7 @@ export class ResponseBuilder {
     return this.#hasMovedLeaders ? { ...response, ...this.#currentLeaders(responses) } : response
   }
 
-  /** Returns the index at which the next step starts. */
+  /** Reads partitions from `start` until STEP_COST is used up. Returns the index of the first unread partition. */
   #step(partitions: readonly FetchPartition[], start: number): number {
     let index = start
     for (let cost = 0; cost < STEP_COST && index < partitions.length; index++) {
@@ -110,7 +110,10 @@ export class ResponseBuilder {
     else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })
   }
 
-  /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
+  /**
+   * Checks an out-of-range or diverging-epoch response. A leader must confirm that it is still current. A follower
+   * redirects the consumer to the leader, unless it knows that the records were deleted.
+   */
   #verifyMissingRecords({ reader, request }: FetchPartition, response: PartitionResponse): void {
     if (reader instanceof Leadership) {
       if (reader.inSync !== null) this.#unconfirmedResponses.push({ leader: reader, response })

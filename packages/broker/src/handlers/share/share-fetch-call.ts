@@ -85,9 +85,9 @@ export class ShareFetchCall implements ShareFetchWaiter {
     return null
   }
 
-  /** A second failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  /** Reopens a failed share partition once. A second error waits for the long poll to end, to slow down retries. */
   #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
-    this.#drop(queue)
+    this.#stopWaitingOn(queue)
     if (this.#reloadedPartitions.has(partition) && queue.leadership.endedBy === null)
       return this.#fail(partition, error)
     this.#reloadedPartitions.add(partition)
@@ -112,7 +112,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
     const result = queue.acquire({ memberHash: session.holder, ...limits })
     if (result === null) return
-    this.#drop(queue)
+    this.#stopWaitingOn(queue)
     if ('errorName' in result) return this.#fail(partition, result)
     this.#hasRecords = true
     this.#recordsLeft = result.isLastAttempt ? 0 : this.#recordsLeft - result.count
@@ -125,7 +125,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     this.#results.push(Promise.resolve({ id, result: error }))
   }
 
-  #drop(queue: SharePartition): void {
+  #stopWaitingOn(queue: SharePartition): void {
     queue.stopWaiting(this)
     this.#openPartitions.delete(queue)
   }
@@ -138,7 +138,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     this.#timer?.cancel()
     this.#services.parked.delete(this.#interrupt)
     session.interrupt = null
-    for (const queue of this.#openPartitions.keys()) this.#drop(queue)
+    for (const queue of this.#openPartitions.keys()) this.#stopWaitingOn(queue)
     context.waitResult = result
     context.unpark()
     resolve(Promise.all(this.#results))

@@ -41,8 +41,8 @@ export function topicError({ partitions }: ShareServices, topicId: string, conte
 }
 
 /**
- * Applies the request's acknowledgements before it returns, unless a partition is still loading, so that a fetch gets
- * the freed locks and shares the commit. A request that closes its session then releases the remaining locks.
+ * Applies the request's acknowledgements, synchronously unless a partition is still loading, so that the same request
+ * can acquire records in the same commit. A request that closes its session also releases its remaining locks.
  */
 export async function acknowledgeAll(
   services: ShareServices,
@@ -73,7 +73,7 @@ async function acknowledgePartition(
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
   const rejection = queue.acknowledge(session.holder, batches)
-  // A rejection also waits for the commit, because a stale leader does not know the new leader's locks.
+  // Wait for the commit even to return an error: a stale leader may reject a lock that the new leader granted.
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 

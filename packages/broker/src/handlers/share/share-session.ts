@@ -25,7 +25,7 @@ export class ShareSession {
   /** Ends the wait of the latest ShareFetch request. */
   interrupt: (() => void) | null = null
   readonly #shares: SharePartitions
-  /** A partition that has returned records moves to the end, so that none starves. */
+  /** The partitions in fetch order. A partition that has returned records moves to the end, so that none starves. */
   readonly #partitions = new Map<string, SessionPartition>()
 
   constructor(shares: SharePartitions, member: { groupId: string; memberId: string }, connection: Session) {

@@ -55,7 +55,7 @@ export class ShareSessions {
     else if (epoch !== session.epoch) return invalidEpochError(`the epoch is ${epoch}, but must be ${session.epoch}`)
     session.epoch = epoch === EPOCH_MAX ? 1 : epoch + 1
     session.interrupt?.()
-    this.#bind(session, context.session)
+    this.#bindToConnection(session, context.session)
     return session
   }
 
@@ -73,11 +73,11 @@ export class ShareSessions {
     const member = { groupId: request.groupId as string, memberId: request.memberId as string }
     const session = new ShareSession(this.#shares, member, context.session)
     this.#sessions.set(memberKey(request), session)
-    this.#bind(session, context.session)
+    this.#bindToConnection(session, context.session)
     return session
   }
 
-  #bind(session: ShareSession, connection: Session): void {
+  #bindToConnection(session: ShareSession, connection: Session): void {
     session.connection = connection
     connection.onEnded ??= () => {
       for (const [key, openSession] of this.#sessions) {

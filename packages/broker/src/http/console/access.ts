@@ -17,7 +17,7 @@ import { superUsersOf } from '../../config/settings/access.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { QuotaEntity } from '../../security/quota/quota-table.ts'
 
-const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(word => word !== 'ALL')
+const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(name => name !== 'ALL')
 const RESOURCE_TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
 
 type Image = Pick<MetadataImage, 'acls' | 'scramUsers' | 'quotas'>
@@ -43,8 +43,8 @@ export function consoleAccess(
       }
     },
     decide(request) {
-      const operation = OPERATIONS.find(word => lower(word) === request.operation)
-      const type = RESOURCE_TYPES.find(word => lower(word) === request.type)
+      const operation = OPERATIONS.find(name => lower(name) === request.operation)
+      const type = RESOURCE_TYPES.find(name => lower(name) === request.type)
       if (authorizer === null || operation === undefined || type === undefined) return null
       const principal = principalOf(request.principal)
       const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : request.name }

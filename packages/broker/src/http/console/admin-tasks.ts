@@ -40,7 +40,7 @@ export interface ConsoleAdminOptions {
   readonly schemas: { readonly mounted: MountedApi }
   /** The advertised `host:port` of the first listener. */
   readonly kafkaAddress: () => string
-  /** Null during startup and shutdown. */
+  /** Returns the running broker's parts, or null during startup and shutdown. */
   readonly running: () => AdminParts | null
 }
 
@@ -83,11 +83,11 @@ function topicRulesOf(broker: AdminParts): TopicRules {
     effectiveConfigs: (overrides, topic?: TopicImage) => broker.configs.describeTopic(overrides, topic),
     minInSyncOf,
     canCancelReassignment(topic: TopicImage, partition: PartitionImage) {
-      const electorate = {
+      const electionContext = {
         isAvailable: (id: number) => isAvailable(broker.controller.image, id),
         minInSync: minInSyncOf(topic)
       }
-      return typeof cancelReassignment(partition, electorate) !== 'string'
+      return typeof cancelReassignment(partition, electionContext) !== 'string'
     }
   }
 }

@@ -22,7 +22,7 @@ interface StoredResources {
   readonly WRITE: readonly Operation[]
 }
 
-/** The internal topics that store other resources. WRITE is empty for topics that Produce always rejects. */
+/** The resource type that each internal topic stores. WRITE is empty for topics that Produce always rejects. */
 const RESOURCES_BY_TOPIC: ReadonlyMap<string, StoredResources> = new Map([
   [SCHEMAS_TOPIC, { type: 'SUBJECT', READ: ['READ', 'DESCRIBE'], WRITE: ['WRITE', 'DELETE', 'ALTER_CONFIGS'] }],
   [OFFSETS_TOPIC, { type: 'GROUP', READ: ['DESCRIBE'], WRITE: [] }],
@@ -55,7 +55,7 @@ export function restrictedSources(
       denial(operation, 'TOPIC', topic) ?? contentsDenial(options, access, operation, topic),
     schemas: () => restrictedDecoder(sources, access),
     clusterRefusal: () => denial('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
-    // Not counted as a denial: the Access page polls, and shows its other parts.
+    // Not counted as a denial, because the console's Access page polls this and still works without quotas.
     quotasRefusal: () =>
       access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
         ? null
@@ -108,7 +108,7 @@ async function restrictedDecoder(sources: ConsoleSources, access: HttpAccess): R
   const mayReadAll = [...literals, ...prefixes].every(([, operations]) => operations.includes('READ'))
   if (decoder === null || decoder.problem !== undefined || mayReadAll) return decoder
   const catalogue = await sources.catalogue()
-  // Each context has its own ids, and the decoder uses those of the default context.
+  // Each schema registry context has its own schema ids, and the decoder uses those of the default context.
   const subjects = [...(catalogue?.subjects ?? [])].filter(
     name => !CONTEXT_PREFIX.test(name) && mayReadSubject(access, name)
   )

@@ -25,7 +25,7 @@ export interface CoordinatorParts {
 
 export interface RoutedOutcome<T> {
   readonly outcome: Outcome<T>
-  /** An attempt, possibly an earlier one, may have taken effect without a response. */
+  /** Whether any attempt may have taken effect although it got no response. */
   readonly wasUncertain: boolean
 }
 

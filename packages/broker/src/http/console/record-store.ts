@@ -30,7 +30,7 @@ type Method<Name extends keyof RecordStore> = RecordStore[Name]
 export interface ConsoleLogsOptions {
   readonly clock: Clock
   readonly settings: () => ConfigValues
-  /** Null while the broker starts or stops. */
+  /** Returns the running broker's parts, or null during startup and shutdown. */
   readonly running: () => BrokerParts | null
 }
 
@@ -84,7 +84,7 @@ export class ConsoleLogs implements RecordStore {
 
   readonly append: Method<'append'> = async ({ topic, partition, records, producer, isCompressed = false }) => {
     const { writer } = this.#authorize('WRITE', topic).data
-    const builder = this.#build(records)
+    const builder = this.#buildBatch(records)
     const options = producer === null ? {} : { ...producer, producerEpoch: 0 }
     const batch = isCompressed ? builder.buildWithin(builder.sizeInBytes - 1, options) : builder.build(options)
     const outcome = await writer.append({ topic, partition, batch }).catch(asOutcome)
@@ -109,7 +109,7 @@ export class ConsoleLogs implements RecordStore {
     )
   }
 
-  #build(records: readonly NewRecord[]): RecordBatchBuilder {
+  #buildBatch(records: readonly NewRecord[]): RecordBatchBuilder {
     const timestamp = this.#options.clock.wallMs()
     const builder = new RecordBatchBuilder()
     for (const record of records) builder.append({ ...record, timestamp })

@@ -1,4 +1,4 @@
-// Opens the history store on demand and contains its failures: they lose history, are logged once, and never throw.
+// Opens the history store on demand and catches its errors: a failure is logged once and only loses history.
 import type { Clock } from '@streambus/base'
 import type { Log } from '../../observability/logs/log.ts'
 import { type HistoryBackend, HistoryCorrupt, HistoryStore, HistoryUnsupported } from './history-store.ts'
@@ -88,7 +88,7 @@ export class GuardedStore {
   #recover(error: Error): void {
     const { backend, directory, clock, log } = this.#options
     const nowMs = clock.monotonicMs()
-    // A new store that is corrupt again indicates a failing disk, and is not reset in a loop.
+    // If a recently recreated store is corrupt again, the disk is probably failing, so do not recreate it in a loop.
     if (error instanceof HistoryCorrupt && nowMs - this.#resetMs > REOPEN_MS) {
       this.#resetMs = nowMs
       try {

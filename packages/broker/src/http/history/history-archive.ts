@@ -35,7 +35,7 @@ export class HistoryArchive implements Archive {
   readonly #store: GuardedStore
   #areTimelinesRestored = false
   #expiredHour = Number.NaN
-  /** While a write is slow, further samples are dropped instead of queued. */
+  /** The write in flight. Until it completes, further samples are dropped instead of queued. */
   #pendingWrite: Promise<unknown> | null = null
 
   constructor(options: ArchiveOptions) {
@@ -48,11 +48,11 @@ export class HistoryArchive implements Archive {
   async restore(history: History): Promise<void> {
     const { backend, directory, clock } = this.#options
     if (!backend.exists(directory)) return
-    const day = { fromMs: clock.wallMs() - DAY_MS, toMs: clock.wallMs() }
+    const lastDay = { fromMs: clock.wallMs() - DAY_MS, toMs: clock.wallMs() }
     await this.#store.read(async store => {
-      history.restore(await store.clusterPoints({ ...day, pointsMax: DAY_MS / MINUTE_MS }))
-      for (const groupId of await store.laggiestGroups(day, MEMORY_GROUPS_MAX)) {
-        const { lagSeconds } = await store.lagPoints(groupId, { ...day, pointsMax: SPARKLINE_POINTS })
+      history.restore(await store.clusterPoints({ ...lastDay, pointsMax: DAY_MS / MINUTE_MS }))
+      for (const groupId of await store.laggiestGroups(lastDay, MEMORY_GROUPS_MAX)) {
+        const { lagSeconds } = await store.lagPoints(groupId, { ...lastDay, pointsMax: SPARKLINE_POINTS })
         history.restoreGroup(groupId, lagSeconds)
       }
     })
@@ -110,7 +110,7 @@ export class HistoryArchive implements Archive {
     if (!this.#areTimelinesRestored) timelines.restore(storedTimelines)
     this.#areTimelinesRestored = true
     timelines.expire(clock.wallMs() - WEEK_MS)
-    // The store may be new, or may have missed changes while it was failing.
+    // Save all timelines again, because the store may be new or may have missed changes while it was failing.
     timelines.markChanged([...storedTimelines.keys(), ...timelines.groups()])
   }
 

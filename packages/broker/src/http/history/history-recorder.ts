@@ -64,7 +64,7 @@ export class HistoryRecorder {
   async #begin(): Promise<void> {
     const { clock } = this.#options
     await this.#archive?.restore(this.history)
-    // The baseline for the first rates.
+    // The first sample is not recorded. It only sets the counter values from which the first rates are computed.
     if (!this.#isStopped) this.#sampler.sample(clock.monotonicMs(), await this.#report())
   }
 
@@ -103,7 +103,7 @@ export interface ClusterReport {
   readonly missing: readonly { readonly isFenced: boolean }[]
 }
 
-/** A value is NaN if a broker's contribution is missing. Graphs show NaN as a gap. */
+/** Combines the brokers' reports into cluster samples. A value that lacks a broker's data is NaN, a gap in graphs. */
 export class ClusterSampler {
   #previousReports: ClusterReport['reports'] = []
   #previousMs = 0
@@ -111,7 +111,7 @@ export class ClusterSampler {
   /** Computes a sample for the time since the previous call. `nowMs` is monotonic. */
   sample(nowMs: number, { reports, missing }: ClusterReport): Sample {
     const seconds = (nowMs - this.#previousMs) / 1000
-    const intervals = missing.every(({ isFenced }) => isFenced) ? this.#intervals(reports) : null
+    const intervals = missing.every(({ isFenced }) => isFenced) ? this.#counterPairs(reports) : null
     this.#previousReports = reports
     this.#previousMs = nowMs
     const rate = (name: 'recordsIn' | 'recordsOut' | 'bytesIn' | 'bytesOut'): number =>
@@ -132,7 +132,7 @@ export class ClusterSampler {
   }
 
   /** Each broker's previous and current counters. Null if a broker has restarted, is new or has metrics disabled. */
-  #intervals(reports: ClusterReport['reports']): (readonly [Traffic, Traffic])[] | null {
+  #counterPairs(reports: ClusterReport['reports']): (readonly [Traffic, Traffic])[] | null {
     const intervals: (readonly [Traffic, Traffic])[] = []
     for (const { id, startedWallMs, traffic } of reports) {
       const before = this.#previousReports.find(each => each.id === id && each.startedWallMs === startedWallMs)?.traffic
@@ -146,10 +146,10 @@ export class ClusterSampler {
 function p99(intervals: readonly (readonly [Traffic, Traffic])[], name: 'produceBuckets' | 'fetchBuckets'): number {
   // Both latency histograms have these bounds.
   const bounds = buckets.seedSeconds
-  const increases = Array.from({ length: bounds.length + 1 }, (_, bucket) =>
+  const bucketCounts = Array.from({ length: bounds.length + 1 }, (_, bucket) =>
     sum(intervals.map(([before, now]) => (now[name][bucket] ?? 0) - (before[name][bucket] ?? 0)))
   )
-  return quantileBetween(0.99, bounds, [], increases)
+  return quantileBetween(0.99, bounds, [], bucketCounts)
 }
 
 function sum(values: readonly number[]): number {

@@ -45,7 +45,7 @@ export interface HistoryBackend {
   destroy(directory: string): void
 }
 
-/** The stored data is unusable, and a new database would work. */
+/** Thrown if the stored data is corrupt, which recreating the database fixes. */
 export class HistoryCorrupt extends Error {
   override readonly name = 'HistoryCorrupt'
 }
@@ -168,7 +168,7 @@ export class HistoryStore {
 
   /** Deletes the hours older than a week, and then the oldest ones until the rest fits. The current hour stays. */
   async expire(nowMs: number, bytesMax: number): Promise<void> {
-    // Each block of the last hour was written up to 60 times.
+    // Compact to drop old versions: each block of the last hour was overwritten up to 60 times.
     await this.#database.compact({ gte: hourKey(hourOf(nowMs) - 1), lt: TIMELINE_KEYS.lt })
     let firstHour = hourOf(nowMs - WEEK_MS)
     const sizeFrom = (hour: number): Promise<number> =>

@@ -9,7 +9,7 @@ export function hourOf(timeMs: number): number {
   return Math.floor(timeMs / HOUR_MS)
 }
 
-/** Stored as little-endian float32 values, minute by minute, up to the last minute that was set. NaN: unknown. */
+/** Stored as little-endian float32 values, by minute, up to the last minute that was set. Unknown values are NaN. */
 export class HourBlock {
   readonly #columns: number
   readonly #bytes: Buffer
@@ -59,15 +59,15 @@ export function downsample(
   { fromMs, toMs, pointsMax }: TimeRange,
   columns: readonly Combine[]
 ): Points[] {
-  const minutes = Math.max(1, Math.ceil((toMs - fromMs) / pointsMax / MINUTE_MS))
-  const stepMs = minutes * MINUTE_MS
+  const stepMinutes = Math.max(1, Math.ceil((toMs - fromMs) / pointsMax / MINUTE_MS))
+  const stepMs = stepMinutes * MINUTE_MS
   const times: number[] = []
   const rows: number[][] = []
   for (let startMs = Math.ceil(fromMs / stepMs) * stepMs; startMs <= toMs; startMs += stepMs) {
-    const step = Array.from({ length: minutes }, (_, minute) => startMs + minute * MINUTE_MS)
+    const stepTimesMs = Array.from({ length: stepMinutes }, (_, minute) => startMs + minute * MINUTE_MS)
     const row = columns.map((combine, column) =>
       combineValues(
-        step.map(timeMs => blocks.get(hourOf(timeMs))?.get(timeMs, column) ?? Number.NaN),
+        stepTimesMs.map(timeMs => blocks.get(hourOf(timeMs))?.get(timeMs, column) ?? Number.NaN),
         combine
       )
     )

@@ -27,12 +27,12 @@ export function levelBackend(disk: Disk, clock: Clock): HistoryBackend {
       await runSliced(clock, verifyTables(disk, directory))
       const level = new Level<string, Uint8Array>(directory, OPTIONS) as Database
       await level.open().catch(rethrow)
-      return adapt(level)
+      return toHistoryDatabase(level)
     }
   }
 }
 
-function adapt(level: Database): HistoryDatabase {
+function toHistoryDatabase(level: Database): HistoryDatabase {
   return {
     getMany: keys => level.getMany([...keys]).catch(rethrow),
     entries: range => level.iterator(range).all().catch(rethrow),

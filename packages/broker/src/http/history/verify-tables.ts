@@ -25,7 +25,7 @@ export function* verifyTables(disk: Disk, directory: string): Generator<void, vo
     } finally {
       file.close()
     }
-    // A crash leaves unfinished tables, which LevelDB deletes. It rejects a live table without a footer by itself.
+    // Skip tables without a footer. LevelDB deletes those left by a crash, and rejects any other by itself.
     const isFinished = table.length >= FOOTER_BYTES && table.readBigUInt64LE(table.length - 8) === MAGIC
     try {
       if (isFinished) verifyTable(table)

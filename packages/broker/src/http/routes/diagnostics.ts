@@ -25,7 +25,7 @@ interface Diagnostic {
 /** Diagnostics require a token, run one at a time, and last at most a minute. */
 export function diagnosticsRoutes(options: DiagnosticsOptions): readonly Route[] {
   const lock = new DiagnosticsLock()
-  const diagnostics = [eventLoop(options), heap(), cpuProfile(options), snapshot(options)]
+  const diagnostics = [eventLoop(options), heapStatistics(), cpuProfile(options), snapshot(options)]
   return diagnostics.map(diagnostic => route(diagnostic, lock, options.log))
 }
 
@@ -74,7 +74,7 @@ function eventLoop({ clock }: DiagnosticsOptions): Diagnostic {
   }
 }
 
-function heap(): Diagnostic {
+function heapStatistics(): Diagnostic {
   return {
     name: 'heap',
     summary: 'process memory and heap usage by space',

@@ -17,7 +17,7 @@ import { type AdminResponse, isFlagSet, json, type Route, timestamp } from '../r
 
 const CHECK_GROUPS: readonly CheckGroup[] = ['broker', 'storage', 'cluster']
 
-/** Programs rely on the response having three checks. `?verbose=1` shows all checks and the broker's identity. */
+/** GET /health. Scripts rely on it having exactly three checks; `?verbose=1` shows all, and the broker's identity. */
 export function healthRoute(health: Health, view: BrokerView, clock: Clock): Route {
   return {
     method: 'GET',
@@ -36,15 +36,15 @@ export function healthRoute(health: Health, view: BrokerView, clock: Clock): Rou
   }
 }
 
-/** Warnings and local partial failures leave the status `healthy`; the checks show them. */
+/** The overall status. Only cluster checks can make it `degraded`, and warnings leave it `healthy`. */
 function statusOf({ isHealthy, checks }: HealthReport): 'healthy' | 'degraded' | 'unhealthy' {
   if (!isHealthy) return 'unhealthy'
   return checks.some(({ partOf, state }) => partOf === 'cluster' && state === 'degraded') ? 'degraded' : 'healthy'
 }
 
 function briefChecks({ checks }: HealthReport): Record<string, string> {
-  const partsOf = (name: CheckGroup) => checks.filter(({ partOf, state }) => partOf === name && state !== 'ok')
-  return Object.fromEntries(CHECK_GROUPS.map(name => [name, summarizeGroup(name, partsOf(name))]))
+  const problemsOf = (name: CheckGroup) => checks.filter(({ partOf, state }) => partOf === name && state !== 'ok')
+  return Object.fromEntries(CHECK_GROUPS.map(name => [name, summarizeGroup(name, problemsOf(name))]))
 }
 
 /** `ok`, or the messages of the group's checks. Errors hide the milder messages. */
@@ -113,7 +113,7 @@ function replicationProblem(view: BrokerView): 'quorum' | 'fenced' | 'lagging' |
   if (!liveIds.includes(view.brokerId)) return 'fenced'
   const { laggingBrokers } = view.replicas()
   if (!laggingBrokers.has(view.brokerId)) return null
-  // If every broker lags, as under overload, one stays ready so that clients can still bootstrap.
+  // If every broker lags, as under overload, the lowest broker id stays ready so that clients can still bootstrap.
   return liveIds.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
 }
 

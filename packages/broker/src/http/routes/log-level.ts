@@ -43,13 +43,13 @@ export function putLogLevelRoute(control: LogControl, log: Log): Route {
   }
 }
 
-interface Change {
+interface LevelChange {
   /** Null selects the root logger. */
   readonly logger: string | null
   readonly level: LogLevel | null
 }
 
-function parse(body: unknown): Change | AdminResponse {
+function parse(body: unknown): LevelChange | AdminResponse {
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
     return badRequest('the body must be an object such as {"level":"debug"}')
   }

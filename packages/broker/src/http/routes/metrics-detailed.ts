@@ -15,7 +15,7 @@ import { metricsDisabledResponse } from './metrics.ts'
 const DETAILED_SERIES_MAX = 100_000
 /** The limit of concurrent detailed requests: enough for a pair of Prometheus servers. */
 const IN_FLIGHT_MAX = 2
-/** Lower than for /metrics, because the label strings of these series are not cached. */
+/** Lines rendered per event loop turn. Fewer than for /metrics, because these label strings are not cached. */
 const LINES_PER_TURN = 1_000
 const RETRY_AFTER = { 'Retry-After': '1' }
 
@@ -44,8 +44,8 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
       const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, selection)
       if (listings === null) return tooManySeriesResponse(seriesMax)
       const format = negotiate(accept)
-      const pieces = writeSnapshot(listings, format, LINES_PER_TURN)
-      return { status: 200, contentType: CONTENT_TYPES[format], text: '', stream: onePerTurn(pieces, clock) }
+      const chunks = writeSnapshot(listings, format, LINES_PER_TURN)
+      return { status: 200, contentType: CONTENT_TYPES[format], text: '', stream: onePerTurn(chunks, clock) }
     }
   }
 }
@@ -60,12 +60,12 @@ function tooManySeriesResponse(seriesMax: number): AdminResponse {
   return failure(400, 'too_many_series', message, { limit: seriesMax })
 }
 
-async function* onePerTurn(pieces: Iterable<string>, clock: Clock): AsyncGenerator<string> {
+async function* onePerTurn(chunks: Iterable<string>, clock: Clock): AsyncGenerator<string> {
   let isFirst = true
-  for (const piece of pieces) {
+  for (const chunk of chunks) {
     if (!isFirst) await new Promise<void>(resolve => void clock.after(0, resolve))
     isFirst = false
-    yield piece
+    yield chunk
   }
 }
 

@@ -54,13 +54,13 @@ export function monitoringMetricsRoute(metrics: BrokerMetrics, view: BrokerView)
         memory_sys_mb: cells.processResidentMemory.value / MIB,
         num_gc: cells.goGcDuration.count,
         gc_pause_ms: cells.goGcDuration.last * 1000,
-        ...sections(cells, view)
+        ...responseSections(cells, view)
       })
     }
   }
 }
 
-function sections(cells: Cells, view: BrokerView): object {
+function responseSections(cells: Cells, view: BrokerView): object {
   return {
     broker: {
       status: view.status(),

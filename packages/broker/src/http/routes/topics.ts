@@ -14,12 +14,12 @@ export function topicsRoute({ view, cluster }: { readonly view: BrokerView; read
       if (typeof limit !== 'number') return limit
       const { page, paging } = pageAfter(view.topicNames(), query, limit, name => name)
       const { value: topics, missingBrokers } = await cluster.topics(page)
-      return json(200, { topics: topics.map(summarise), ...paging, missing_brokers: missingBrokers })
+      return json(200, { topics: topics.map(summarizeTopic), ...paging, missing_brokers: missingBrokers })
     }
   }
 }
 
-function summarise({ name, id, isInternal, partitions }: ClusterTopic): object {
+function summarizeTopic({ name, id, isInternal, partitions }: ClusterTopic): object {
   const sizeOf = (field: 'log' | 'local'): number =>
     partitions.reduce((sum, each) => sum + (each[field]?.sizeBytes ?? 0), 0)
   const isSizeKnown = partitions.every(({ log }) => log !== null)

@@ -16,7 +16,7 @@ import type { SchemaRules } from '../../config/topic.ts'
 
 /** Larger batches are validated in time slices. */
 const SYNC_BYTES_MAX = 64 * 1024
-/** A batch that takes longer is validated again in time slices. */
+/** If synchronous validation of a batch takes longer than this, it restarts in time slices. */
 const SYNC_MS_MAX = 20
 const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
 /** The length of a time slice. */
@@ -26,11 +26,11 @@ const ERRORS_MAX = 1000
 
 export interface BatchChecksOptions {
   readonly clock: Clock
-  /** Null until the registry is loaded and has caught up with `_schemas`. */
+  /** Returns the record validator, or null until the registry is loaded and has caught up with `_schemas`. */
   readonly checkNow: () => RecordCheck | null
   /** False if another broker may have just registered a schema that `checkNow` does not know yet. */
   readonly isLatest: () => boolean
-  /** Rejects when the registry cannot be used. */
+  /** Resolves with the record validator. Rejects if the registry is unavailable. */
   readonly check: () => Promise<RecordCheck>
   /** Validates large and costly records. If null, they are validated on the event loop. */
   readonly worker: { run(task: SchemaTask): Promise<readonly string[]> } | null
@@ -123,7 +123,7 @@ function* fieldsOf({ topic, rules, batch }: CheckedBatch): Generator<BatchField,
   for (const [index, record] of recordsOf(batch).entries()) {
     for (const name of ['key', 'value'] as const) {
       const bytes = record[name]
-      // A record without a value deletes its key in a compacted topic.
+      // Null is always accepted, so that tombstones remain possible.
       if (rules[name] === 'none' || bytes === null) continue
       const header = record.headers.find(({ key }) => key === `__${name}_schema_id`)?.value ?? null
       const field = { subject: `${topic}-${name}`, bytes, header, checksPayload: rules[name] === 'payload' }
@@ -132,13 +132,13 @@ function* fieldsOf({ topic, rules, batch }: CheckedBatch): Generator<BatchField,
   }
 }
 
-/** Empty for a malformed batch, which the log rejects with a more precise error. */
+/** Decodes the records. Returns none for a malformed batch, which the log then rejects with a more precise error. */
 function recordsOf(batch: Buffer): readonly BatchRecord[] {
   if (readCrc(batch, 0) !== computeCrc(batch, 0, batch.length)) return []
   try {
     return readRecords(batch, { decompressedBytesMax: DECOMPRESSED_BYTES_MAX })
   } catch (error) {
-    // Producers split the batch and retry.
+    // MESSAGE_TOO_LARGE makes producers split the batch and retry.
     if (error instanceof DecompressedTooLarge) throw new InvalidRecordError(Errors.MESSAGE_TOO_LARGE, error.message)
     return []
   }

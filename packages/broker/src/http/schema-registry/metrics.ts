@@ -13,7 +13,7 @@ export function bindSchemas(
   repeated: RepeatedLines
 ): SchemaProbe & BatchChecksProbe {
   // Each conflict is logged once, although the topic is replayed after every leader change.
-  const conflicts = new Set<string>()
+  const loggedConflicts = new Set<string>()
   const countValidation = (isValid: boolean): void => {
     cells.schemaValidations.add(1)
     if (!isValid) cells.schemaValidationErrors.add(1)
@@ -40,8 +40,8 @@ export function bindSchemas(
         err: error
       }),
     conflict({ message, id, ...location }) {
-      if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...location })
-      conflicts.add(message)
+      if (!loggedConflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...location })
+      loggedConflicts.add(message)
     },
     countFailed(error) {
       const fields = { event: 'schemas_unreadable', err: error }
@@ -65,7 +65,7 @@ export function observeSchemas(metrics: BrokerMetrics, api: Pick<SchemaApi, 'cou
   })
   metrics.beforeRender(() => {
     schemaRegistryLeader.set(counts === null ? 0 : 1)
-    // Only the registry's leader reports: a former leader must not keep its last counts.
+    // Brokers other than the registry's leader report 0, so that a former leader does not keep stale counts.
     schemaSubjects.set(counts?.subjects ?? 0)
     for (const type of SCHEMA_TYPES) schemas.child(type).set(counts?.schemas.get(type) ?? 0)
   })

@@ -130,7 +130,7 @@ export class SchemaApi {
     }
   }
 
-  /** Null until the registry is loaded and has caught up with `_schemas`. */
+  /** Returns the record validator, or null until the registry is loaded and has caught up with `_schemas`. */
   recordCheckNow(): RecordCheck | null {
     return this.#options.topic.isFresh ? (this.#registry?.recordCheckNow() ?? null) : null
   }

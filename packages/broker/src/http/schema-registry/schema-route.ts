@@ -5,7 +5,7 @@ import { registryError, type SchemaApi } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
 
-/** A failover takes a fraction of a second, or a few seconds after a network partition. */
+/** How long a request waits for a leader. Even after a network partition, a failover takes only a few seconds. */
 const WAIT_MS_MAX = 10_000
 const RETRY_MS = 50
 /** The first HTTP status of a server error. */
@@ -32,9 +32,9 @@ export class SchemaRoute {
     for (;;) {
       const leader = locateLeader()
       const response = leader === 'here' ? await handle(request) : await this.#forward(leader, request)
-      // This request may have created the topic on another broker, or its leader may have changed.
+      // Retry a 5xx response only if the leader has changed, as after a failover or the topic's creation.
       if (response !== null && (response.status < SERVER_ERROR || locateLeader() === leader)) return response
-      // A retry of a successful DELETE would fail with 404.
+      // Do not retry a forwarded DELETE: if it took effect, the retry would fail with 404.
       if (typeof leader === 'number' && request.method === 'DELETE')
         return registryError(503, `broker ${leader} has not responded: check whether the deletion took effect`)
       if (clock.monotonicMs() > deadlineMs) return registryError(503, 'the topic _schemas has no leader: try again')

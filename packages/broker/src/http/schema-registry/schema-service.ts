@@ -41,8 +41,8 @@ export class SchemaService {
   readonly #log: Log
   readonly #topic: TopicLocator
   readonly #worker: RegistryWorker | null
-  /** A second thread, so that producers and registrations do not wait for each other. */
-  readonly #validator: RegistryWorker | null
+  /** Record validation has its own thread, so that producers and schema registrations do not block each other. */
+  readonly #validationWorker: RegistryWorker | null
   #server: AdminServer | null = null
 
   constructor(options: SchemaServiceOptions) {
@@ -54,7 +54,7 @@ export class SchemaService {
     const sendRpc: SchemasRpc = (...rpc) => this.#topic.sendRpc(...rpc)
     this.#topic = new TopicLocator(options)
     this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, probe, clock) : null
-    this.#validator = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
+    this.#validationWorker = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
@@ -77,7 +77,7 @@ export class SchemaService {
       check: () => api.recordCheck(),
       checkNow: () => api.recordCheckNow(),
       isLatest: () => locateLeader() === 'here',
-      worker: this.#validator,
+      worker: this.#validationWorker,
       probe
     })
     this.route = new SchemaRoute({
@@ -146,14 +146,14 @@ export class SchemaService {
   async stop(graceMs: number): Promise<void> {
     await this.#server?.stop(graceMs)
     this.#worker?.stop()
-    this.#validator?.stop()
+    this.#validationWorker?.stop()
   }
 
   /** Synchronously closes the port and all connections. */
   disconnect(): void {
     this.#server?.disconnect()
     this.#worker?.stop()
-    this.#validator?.stop()
+    this.#validationWorker?.stop()
   }
 
   #warnOfOpenAddress(host: string): void {

@@ -18,7 +18,7 @@ export interface TopicLocatorOptions {
   readonly clock: Clock
   /** The effective settings. */
   readonly settings: () => ConfigValues
-  /** Null while the broker starts or stops. */
+  /** Returns the running broker's parts, or null during startup and shutdown. */
   readonly running: () => {
     readonly controller: Commands
     readonly partitions: Pick<ReplicaManager, 'leader'>
@@ -40,7 +40,7 @@ export class TopicLocator {
   locateLeader(): SchemasLeader {
     const { controller, partitions, peers } = this.#options.running() ?? {}
     const partition = controller?.image.topicByName(SCHEMAS_TOPIC)?.partitions[0]
-    // Without replication there is no other leader, so the local log reports its own error.
+    // Without replication, always use the local log, which reports its own error if it is unavailable.
     if (!peers?.replication || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string')
       return 'here'
     return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'offline'
@@ -77,7 +77,7 @@ export class TopicLocator {
     })
   }
 
-  /** Resolves with null, or with why the topic cannot be created. */
+  /** Creates `_schemas` if it is missing. Resolves with an error message, or null on success. */
   async #ensureTopic(): Promise<string | null> {
     const broker = this.#options.running()
     if (broker === null) return NOT_RUNNING

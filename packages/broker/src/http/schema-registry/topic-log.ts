@@ -21,12 +21,12 @@ export interface SchemaTopicOptions {
   readonly clock: Clock
   /** This broker's leadership of the partition, or why it has none. */
   readonly leader: () => Leadership | NotLeaderError
-  /** 0 when there is no topic. */
+  /** The number of partitions of `_schemas`, or 0 if the topic does not exist. */
   readonly partitionCount: () => number
-  /** Creates the topic if necessary. Resolves with null, or with why that failed. */
+  /** Creates the topic if it is missing. Resolves with an error message, or null on success. */
   readonly ensure: () => Promise<string | null>
   readonly commitTimeoutMs: () => number
-  /** Catches up with the cluster's metadata; false when the controller does not respond. Default: a single broker. */
+  /** Updates the local metadata; resolves with false if the controller does not respond. Unset on a single broker. */
   readonly catchUp?: () => Promise<boolean>
 }
 
@@ -71,11 +71,11 @@ export class SchemaTopic implements SchemaLog {
     }
   }
 
-  /** False when another broker may have acknowledged records that this one does not have. */
+  /** Whether this broker is certain to have every acknowledged record of `_schemas`. */
   async isComplete(): Promise<boolean> {
     const leader = this.#options.leader()
     if (typeof leader !== 'string') return leader.isHighWatermarkCurrent && (await leader.confirmLeadership()) === null
-    // The first registration may have created the topic on other brokers a moment ago.
+    // Update the metadata first: another broker may have just created the topic to register the first schema.
     return ((await this.#options.catchUp?.()) ?? true) && this.#options.leader() === 'UNKNOWN_TOPIC_OR_PARTITION'
   }
 
@@ -100,7 +100,7 @@ export class SchemaTopic implements SchemaLog {
     return untilOffset
   }
 
-  /** Throws SchemaLogError, also when this broker does not lead the topic. */
+  /** Reads one page of committed records. Throws SchemaLogError, for example if this broker is not the leader. */
   page(fromOffset: number): SchemaPage {
     const leader = this.#leader()
     const { replica } = leader
@@ -132,7 +132,7 @@ export class SchemaTopic implements SchemaLog {
     const problem = await this.#options.ensure()
     if (problem !== null) throw new SchemaLogError(problem)
     const leader = this.#leader()
-    // Nothing is awaited between this check and the append.
+    // This check and the append must be atomic, so nothing is awaited between them.
     if (expectedEnd !== undefined && !endsAt(leader, expectedEnd)) throw new WriterFenced()
     const { rejection } = leader.replica.directory
     if (rejection !== null) throw new SchemaLogError(rejection)
@@ -149,7 +149,7 @@ export class SchemaTopic implements SchemaLog {
     await this.#commit(leader, this.#builder.build())
   }
 
-  /** Null when there is no topic. An unreadable topic must not look like an empty one. */
+  /** Returns null if the topic does not exist. Throws if it is unavailable, so that it is not mistaken for empty. */
   #leaderIfExists(): Leadership | null {
     checkPartitionCount(this.#options.partitionCount())
     const leader = this.#options.leader()
@@ -187,7 +187,7 @@ export function checkPartitionCount(count: number): void {
   if (count > 1) throw new SchemaLogError(`it has ${count} partitions; it must have one`)
 }
 
-/** Retention would delete schemas that records still refer to. */
+/** Throws unless the topic is compacted, because retention would delete schemas that records still refer to. */
 export function checkCompacted({ isCompacted }: { readonly isCompacted: boolean }): void {
   if (!isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
 }

@@ -11,7 +11,7 @@ import {
 import { asOutcome, DataAccessError, type PartitionReader } from '../../partition-access/partition-access.ts'
 import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
 
-/** A deleted schema stays valid for this long on the brokers that do not lead the topic. */
+/** How long other brokers cache the leader's end offset, and so may still accept a deleted schema. */
 const END_OFFSET_TTL_MS = 1_000
 /** The timeout is short, because produce requests wait for these reads. */
 const READ_TIMEOUT_MS = 5_000
@@ -19,7 +19,7 @@ const READ_TIMEOUT_MS = 5_000
 /** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `offline`: it has no leader. */
 export type SchemasLeader = 'here' | 'offline' | number
 
-/** Sends an RPC to another broker. Null: that broker is unreachable or no longer leads the topic. */
+/** Sends an RPC to another broker. Resolves with null if that broker is unreachable or no longer leads the topic. */
 export type SchemasRpc = (
   brokerId: number,
   name: 'schemaRequest' | 'schemaPage',
@@ -47,7 +47,7 @@ export class SchemasTopicReader implements SchemaLog {
     this.#options = options
   }
 
-  /** This broker leads the topic, or the topic does not exist. */
+  /** Whether reads are local: this broker leads the topic, or the topic does not exist. */
   get isLocal(): boolean {
     return this.#options.locateLeader() === 'here'
   }
@@ -60,7 +60,7 @@ export class SchemasTopicReader implements SchemaLog {
     return this.isLocal ? this.#options.own.endOffset : this.#leaderEnd.endOffset
   }
 
-  /** `endOffset` is recent enough to validate records. */
+  /** Whether `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
     return this.isLocal
       ? this.#options.own.isHighWatermarkCurrent

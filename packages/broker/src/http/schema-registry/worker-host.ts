@@ -46,7 +46,7 @@ export type FromWorker =
   | { readonly kind: 'call'; readonly id: number; readonly call: LogCall }
   | { readonly kind: 'probe'; readonly event: ProbeEvent; readonly args: readonly unknown[] }
 
-/** A thread that makes no progress for this long with requests pending is replaced, so no schema can block it. */
+/** A worker that makes no progress on its requests for this long is replaced, in case a schema has made it hang. */
 const WATCHDOG_MS = 30_000
 
 type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' | 'append'>
@@ -137,7 +137,7 @@ export class RegistryWorker {
     const reply = (read: ReadRecords | null, failure: Failure | null): void =>
       worker.postMessage({ kind: 'result', id, read, failure, position: this.#position() } satisfies ToWorker)
     const { call } = message
-    this.#serve(call).then(
+    this.#handleLogCall(call).then(
       read => {
         // Reading counts as progress: a replacement thread would reread the log from the start, and time out too.
         const hasAdvanced = call.method === 'read' && read !== null && read.nextOffset > call.fromOffset
@@ -148,7 +148,7 @@ export class RegistryWorker {
     )
   }
 
-  async #serve(call: LogCall): Promise<ReadRecords | null> {
+  async #handleLogCall(call: LogCall): Promise<ReadRecords | null> {
     if (call.method === 'read') return this.#topic.page(call.fromOffset)
     await (call.method === 'settle' ? this.#topic.settle() : this.#topic.append(call.records, call.expected))
     return null

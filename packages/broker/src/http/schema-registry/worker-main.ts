@@ -7,7 +7,7 @@ import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } 
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
-const calls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
+const pendingCalls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
 const tasks = new SchemaTasks()
 let lastCallId = 0
 let position: LogPosition | Failure = { incarnation: '', endOffset: 0 }
@@ -28,7 +28,7 @@ function logEnd(): LogPosition {
 
 function callHost(call: LogCall): Promise<ReadRecords | null> {
   const pendingCall = Promise.withResolvers<ReadRecords | null>()
-  calls.set(++lastCallId, pendingCall)
+  pendingCalls.set(++lastCallId, pendingCall)
   send({ kind: 'call', id: lastCallId, call })
   return pendingCall.promise
 }
@@ -62,7 +62,7 @@ const api = new RegistryApi(
       compatibilityChecked: report('compatibilityChecked'),
       schemaLookedUp: report('schemaLookedUp')
     },
-    // The routes that return these two values are served by the main thread.
+    // Placeholders: the main thread serves the routes that return the cluster id and the version.
     clusterId: () => '',
     version: ''
   },
@@ -82,7 +82,7 @@ port.on('message', (message: ToWorker) => {
     send({ kind: 'response', id, response: { status: 200, contentType: 'application/json', text, route: 'task' } })
     return
   }
-  if (message.failure === null) calls.get(id)?.resolve(message.read)
-  else calls.get(id)?.reject(errorOf(message.failure))
-  calls.delete(id)
+  if (message.failure === null) pendingCalls.get(id)?.resolve(message.read)
+  else pendingCalls.get(id)?.reject(errorOf(message.failure))
+  pendingCalls.delete(id)
 })

@@ -21,7 +21,7 @@ export class LocalConnector {
     this.#pipeline = pipeline
   }
 
-  /** No socket has connection id 0, so the request ids in logs stay unique. */
+  /** Opens a connection with id 0. No socket has that id, so the request ids in logs stay unique. */
   connect(
     client: Pick<Session, 'principal' | 'host' | 'listener' | 'isUnrestricted'>,
     clientId: string

@@ -15,8 +15,8 @@ import type { PipelineContext } from './context.ts'
 export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: number): number {
   if (!quotas.isActive) return context.throttledMs
   const { apiKey, requestBytes, responseBytes, handledMs, receivedMs } = context
-  const percent = Math.max(0, handledMs - receivedMs) / 10
-  let longestMs = Math.max(context.throttledMs, quotas.charge('request', context, percent, nowMs))
+  const percentOfSecond = Math.max(0, handledMs - receivedMs) / 10
+  let longestMs = Math.max(context.throttledMs, quotas.charge('request', context, percentOfSecond, nowMs))
   if (apiKey === produceApi.key) longestMs = Math.max(longestMs, quotas.charge('produce', context, requestBytes, nowMs))
   const isFetch = apiKey === fetchApi.key || apiKey === shareFetchApi.key
   if (isFetch) longestMs = Math.max(longestMs, quotas.charge('fetch', context, responseBytes, nowMs))
@@ -39,7 +39,7 @@ export function withThrottle(
   version: number,
   { throttleMs, result, parts, encode }: ThrottledResponse
 ): readonly MessagePart[] {
-  const fields = response.fields.filter(({ versions }) => includes(versions, version))
+  const fields = response.fields.filter(({ versions }) => isInRange(versions, version))
   if (result instanceof NoResponse || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
   if (!(result instanceof EncodedResponse)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
   const [firstChunk] = result.chunks
@@ -48,6 +48,6 @@ export function withThrottle(
   return encode(result)
 }
 
-function includes({ min, max }: VersionRange, version: number): boolean {
+function isInRange({ min, max }: VersionRange, version: number): boolean {
   return version >= min && version <= max
 }

@@ -20,8 +20,8 @@ import {
 } from './audited-changes.ts'
 
 /**
- * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
- * lines a minute, so an audit log of 1 GiB lasts more than a week.
+ * Limits the events of unauthenticated clients, which can try thousands of usernames and addresses, to about 200 lines
+ * a minute. An audit log of 1 GiB then lasts more than a week.
  */
 const ANONYMOUS_LIMITS: RepetitionLimits = { distinctMax: 100, perGroupMax: 10 }
 const AUTHENTICATED_LIMITS: RepetitionLimits = { distinctMax: 1_000, perGroupMax: 1_000 }
@@ -80,7 +80,6 @@ interface PendingChange {
   readonly describer: ChangeDescriber
   readonly what: readonly string[]
   readonly requested: readonly RequestedChange[]
-  /** The request has `validateOnly` set. */
   readonly isValidateOnly: boolean
 }
 
@@ -160,7 +159,7 @@ export class AuditEvents implements AccessProbe {
     })
   }
 
-  /** `what` is a short description of the change, such as 'offset moved'. */
+  /** Audits a change made in the console. `what` is a short description, such as 'offset moved'. */
   consoleChanged(what: string, fields: AuditFields): void {
     this.#options.write('console_change', 'done', { what, ...fields })
   }

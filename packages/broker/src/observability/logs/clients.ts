@@ -31,7 +31,7 @@ const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
 ])
 
-/** Limits the remembered software names, which clients choose. */
+/** The maximum number of client software names to remember, because clients can send any number of them. */
 const SOFTWARE_MAX = 100
 
 export class RequestLines {
@@ -126,7 +126,7 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
         listener
       }
       const line = { log, level: 'info', message: 'connection closed by the broker', fields } as const
-      // A client whose TLS handshake fails keeps reconnecting.
+      // Rate-limit TLS failures per host and cause, because such a client keeps reconnecting.
       if (end.reason === 'tls') repeated.remind(`close-tls ${session.host} ${end.detail}`, line)
       else repeated.write('close', line)
     },

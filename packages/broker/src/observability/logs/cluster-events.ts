@@ -36,10 +36,10 @@ const ISR_EXPANDED: PartitionEvent = {
   summary: (partitions, brokers) => `${brokers} joined the ISR of ${partitions}`
 }
 
-interface Aggregate {
+interface AggregatedEvent {
   readonly partitions: Set<string>
   readonly brokers: Set<number>
-  /** The change was not caused by a controlled shutdown. */
+  /** Whether the change had another cause than a controlled shutdown. */
   isFailure: boolean
 }
 
@@ -50,7 +50,7 @@ export class ClusterEventLog {
   readonly #image: MetadataImage
   readonly #topics = new Map<string, TopicImage>()
   #brokers: ReadonlyMap<number, RegisteredBroker>
-  readonly #pendingEvents = new Map<PartitionEvent, Aggregate>()
+  readonly #pendingEvents = new Map<PartitionEvent, AggregatedEvent>()
   #timer: Timer | null = null
   #windowMs = WINDOW_MS_MIN
   #flushedMs = Number.NEGATIVE_INFINITY
@@ -143,15 +143,15 @@ export class ClusterEventLog {
     for (const nodeId of before.isr) {
       // A replica that a reassignment removes has not fallen behind.
       if (after.isr.includes(nodeId) || !after.replicas.includes(nodeId)) continue
-      const shrink = this.#add(ISR_SHRUNK, name, nodeId)
-      shrink.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
+      const shrinkEvent = this.#add(ISR_SHRUNK, name, nodeId)
+      shrinkEvent.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
     }
     for (const nodeId of after.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
   }
 
-  #add(event: PartitionEvent, partition: string, nodeId: number): Aggregate {
+  #add(event: PartitionEvent, partition: string, nodeId: number): AggregatedEvent {
     const aggregate = this.#pendingEvents.get(event) ?? { partitions: new Set(), brokers: new Set(), isFailure: false }
-    // The event that happened last is logged last.
+    // Reinsert the key, so that the most recent event is logged last.
     this.#pendingEvents.delete(event)
     this.#pendingEvents.set(event, aggregate)
     aggregate.partitions.add(partition)
@@ -181,7 +181,7 @@ export class ClusterEventLog {
     this.#pendingEvents.clear()
   }
 
-  /** The state at the end of the window, in which a partition may have changed several times. */
+  /** Counts the partitions that are offline or under-replicated now, after all the aggregated changes. */
   #totals(): { offline_now: number; under_replicated_now: number } {
     const totals = { offline_now: 0, under_replicated_now: 0 }
     for (const { partitions } of this.#topics.values()) {

@@ -69,7 +69,7 @@ type MembershipEvents = Pick<
   'onPortTaken' | 'onWaiting' | 'onSlowStep' | 'onQuorumLost' | 'onMetadataStalled' | 'onClockSkew'
 >
 
-/** `listen`: the address of the inter-broker listener. */
+/** Logs this broker's cluster membership events. `listen` is the address of the inter-broker listener. */
 export function membershipLines(log: Log, listen: string): MembershipEvents {
   return {
     onPortTaken: (error, isNeeded) => {

@@ -15,7 +15,7 @@ export interface Log {
   warn(message: string, fields?: LogFields): void
   error(message: string, fields?: LogFields): void
   fatal(message: string, fields?: LogFields): void
-  /** A log whose lines carry this dotted name in `logger`. */
+  /** Returns a child logger, whose lines have this dotted name in their `logger` field. */
   named(logger: string): Log
 }
 

@@ -107,7 +107,7 @@ class PinoLog implements Log {
   readonly #name: string
   readonly #sink: Sink
   #threshold = 0
-  #version = -1
+  #levelsVersion = -1
 
   constructor(name: string, sink: Sink) {
     this.#name = name
@@ -118,8 +118,8 @@ class PinoLog implements Log {
   isEnabled(level: LogLevel): boolean {
     const { levels } = this.#sink
     // The threshold is cached, because every request checks whether debug logging is enabled.
-    if (this.#version !== levels.version) {
-      this.#version = levels.version
+    if (this.#levelsVersion !== levels.version) {
+      this.#levelsVersion = levels.version
       this.#threshold = levels.thresholdOf(this.#name)
     }
     return LEVEL_RANKS[level] >= this.#threshold
@@ -200,16 +200,16 @@ interface LoggedError {
 export function textLine(json: string, isColoured: boolean): string {
   const line = JSON.parse(json) as Readonly<Record<string, unknown>>
   if (line['event'] === START_FAILURE_EVENT) return ''
-  const paint = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
+  const colourize = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
   const level = String(line['level'])
   const fields = Object.entries(line)
     .filter(([name, value]) => !HIDDEN_FIELDS.has(name) && value !== '' && value !== null)
     .map(([name, value]) => `${name}=${valueText(value)}`)
   const parts = [
-    paint(localTime(String(line['timestamp'])), DIM),
-    paint(level.toUpperCase().padEnd(LEVEL_WIDTH), COLOURS[level] ?? 0),
+    colourize(localTime(String(line['timestamp'])), DIM),
+    colourize(level.toUpperCase().padEnd(LEVEL_WIDTH), COLOURS[level] ?? 0),
     clientText(String(line['message']), Number.POSITIVE_INFINITY),
-    ...(fields.length === 0 ? [] : [paint(fields.join(' '), DIM)])
+    ...(fields.length === 0 ? [] : [colourize(fields.join(' '), DIM)])
   ]
   return `${parts.join(' ')}${errorText(line['err'] as LoggedError | undefined)}\n`
 }
