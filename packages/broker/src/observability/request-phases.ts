@@ -13,7 +13,7 @@ import type { TrackedRequest } from '../net/pipeline/request-probe.ts'
 const PHASES = ['queue', 'local', 'commit', 'remote', 'response_queue', 'send'] as const
 export type Phase = (typeof PHASES)[number]
 
-/** The phase that gets the time from the handler's return to its response, excluding `parkedMs`. Default: commit. */
+/** By API, the phase between the handler's return and the response, apart from long polling. Default: commit. */
 const COMPLETION_PHASES: Readonly<Record<string, Phase>> = { Fetch: 'local', JoinGroup: 'remote', SyncGroup: 'remote' }
 
 export function completionPhaseOf(apiName: string): Phase {

@@ -88,7 +88,7 @@ export interface RequestReporterOptions {
   readonly limits: () => ReportThresholds
   readonly lines: RequestLines
   readonly topicNames: TopicNames
-  /** Null if tracing is disabled. */
+  /** The destination of spans, or null if tracing is disabled. */
   readonly spans: SpanSink | null
   readonly prng: Prng
   /** Called for each exported trace, after its request has completed. */
@@ -203,12 +203,12 @@ export class RequestReporter implements RequestProbe {
     return new RequestState(false, note === null ? NO_SUBJECT : namesOf(note, this.#options.topicNames))
   }
 
-  #report(track: TrackedRequest, state: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
+  #report(track: TrackedRequest, state: RequestState, sendTimes: { flushedMs: number; sentMs: number } | null): void {
     const { lines } = this.#options
     const { name, completionPhase } = this.#apis[track.apiKey] as Api
     const { subject, error, errorType } = state
-    const phases = phasesOf(track, completionPhase, sent)
-    const traceId = state.shouldTrace ? this.#trace(track, state, phases) : null
+    const phases = phasesOf(track, completionPhase, sendTimes)
+    const traceId = state.shouldTrace ? this.#exportTrace(track, state, phases) : null
     const activeMs = activeMsOf(track, completionPhase)
     const completedRequest = { apiName: name, track, subject, phases, activeMs, error: errorType, traceId }
     if (state.isSlow) lines.slow(completedRequest)
@@ -217,7 +217,7 @@ export class RequestReporter implements RequestProbe {
   }
 
   /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */
-  #trace(track: TrackedRequest, state: RequestState, phases: readonly PhaseSpan[]): string | null {
+  #exportTrace(track: TrackedRequest, state: RequestState, phases: readonly PhaseSpan[]): string | null {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
     const { name } = this.#apis[track.apiKey] as Api

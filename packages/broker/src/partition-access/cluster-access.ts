@@ -151,7 +151,7 @@ export class ClusterWriter implements PartitionWriter {
 
 export function leaderOf(image: TopicLookup, topic: string, partition: number): Outcome<number> {
   const state = image.topicByName(topic)?.partitions[partition]
-  // Not UNKNOWN_TOPIC_OR_PARTITION, which is retried because a leader may not have opened a new partition yet.
+  // Avoid UNKNOWN_TOPIC_OR_PARTITION: the router retries it, since a leader may still be opening a new partition.
   if (state === undefined) return new DataAccessError('INVALID_TOPIC_EXCEPTION', 'it does not exist')
   if (state.leader >= 0) return state.leader
   const brokers = `${state.replicas.length === 1 ? 'broker' : 'brokers'} ${state.replicas.join(', ')}`

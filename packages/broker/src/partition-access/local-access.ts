@@ -59,7 +59,7 @@ export class LocalReader implements PartitionReader {
       )
     )
     if (timestamp === null) return outcomes
-    // A newer leader may have a record for the timestamp.
+    // Confirm the leadership before reporting no match, because a newer leader may have a record for the timestamp.
     return confirmLeaderships(leaders, outcomes, result => result.timestampOffset === null)
   }
 
@@ -145,8 +145,8 @@ function uncommittedIn(
   untilOffset: number
 ): UncommittedTransaction[] {
   const producerIds = new Set<number>()
-  walkBatches(batches, at => {
-    if (isTransactional(batches, at)) producerIds.add(readProducerId(batches, at))
+  walkBatches(batches, position => {
+    if (isTransactional(batches, position)) producerIds.add(readProducerId(batches, position))
   })
   if (producerIds.size === 0) return []
   const aborted = log.abortedTransactions(fromOffset, untilOffset).map(asUncommitted)
@@ -244,8 +244,8 @@ function confirmLeaderships<T>(
   needsConfirmation: (value: T) => boolean
 ): Promise<Outcome<T>[]> {
   return Promise.all(
-    outcomes.map(async (outcome, at) => {
-      const leader = leaders[at]
+    outcomes.map(async (outcome, index) => {
+      const leader = leaders[index]
       if (typeof leader !== 'object' || outcome instanceof DataAccessError || !needsConfirmation(outcome))
         return outcome
       const endedBy = await leader.confirmLeadership()

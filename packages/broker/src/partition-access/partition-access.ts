@@ -23,7 +23,7 @@ export interface OffsetsRequest {
 }
 
 export interface PartitionOffsets extends LogOffsets {
-  /** Null: no timestamp was requested, or no committed record is that recent. */
+  /** The first offset at or after the timestamp. Null if none was requested, or no committed record is that recent. */
   readonly timestampOffset: number | null
 }
 
@@ -59,7 +59,7 @@ export interface ReadOptions {
   readonly allowsFollower?: boolean
 }
 
-/** Methods reject with DataAccessError. They check no ACLs: that is the caller's job. */
+/** Reads partitions. Methods reject with DataAccessError. The caller must check the ACLs. */
 export interface PartitionReader {
   /** One outcome for each partition, in order. */
   offsets(request: OffsetsRequest, options?: ReadOptions): Promise<readonly Outcome<PartitionOffsets>[]>
@@ -83,7 +83,7 @@ export interface ProducerPosition {
   readonly lastOffset: number
 }
 
-/** Methods reject with DataAccessError. They check no ACLs: that is the caller's job. */
+/** Appends to partitions. Methods reject with DataAccessError. The caller must check the ACLs. */
 export interface PartitionWriter {
   /** Appends with acks=all and the checks of Produce. Resolves with the base offset; −1 for an old duplicate. */
   append(request: AppendRequest): Promise<number>

@@ -21,7 +21,7 @@ export class ReplicaSizeReader {
     this.#options = options
   }
 
-  /** Bytes per partition, or null where the broker has no open replica. Null: the broker did not respond. */
+  /** Each replica's size in bytes, or null if it is not open. Resolves with null if the broker does not respond. */
   async of(brokerId: number, ids: PartitionIds): Promise<(number | null)[] | null> {
     const { nodeId, image, peers } = this.#options
     if (brokerId === nodeId) return this.#localSizes(ids)

@@ -37,13 +37,13 @@ export interface Route<Key> {
    * period, so such a partition is probably offline.
    */
   readonly leaderlessMs?: number
-  /** False: an attempt that may have taken effect is not repeated. Default: true. */
+  /** Whether a request that may already have taken effect can be retried. Default: true. */
   readonly isIdempotent?: boolean
   /** The limit of concurrent requests to a broker. Default: unlimited. */
   readonly limitOf?: (brokerId: number) => InFlightLimit | null
 }
 
-type Send<Key, T> = (brokerId: number, keys: readonly Key[]) => Promise<readonly Outcome<T>[]>
+type SendToBroker<Key, T> = (brokerId: number, keys: readonly Key[]) => Promise<readonly Outcome<T>[]>
 
 export class Router {
   readonly #clock: Clock
@@ -61,7 +61,7 @@ export class Router {
   }
 
   /** Sends the keys of each broker together. Resolves within `timeoutMs`, with one outcome for each key, in order. */
-  async each<Key, T>(keys: readonly Key[], route: Route<Key>, send: Send<Key, T>): Promise<Outcome<T>[]> {
+  async each<Key, T>(keys: readonly Key[], route: Route<Key>, send: SendToBroker<Key, T>): Promise<Outcome<T>[]> {
     const { timeoutMs, leaderlessMs = 0, isIdempotent = true } = route
     const clock = this.#clock
     const startedMs = clock.monotonicMs()
@@ -94,7 +94,7 @@ export class Router {
 
   async #sendToBrokers<Key, T>(
     keys: readonly Key[],
-    call: { readonly route: Route<Key>; readonly send: Send<Key, T>; readonly deadlineMs: number },
+    call: { readonly route: Route<Key>; readonly send: SendToBroker<Key, T>; readonly deadlineMs: number },
     settle: (key: Key, outcome: Outcome<T>) => void
   ): Promise<void> {
     const { route, send, deadlineMs } = call

@@ -49,7 +49,7 @@ export function offsetOfMaxTimestamp(replica: Replica, untilOffset: number): Tim
   return (range && replica.tier.findMaxTimestamp(range, localMatch?.timestamp ?? 0)) ?? localMatch
 }
 
-/** The leader epoch that wrote `offset`; −1: unknown. */
+/** The leader epoch in which `offset` was written, or −1 if it is unknown. */
 export function epochAt(replica: Replica, offset: number): number {
   const range = remoteRange(replica, offset)
   const { log } = replica

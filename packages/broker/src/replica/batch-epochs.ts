@@ -11,7 +11,7 @@ export function reconcileEpochs(replica: Replica, batches: Buffer, leaderEpoch: 
   const { log } = replica
   walkBatches(batches, position => {
     const baseOffset = readBaseOffset(batches, position)
-    // Crash recovery copies a corrupt epoch into the cache.
+    // Cap the cached epoch, because crash recovery may have copied a corrupt batch's epoch into the cache.
     const expectedEpoch = Math.min(leaderEpoch, log.epochOf(Math.max(baseOffset, log.logStartOffset)))
     const batchEpoch = readLeaderEpoch(batches, position)
     if (expectedEpoch < 0 || batchEpoch === expectedEpoch) return

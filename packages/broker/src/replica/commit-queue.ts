@@ -18,7 +18,7 @@ export interface CommitWaiter {
 
 interface Entry {
   readonly lastOffset: number
-  /** The monotonic time of the append. −1: the entry has no batch, and only waits for the earlier ones. */
+  /** The monotonic time of the append, or −1 if the entry has no batch and only waits for earlier entries. */
   readonly appendedMs: number
   readonly deadlineMs: number
   waiter: CommitWaiter | null
@@ -27,7 +27,7 @@ interface Entry {
 /** The batches between the high watermark and the log end, in offset order, with their waiters. */
 export class CommitQueue {
   readonly #entries: Entry[] = []
-  #head = 0
+  #headIndex = 0
   #waiterCount = 0
 
   /** The number of waiting produce batches. Waiters without a batch do not count. */
@@ -36,7 +36,7 @@ export class CommitQueue {
   }
 
   get isEmpty(): boolean {
-    return this.#head === this.#entries.length
+    return this.#headIndex === this.#entries.length
   }
 
   /** Entries complete in order, so a duplicate batch with an older offset waits for the entries before it. */
@@ -52,9 +52,9 @@ export class CommitQueue {
 
   /** Completes the entries below `highWatermark`. `onLatency` receives each batch's time from append to commit. */
   advance(highWatermark: number, nowMs: number, onLatency: (latencyMs: number) => void): void {
-    let entry = this.#entries[this.#head]
+    let entry = this.#entries[this.#headIndex]
     while (entry !== undefined && entry.lastOffset < highWatermark) {
-      this.#head++
+      this.#headIndex++
       const { waiter } = entry
       // The entry may stay in the array for a while, and must not keep the request and its response alive.
       entry.waiter = null
@@ -63,11 +63,11 @@ export class CommitQueue {
         if (waiter !== null) this.#waiterCount--
       }
       waiter?.committed()
-      entry = this.#entries[this.#head]
+      entry = this.#entries[this.#headIndex]
     }
-    if (this.isEmpty || (this.#head > 64 && this.#head * 2 > this.#entries.length)) {
-      this.#entries.splice(0, this.#head)
-      this.#head = 0
+    if (this.isEmpty || (this.#headIndex > 64 && this.#headIndex * 2 > this.#entries.length)) {
+      this.#entries.splice(0, this.#headIndex)
+      this.#headIndex = 0
     }
   }
 
@@ -84,11 +84,11 @@ export class CommitQueue {
   end(error: NotLeaderError): void {
     this.failAll(error)
     this.#entries.length = 0
-    this.#head = 0
+    this.#headIndex = 0
   }
 
   #failExpired(nowMs: number, error: WaitFailure): void {
-    for (let i = this.#head; i < this.#entries.length; i++) {
+    for (let i = this.#headIndex; i < this.#entries.length; i++) {
       const entry = this.#entries[i] as Entry
       if (entry.waiter === null || entry.deadlineMs > nowMs) continue
       const { waiter } = entry

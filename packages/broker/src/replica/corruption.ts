@@ -45,7 +45,7 @@ export function nextRepairStep(partition: PartitionImage, replica: CorruptReplic
   if (leader === nodeId || repairState === 'withdrawn') return 'resign'
   if (repairState === 'withdrawing') return 'keep'
   if (repairState === 'fetching') {
-    // Withdrawing would drop the ISR below its minimum, and a replica that is down may return first.
+    // Stay in the ISR if leaving would drop it below its minimum and another replica may still rejoin.
     const wouldBeUnderMinIsr = otherIsrMembers.length < effectiveMinInSync(minInSync, partition)
     const isNeeded = isr.includes(nodeId) && wouldBeUnderMinIsr && isr.length < replicas.length
     return isNeeded ? 'keep' : 'withdraw'

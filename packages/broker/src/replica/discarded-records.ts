@@ -20,8 +20,8 @@ interface Replica {
 }
 
 /**
- * Whether a log ends before the unclean election of `uncleanEpoch` (−1: none), so that it may be the only copy of
- * acknowledged records. `log`: an open log, or the directory of a closed one, whose last segment is then read.
+ * Whether a log ends before the unclean election of `uncleanEpoch` (−1 if none), so that it may be the only copy of
+ * acknowledged records. `log` is an open log, or the directory of a closed log, whose last segment is then read.
  */
 export function predatesUncleanElection(disk: Disk, log: Log | string, uncleanEpoch = -1): boolean {
   if (uncleanEpoch < 0) return false

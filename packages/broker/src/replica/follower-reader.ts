@@ -48,8 +48,8 @@ export class FollowerReader implements ReplicaReader {
 }
 
 /**
- * Selects the in-sync follower in `rack` with the highest log end, if it has `fetchOffset`; −1: use the leader.
- * `brokers` is read on each call and may change.
+ * Selects the in-sync follower in `rack` with the highest log end, if it has `fetchOffset`. A result of −1 means that
+ * the consumer stays on the leader. `brokers` is read on each call and may change.
  */
 export function nearestReplica(
   brokers: ReadonlyMap<number, Pick<RegisteredBroker, 'rack' | 'isFenced'>>,

@@ -15,15 +15,15 @@ import type { Replica } from './replica.ts'
 export interface ReplicationHost extends IsrHost {
   /** Makes `replica` follow broker `leader`. Called again with each metadata change. */
   follow(replica: Replica, leader: number, leaderEpoch: number): void
-  /** The replica is the leader, has no leader, or is removed: no fetch response may be appended to it any more. */
+  /** Stops fetching for a replica that is now leader, leaderless or removed. No later response may be appended. */
   unfollow(replica: Replica): void
 }
 
 export interface HostedPartition {
   readonly replica: Replica
-  /** Null: this broker is not the leader. */
+  /** The leader state, or null if this broker is not the leader. */
   leadership: Leadership | null
-  /** The epoch of the leader that the replica follows; −1: none. */
+  /** The epoch of the leader that the replica follows, or −1 if it is not a follower. */
   followedEpoch: number
   /** Serves consumers that fetch from a follower; null until one does. */
   followerReader: FollowerReader | null
@@ -31,7 +31,7 @@ export interface HostedPartition {
 
 export interface RoleHost {
   readonly nodeId: number
-  /** Undefined: there is no other broker. */
+  /** Undefined if there is no other broker to replicate with. */
   readonly replication?: ReplicationHost
   /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
   readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
@@ -65,7 +65,7 @@ export function applyRole(
     partition.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
     if (previousLeadership !== null) partition.leadership?.continueFrom(previousLeadership)
   }
-  // A fetch would put a corrupt replica into the ISR. It waits for its resync instead.
+  // A corrupt replica does not start fetching before its resync, because a fetch could put it into the ISR.
   const isFollower = !isLeader && leader >= 0 && !(replica.needsRepair && replica.repairState === 'not-fetched')
   const followedEpoch = isFollower ? leaderEpoch : -1
   if (followedEpoch !== partition.followedEpoch) endFollowerReader(partition, 'NOT_LEADER_OR_FOLLOWER')
@@ -75,7 +75,7 @@ export function applyRole(
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
 }
 
-/** Another replica has deleted the records below `offset`, so they were committed. */
+/** Moves a new leader's log start to `offset`. Another replica deleted the earlier records, so they are committed. */
 function catchUpLogStart(replica: Replica, offset: number): void {
   if (offset > replica.log.logEndOffset) return
   mark('a new leader applies a log start that it had missed')
@@ -89,8 +89,8 @@ function catchUpLogStart(replica: Replica, offset: number): void {
 }
 
 /**
- * A leader that has lost records or diverged, by an unclean election or with its disk, continues after the remote
- * segments, because they hold only committed records.
+ * Resets a new leader's log to the end of the remote segments if it is behind them or has diverged, as after an unclean
+ * election or a disk loss. The remote segments take precedence, because they hold only committed records.
  */
 function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { remote, log } = replica
@@ -142,13 +142,13 @@ function dropUploadedLoss(replica: Replica): void {
   replica.moveLogStart(offset)
 }
 
-/** Two logs that have an offset in the same leader epoch are equal up to it. */
+/** Whether the local log differs from the remote log. Logs with the same epoch at an offset are equal up to it. */
 function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean {
   const lastSegment = remote.segments.at(-1)
   const { logStartOffset, logEndOffset } = log
   if (lastSegment === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch))
     return false
-  // The leader that wrote this record has already made the comparison.
+  // If the last record was written after the unclean election, its leader has already compared the logs.
   if (log.epochOf(logEndOffset - 1) >= uncleanEpoch) return false
   if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < lastSegment.lastEpoch
   return log.epochOf(remote.endOffset - 1) !== lastSegment.lastEpoch
@@ -167,8 +167,8 @@ export interface TopicEntry {
   image: TopicImage
   readonly probe: TopicProbe
   /**
-   * The replicas by partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on
-   * this broker.
+   * The replicas by partition index. An entry is null if the log is corrupt or missing, and undefined if this broker
+   * has no replica of that partition.
    */
   readonly partitions: (HostedPartition | null | undefined)[]
   /** The number of partitions of the topic in the whole cluster. */

@@ -28,7 +28,7 @@ export interface HousekeepingOptions {
   readonly checkpointMs: () => number
   /** An fsync on a stalled disk would block the event loop, so its directory is skipped until the next round. */
   readonly isStalled: (directory: LogDirectory) => boolean
-  /** Background work failed for lack of disk space, and is retried in the next round. */
+  /** Called when background work fails for lack of disk space. The work is retried in the next round. */
   readonly onShortage: (error: DiskError) => void
   /** Called for a disk error other than a lack of space or file descriptors. */
   readonly onFatal: (error: DiskError) => void

@@ -5,7 +5,7 @@ import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import type { ReplicationProbe } from './replication-probe.ts'
 
-/** A partition's replica assignment and ISR. Nothing is committed until the controller has cleared `eligible`. */
+/** A partition's replica assignment and ISR. Nothing is committed until the controller has cleared the ELR. */
 export type ReplicaRoles = Omit<PartitionImage, 'index'>
 
 /** A follower broker as the leader sees it. All partitions that it follows share one object. */
@@ -22,7 +22,7 @@ export interface IsrProposal {
   readonly topicId: string
   readonly index: number
   readonly leaderEpoch: number
-  /** The epoch of the state that the proposal is based on. */
+  /** The partition epoch that the proposal is based on. */
   readonly partitionEpoch: number
   /** The proposed ISR. A `brokerEpoch` of −1 means that the leader does not know that broker's epoch. */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
@@ -57,13 +57,13 @@ export interface IsrHost {
   readonly sessionTimeoutMs: () => number
   /** Compaction stops waiting for a follower that has not fetched for this long. Default: it waits forever. */
   readonly purgeWaitMsMax?: () => number
-  /** The end of this process's last pause. Missed fetches before it do not count. */
+  /** When this process last resumed from a pause. Followers are not blamed for fetches missed before then. */
   readonly lastPauseEndMs: () => number
   /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
   readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
   /** Sends an AlterPartition request. Rejects if the outcome is unknown: the proposal may have been applied. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
-  /** Resolves when this broker has all metadata committed before the call; false: no controller confirms it. */
+  /** Waits until this broker has all metadata committed so far. Resolves with false if no controller confirms it. */
   readonly isUpToDate: () => Promise<boolean>
 }
 
@@ -77,7 +77,6 @@ export interface IsrTrackerOptions {
   readonly onChange: () => void
 }
 
-/** The leader's offsets. */
 export interface LeaderOffsets {
   /** The leader's log start offset. Default: 0. */
   readonly logStartOffset?: number
@@ -99,7 +98,7 @@ class Follower {
   readonly brokerId: number
   /** The follower's fetch session, or null if it has not fetched from this leader yet. */
   contact: FollowerContact | null = null
-  /** The follower's fsynced log end offset; −1: unknown. */
+  /** The follower's fsynced log end offset, or −1 if it is unknown. */
   endOffset = -1
   /** The follower's durable log start, as it last reported it. */
   logStartOffset = 0
@@ -115,11 +114,11 @@ class Follower {
   /** Until this time the follower counts as almost caught up: one more fetch should reach the log end. */
   almostCaughtUpUntilMs = Number.NEGATIVE_INFINITY
   /**
-   * At its last fetch the follower may have been below the purged offset (see Replica), where it would not notice that
-   * compaction removes further tombstones.
+   * Whether the follower's last fetch may have been below `Replica.purgedOffset`. Compaction must wait for such a
+   * follower, because the follower would not notice that further tombstones are removed.
    */
   isCopying = false
-  /** The follower has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
+  /** Compaction no longer waits for this absent follower, which must resync if it misses removed tombstones. */
   isPurgeWaitOver = false
 
   constructor(brokerId: number, nowMs: number) {
@@ -128,7 +127,7 @@ class Follower {
   }
 }
 
-/** A follower also needs the leader's log start, or it would serve records that DeleteRecords has deleted. */
+/** Whether the follower has all committed records and the leader's log start, so it cannot serve deleted records. */
 function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderOffsets): boolean {
   return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
 }
@@ -145,7 +144,7 @@ export class IsrTracker {
   #roles: ReplicaRoles
   #proposed: IsrProposal | null = null
   /** The ELR, plus the ISR members that an accepted proposal removed, until the metadata shows the new ELR. */
-  #maybeEligible: readonly number[]
+  #possibleElr: readonly number[]
   /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
   #nextProposalMs = 0
 
@@ -154,7 +153,7 @@ export class IsrTracker {
     this.#host = options.host
     this.#leaderSinceMs = options.host.clock.monotonicMs()
     this.#roles = roles
-    this.#maybeEligible = roles.eligible ?? []
+    this.#possibleElr = roles.eligible ?? []
     this.#applyRoles(roles)
   }
 
@@ -177,18 +176,18 @@ export class IsrTracker {
 
   /** Adopts the state from the metadata, if it is newer. */
   update(roles: ReplicaRoles): void {
-    if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#maybeEligible = roles.eligible ?? []
+    if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#possibleElr = roles.eligible ?? []
     if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
     this.#applyRoles(roles)
   }
 
   /**
-   * The offset that all members of the maximal ISR have reached, given the leader's `ownOffset`. −1: it is unknown, the
-   * ISR is smaller than `minInsync`, or a replica outside the ISR is still eligible.
+   * The offset that all members of the maximal ISR have reached, given the leader's `leaderOffset`. Returns −1 if that
+   * offset is unknown, the ISR is smaller than `minInsync`, or the ELR is not empty.
    */
-  ackedOffset(ownOffset: number, minInsync: MinInSyncSetting): number {
+  ackedOffset(leaderOffset: number, minInsync: MinInSyncSetting): number {
     if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1
-    let ackedOffset = ownOffset
+    let ackedOffset = leaderOffset
     for (const follower of this.#followers) {
       if (follower.endOffset < ackedOffset && this.#isInMaximalIsr(follower)) ackedOffset = follower.endOffset
     }
@@ -198,7 +197,8 @@ export class IsrTracker {
   /** The offset up to which every follower that compaction waits for is known to have the committed records. */
   replicatedOffset(highWatermark: number): number {
     let offset = highWatermark
-    for (const each of this.#followers) if (each.endOffset < offset && this.#holdsPurge(each)) offset = each.endOffset
+    for (const each of this.#followers)
+      if (each.endOffset < offset && this.#blocksCompaction(each)) offset = each.endOffset
     return Math.max(0, offset)
   }
 
@@ -206,17 +206,17 @@ export class IsrTracker {
   purgeHolds(highWatermark: number): { readonly brokerId: number; readonly ms: number }[] {
     const nowMs = this.#host.clock.monotonicMs()
     const laggingFollowers = this.#followers.filter(
-      each => Math.max(0, each.endOffset) < highWatermark && this.#holdsPurge(each)
+      each => Math.max(0, each.endOffset) < highWatermark && this.#blocksCompaction(each)
     )
     return laggingFollowers.map(({ brokerId, caughtUpMs }) => ({ brokerId, ms: nowMs - caughtUpMs }))
   }
 
-  #holdsPurge(follower: Follower): boolean {
+  #blocksCompaction(follower: Follower): boolean {
     return !follower.isPurgeWaitOver || this.#isElectable(follower)
   }
 
   #isElectable(follower: Follower): boolean {
-    return this.#isInMaximalIsr(follower) || this.#maybeEligible.includes(follower.brokerId)
+    return this.#isInMaximalIsr(follower) || this.#possibleElr.includes(follower.brokerId)
   }
 
   /** The highest log end offset of all followers, or Infinity while any follower has not fetched from this leader. */
@@ -260,7 +260,7 @@ export class IsrTracker {
     return (this.#roles.eligible?.length ?? 0) > 0
   }
 
-  /** Records a fetch from `offset`, which confirms all records below it. False: the broker is not a replica. */
+  /** Records a fetch from `offset`, which acknowledges all earlier records. False if the broker is not a replica. */
   updateFollowerFetchState(
     contact: FollowerContact,
     offset: number,
@@ -287,11 +287,11 @@ export class IsrTracker {
     follower.isCopying = offset < Math.max(leader.highWatermark, this.#options.startOffset)
     follower.isPurgeWaitOver = false
     this.#updateJoining(follower, leader, nowMs)
-    this.#propose(leader, nowMs)
+    this.#maybeChangeIsr(leader, nowMs)
     return true
   }
 
-  /** The follower has not appended the records that it was sent, or has stopped fetching this partition. */
+  /** Called when the follower has not appended the records sent to it, or has stopped fetching this partition. */
   markStuck(brokerId: number): void {
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
@@ -310,7 +310,7 @@ export class IsrTracker {
       follower.isPurgeWaitOver = leader.needsRepair !== true && this.#hasPurgeWaitExpired(follower, nowMs)
     }
     if (this.#proposed !== null && nowMs >= this.#nextProposalMs) this.#send(this.#proposed, true)
-    this.#propose(leader, nowMs)
+    this.#maybeChangeIsr(leader, nowMs)
     this.#options.onChange()
   }
 
@@ -334,13 +334,13 @@ export class IsrTracker {
    * unverified, because its disk may have been rolled back.
    */
   isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
-    const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)
+    const isElectable = this.#roles.isr.includes(brokerId) || this.#possibleElr.includes(brokerId)
     if (isElectable && !isBelowHighWatermark && !this.#roles.unverified?.includes(brokerId)) return false
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     return follower !== undefined && (follower.contact === null || follower.contact.brokerEpoch < brokerEpoch)
   }
 
-  /** False while the metadata may lack the follower's latest restart. */
+  /** Whether the metadata shows the follower as live with this broker epoch, and so knows of its latest restart. */
   isRegistered({ brokerId, brokerEpoch }: FollowerContact): boolean {
     return this.#host.isEligible(brokerId, brokerEpoch)
   }
@@ -400,7 +400,7 @@ export class IsrTracker {
     return sinceFetchMs > (this.#host.purgeWaitMsMax?.() ?? Number.POSITIVE_INFINITY)
   }
 
-  #propose(leader: LeaderOffsets, nowMs: number): void {
+  #maybeChangeIsr(leader: LeaderOffsets, nowMs: number): void {
     if (this.#proposed !== null || nowMs < this.#nextProposalMs) return
     const { highWatermark } = leader
     const { isr } = this.#roles
@@ -445,7 +445,7 @@ export class IsrTracker {
 
   #onResponse(proposal: IsrProposal, response: IsrResponse): void {
     if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
-    // The metadata update arrived first.
+    // The metadata has already settled this proposal, or is about to.
     if (this.#proposed !== proposal || response.kind === 'superseded') return
     // An older controller leaves the epoch unchanged if, by its own settings, the ISR is too small to clear the ELR.
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
@@ -454,7 +454,7 @@ export class IsrTracker {
       this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {
       const { partitionEpoch, isr, eligible = [] } = response
-      this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
+      this.#possibleElr = [...new Set([...this.#possibleElr, ...this.#roles.isr])]
       this.#applyRoles({ ...this.#roles, partitionEpoch, isr, eligible })
     }
     this.#options.onChange()

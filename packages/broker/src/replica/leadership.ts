@@ -64,7 +64,7 @@ export class Leadership {
   readonly epoch: number
   readonly #commits = new CommitQueue()
   /** DeleteRecords requests, by the last offset that they deleted. */
-  readonly #deletions = new CommitQueue()
+  readonly #pendingDeletions = new CommitQueue()
   readonly #watchers = new FetchWatchers()
   readonly #onLatency: (latencyMs: number) => void
   /** The log end offset when this epoch began. */
@@ -94,7 +94,7 @@ export class Leadership {
     replica.log.assignEpochStartOffset(epoch)
     const onLogStart = (): void => {
       this.#watchers.wakeAll()
-      // A follower joins the ISR only once it has reported this log start.
+      // Send the new log start to the followers, because they join the ISR only after they have reported it.
       for (const watcher of this.#logEndWatchers) watcher.committed()
     }
     replica.attachLeader(() => this.#advanceHighWatermark(), onLogStart)
@@ -149,7 +149,7 @@ export class Leadership {
     return this.inSyncCount < this.minInSync && this.isHighWatermarkCurrent
   }
 
-  /** `previous` is this broker's last leadership. If no epoch lies between the two, no other broker has led. */
+  /** Keeps the `#takeoverOffset` of this broker's `previous` leadership if no other broker has led in between. */
   continueFrom(previous: Leadership): void {
     if (previous.epoch === this.epoch - 1) this.#takeoverOffset = previous.#takeoverOffset
   }
@@ -165,12 +165,12 @@ export class Leadership {
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
     } else if (this.isStartCommitted) return
-    // A follower that has become the only replica commits the records that it had not seen committed.
+    // A follower that has become the only replica fsyncs its uncommitted records in order to commit them.
     else this.replica.log.requestSync()
     this.#onIsrChanged()
   }
 
-  /** Records that the follower has fsynced everything below `offset`, and its log start. False: it is not a replica. */
+  /** Records a follower's fsynced end offset and its log start. Returns false if the broker is not a replica. */
   onFollowerFetch(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
     if (this.#isr?.updateFollowerFetchState(contact, offset, this.#offsets, logStartOffset) !== true) return false
     this.#advanceHighWatermark()
@@ -220,7 +220,7 @@ export class Leadership {
     const { logStartOffset } = this.replica.log
     if (this.#isr === null || this.#isr.lowWatermark >= logStartOffset) return waiter.committed()
     this.#leadershipsWithWaiters.add(this)
-    this.#deletions.pushWaiter(logStartOffset - 1, deadlineMs, waiter)
+    this.#pendingDeletions.pushWaiter(logStartOffset - 1, deadlineMs, waiter)
   }
 
   /**
@@ -378,12 +378,12 @@ export class Leadership {
 
   expireWaits(nowMs: number): void {
     if (!this.#commits.isEmpty) this.#commits.expire(nowMs)
-    if (!this.#deletions.isEmpty) this.#deletions.expire(nowMs)
+    if (!this.#pendingDeletions.isEmpty) this.#pendingDeletions.expire(nowMs)
   }
 
   /** A batch or deletion is still waiting to be committed. */
   get hasWaiters(): boolean {
-    return !this.#commits.isEmpty || !this.#deletions.isEmpty
+    return !this.#commits.isEmpty || !this.#pendingDeletions.isEmpty
   }
 
   /** The numbers of waiting fetches and produce batches. */
@@ -396,7 +396,7 @@ export class Leadership {
     this.#endedBy = error
     this.replica.detachLeader()
     this.#commits.end(error)
-    this.#deletions.end(error)
+    this.#pendingDeletions.end(error)
     this.#watchers.wakeAll()
     for (const watcher of this.#logEndWatchers) watcher.ended()
   }
@@ -418,7 +418,7 @@ export class Leadership {
   #onFollowerProgress(isr: IsrTracker): void {
     const { replica } = this
     replica.recordReplicatedOffset(isr.replicatedOffset(replica.highWatermark))
-    if (!this.#deletions.isEmpty) this.#deletions.advance(isr.lowWatermark, 0, this.#onLatency)
+    if (!this.#pendingDeletions.isEmpty) this.#pendingDeletions.advance(isr.lowWatermark, 0, this.#onLatency)
   }
 
   #notifyFollowers(): void {
@@ -452,8 +452,8 @@ const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 
 /**
  * Waits until everything written so far to some partitions is committed, before their end offsets are reported. A
- * producer with acks=1 gets its response before the fsync, and expects to find its batch afterwards. Null: there is
- * nothing to wait for. Resolves with the partitions that timed out or lost their leadership.
+ * producer with acks=1 gets its response before the fsync, and expects to find its batch afterwards. Returns null if
+ * there is nothing to wait for. Resolves with the partitions that timed out or lost their leadership.
  */
 export function untilAllCommitted(
   partitions: Iterable<Leadership>,

@@ -20,7 +20,7 @@ export function gapEnd(log: Log, offset: number): number {
   return untilOffset
 }
 
-/** The highest base offset in `batches` that follows a gap, for a log that ends at `endOffset`; −1: there is no gap. */
+/** The base offset after the last offset gap in `batches`, for a log that ends at `endOffset`; −1 without a gap. */
 export function lastGapEnd(batches: Buffer, endOffset: number): number {
   let [gapEndOffset, nextOffset] = [-1, endOffset]
   walkBatches(batches, position => {

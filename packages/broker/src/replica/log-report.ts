@@ -31,7 +31,7 @@ export function reportUnreadable(lastBatch: LastBatch | null): LogReport {
   return { condition: 'unreadable', ...end, highWatermark: 0, epochs: [] }
 }
 
-/** The log has every record that it has confirmed, provided that the broker's last shutdown was clean. */
+/** Whether the log has every record that the replica acknowledged, provided that the last shutdown was clean. */
 export function isVerified({ log, wasInIsr }: Replica): boolean {
   return wasInIsr || log.isEndVerified
 }

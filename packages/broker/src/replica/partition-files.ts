@@ -122,7 +122,7 @@ function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMov
   disk.syncDirectory(from)
   disk.makeDirectory(to)
   disk.syncDirectory(parent)
-  // In name order the topic id follows the segments, so the next start can still identify the directory.
+  // The topic id file sorts after the segments and moves later, so the next start can still identify the directory.
   for (const { name } of disk.list(from)) if (name !== marker) disk.rename(`${from}/${name}`, `${to}/${name}`)
   disk.syncDirectory(to)
   disk.removeDirectory(trash)

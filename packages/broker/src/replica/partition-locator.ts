@@ -14,8 +14,8 @@ export class PartitionMissing extends Error {
 export class ReplicaLost extends PartitionMissing {}
 
 /**
- * Called when a partition directory does not exist. An empty log is harmless, unless the controller could elect it: a
- * replica that was in the ISR before a restart is eligible afterwards, never in the ISR. Throws ReplicaLost.
+ * Throws ReplicaLost if a missing replica is in the ELR, because the controller could then elect its empty log. The ISR
+ * needs no check: a restart moves a replica from the ISR to the ELR.
  */
 export function throwIfLost(path: string, partition: PartitionImage, nodeId: number): void {
   const { replicas, eligible = [], directories = [] } = partition
@@ -36,12 +36,12 @@ export function throwIfMoved(disk: Disk, path: string, topicId: string): void {
 const CORRUPT_CHARACTERS_MAX = 4
 
 export function isSameTopic(storedId: string, topicId: string): boolean {
-  return Array.from(topicId).filter((each, at) => each !== storedId[at]).length <= CORRUPT_CHARACTERS_MAX
+  return Array.from(topicId).filter((each, index) => each !== storedId[index]).length <= CORRUPT_CHARACTERS_MAX
 }
 
 export interface PartitionLocation {
   readonly directory: LogDirectory
-  /** False: the partition has to be created there. */
+  /** Whether the partition directory exists. If not, the caller creates it. */
   readonly exists: boolean
   /** The partition directory has the correct topic id file. */
   readonly hasTopicId: boolean
@@ -64,7 +64,7 @@ export interface Deletions {
   onDeleted(path: string, topicId: string): void
 }
 
-/** The metadata's directory assignment takes precedence (KIP-858). */
+/** Finds partition directories. If there are several copies, the metadata's assignment decides (KIP-858). */
 export class PartitionLocator {
   readonly #options: PartitionLocatorOptions
   readonly #deletions: Deletions | null
@@ -75,8 +75,8 @@ export class PartitionLocator {
   }
 
   /**
-   * `directoryId`: the assigned directory; '' if there is none yet, undefined in metadata from before assignments.
-   * Null: the partition may be created in any directory. Throws PartitionMissing or DiskError.
+   * Locates a partition, or returns null if it may be created in any directory. `directoryId` is its assignment: '' if
+   * there is none yet, undefined if the metadata predates assignments. Throws PartitionMissing or DiskError.
    */
   find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
     const { directories, idOf, lostIds } = this.#options

@@ -56,7 +56,7 @@ export interface RemoteTier {
 
 /** Remote data is not in the cache. `isUnreadable` recognizes it. */
 export class RemoteMiss extends SegmentOffline {
-  /** Why downloads keep failing; null: the download is in flight. */
+  /** The error with which downloads keep failing, or null if the download is in flight. */
   readonly failure: Error | null
   readonly #watchers: Set<FetchWatcher> | null
 

@@ -70,8 +70,8 @@ export class ReplicaManager {
   readonly #topicsToRetry = new Set<string>()
   /** Partitions with corrupt logs, by topic id and index. */
   readonly #corruptLogs = new Map<string, CorruptLog>()
-  /** Leaderships that have, or recently had, waiters. */
-  readonly #withWaiters = new Set<Leadership>()
+  /** The leaderships on which requests are waiting, or recently were. */
+  readonly #leadersWithWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
   readonly #topicsWithFlushMs = new Set<TopicEntry>()
   readonly #opener: ReplicaOpener
@@ -141,9 +141,9 @@ export class ReplicaManager {
 
   /** Called a few times a second. Fails the waiters that have timed out. */
   expireWaits(nowMs: number): void {
-    for (const leadership of this.#withWaiters) {
+    for (const leadership of this.#leadersWithWaiters) {
       leadership.expireWaits(nowMs)
-      if (!leadership.hasWaiters) this.#withWaiters.delete(leadership)
+      if (!leadership.hasWaiters) this.#leadersWithWaiters.delete(leadership)
     }
   }
 
@@ -248,9 +248,9 @@ export class ReplicaManager {
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    const creation = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
+    const directoriesCreated = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
-    return creation === null ? apply() : creation.then(apply).then(() => {})
+    return directoriesCreated === null ? apply() : directoriesCreated.then(apply).then(() => {})
   }
 
   /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
@@ -306,14 +306,16 @@ export class ReplicaManager {
     return this.#remover.cleanUpDirectories(image, (topic, index) => this.#isAssigned(topic, index))
   }
 
-  /** Closes all logs and returns the first error. A `clean` close fsyncs each log and saves its state for a restart. */
-  close(clean: boolean): unknown {
+  /**
+   * Closes all logs and returns the first error. A `isClean` close fsyncs each log and saves its state for a restart.
+   */
+  close(isClean: boolean): unknown {
     this.#isClosed = true
     this.#remover.stop()
     let failure: unknown = null
     for (const { log } of Array.from(this.all())) {
       try {
-        if (clean) log.closeClean()
+        if (isClean) log.closeClean()
         else log.closeUnclean()
       } catch (error) {
         failure ??= error
@@ -340,22 +342,22 @@ export class ReplicaManager {
     for (const partition of topic.partitions) {
       if (this.#isClosed) return
       const { index } = partition
-      const existing = entry.partitions[index]
+      const hosted = entry.partitions[index]
       if (!partition.replicas.includes(this.#options.nodeId)) {
-        if (existing !== undefined) yield* this.#remove(entry, partition, existing)
-      } else if (existing === undefined) {
+        if (hosted !== undefined) yield* this.#remove(entry, partition, hosted)
+      } else if (hosted === undefined) {
         entry.partitions[index] = this.#open(entry, partition, settings)
-      } else if (this.#isCorrupt(topic, partition) && this.#repairStepFor(topic, partition, existing) === 'replace') {
+      } else if (this.#isCorrupt(topic, partition) && this.#repairStepFor(topic, partition, hosted) === 'replace') {
         this.#resetReplica(entry, partition)
-      } else if (existing === null) {
+      } else if (hosted === null) {
         entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
       } else {
         const isUnrecorded = partition.directories?.[partition.replicas.indexOf(this.#options.nodeId)] === ''
         if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
-          this.#opener.reportLogDir(existing.replica)
-        existing.replica.updateSettings(settings)
-        existing.replica.updateRemote(this.#remoteOf(entry.id, index))
-        entry.partitions[index] = this.#tryApplyRole(entry, existing, partition)
+          this.#opener.reportLogDir(hosted.replica)
+        hosted.replica.updateSettings(settings)
+        hosted.replica.updateRemote(this.#remoteOf(entry.id, index))
+        entry.partitions[index] = this.#tryApplyRole(entry, hosted, partition)
       }
       yield
     }
@@ -418,7 +420,7 @@ export class ReplicaManager {
   /** Makes the replica leader or follower. Returns null if that takes it offline. */
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
-      applyRole(hosted, image, this.#options, this.#withWaiters)
+      applyRole(hosted, image, this.#options, this.#leadersWithWaiters)
       return hosted
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
@@ -505,7 +507,7 @@ export class ReplicaManager {
   }
 }
 
-/** `epoch`: the leader epoch that the client knows (KIP-320); −1 skips the check. */
+/** Implements `ReplicaManager.leader` for one topic. */
 function leaderIn(
   { partitions, partitionCount }: TopicEntry,
   index: number,

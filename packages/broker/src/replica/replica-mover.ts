@@ -25,7 +25,7 @@ export interface ReplicaMoverOptions
   /** Asks the controller to record the assignment. Never rejects. */
   readonly assign: (assignment: DirectoryAssignment) => Promise<unknown>
   readonly bytesPerSecond: () => number
-  /** `log.dir.free.refuse.bytes`. */
+  /** The free space below which a directory rejects producers (`log.dir.free.refuse.bytes`). */
   readonly refuseBytes: () => number
   /** Called when a move has ended. If `error` is null, the replica is now in `target`. */
   readonly onEnded: (replica: Replica, target: LogDirectory, error: Error | null) => void
@@ -215,7 +215,7 @@ export class ReplicaMover {
     if (!this.#isStopped) this.#deleteDirectory(path, replica.topicId)
   }
 
-  /** Resolves when the metadata has the replica's directory, or that no longer matters. */
+  /** Reports the replica's directory until the metadata shows it, the replica is closed, or the mover stops. */
   async #recordDirectory(replica: Replica): Promise<void> {
     const { nodeId, image, partitions, idOf, assign } = this.#options
     const { topicId, index } = replica

@@ -44,9 +44,9 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly onFatal: (error: DiskError) => void
   /** A random number from 0 to 1, drawn per log, that spreads time-based segment rolls. */
   readonly jitterShare: () => number
-  /** The caller awaits `recoverySyncs`. Default: a log is fsynced before it is open. */
+  /** If true, recovered logs are fsynced in the background, and the caller awaits `recoverySyncs`. Default: false. */
   readonly syncsLater?: boolean
-  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  /** Called when retention may have new segments to delete. By default, the next retention check finds them. */
   readonly onDeletable?: (replica: Replica) => void
   /** Returns the reader for remote segments; undefined if this broker has no object store. */
   readonly remoteTier?: () => RemoteTier | undefined
@@ -176,7 +176,7 @@ export class ReplicaOpener {
     return this.#replicasByDir.get(directory) ?? []
   }
 
-  /** Reports the directory of an open replica again. The metadata forgets it when the replica is removed and added. */
+  /** Reports an open replica's directory again, because removing and re-adding a replica clears it in the metadata. */
   reportLogDir(replica: Replica): void {
     const logDir = this.logDirOf(replica)
     const { topicId, index } = replica

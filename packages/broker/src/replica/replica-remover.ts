@@ -44,7 +44,7 @@ export class ReplicaRemover {
     return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
   }
 
-  /** `pathsOf` for a removal. A directory whose topic id cannot be read now is left to the next start. */
+  /** Like `pathsOf`, but a directory whose topic id is unreadable is left for the next startup to remove. */
   removablePathsOf(entry: TopicEntry, index: number): string[] {
     return tryDisk(() => this.pathsOf(entry, index)) ?? []
   }
@@ -110,7 +110,7 @@ export class ReplicaRemover {
    */
   *#setAsideLeftovers(logDir: LogDirectory, image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
     const { disk, nodeId, onStray } = this.#options
-    const strays: string[] = []
+    const strayPaths: string[] = []
     let isChanged = false
     for (const { topic, partition, path } of logDir.partitions()) {
       yield
@@ -123,12 +123,12 @@ export class ReplicaRemover {
       const hasMoved =
         replicas !== undefined && id === topicImage?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
       if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
-      else strays.push(setAside(disk, path, id, 'stray'))
+      else strayPaths.push(setAside(disk, path, id, 'stray'))
       isChanged = true
     }
     // Fsync the renames before any file is deleted, or a power loss could leave a partial log under its old name.
     if (isChanged) disk.syncDirectory(logDir.path)
-    for (const stray of strays) onStray(stray)
+    for (const strayPath of strayPaths) onStray(strayPath)
   }
 
   stop(): void {
@@ -175,9 +175,9 @@ class DeletedPartitions {
   /** Starts deleting `directory`, which must no longer be in use. */
   add(directory: string, topicId: string): void {
     this.#remainingDirs.set(directory, topicId)
-    const work = this.#remove(directory)
-    for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (work.next().done === true) return
-    this.#backgroundTasks.add(directory, work)
+    const removalSteps = this.#remove(directory)
+    for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (removalSteps.next().done === true) return
+    this.#backgroundTasks.add(directory, removalSteps)
   }
 
   /** The next start finds the remaining directories. */

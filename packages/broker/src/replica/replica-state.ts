@@ -35,7 +35,7 @@ export abstract class ReplicaState {
   #dataEndOffset = 0
   #lastDeletion: RecordDeletion | null = null
   #replicatedOffset = 0
-  #pin: ReplicaPin | null = null
+  #backupPin: ReplicaPin | null = null
 
   /** No other broker has a replica of this partition. */
   get isSoleReplica(): boolean {
@@ -70,7 +70,7 @@ export abstract class ReplicaState {
     return this.#hasOtherIsrMember
   }
 
-  /** The leader epoch of the last unclean election; −1: none. See PartitionImage. */
+  /** The leader epoch of the last unclean election, or −1 if there was none. See PartitionImage. */
   get uncleanEpoch(): number {
     return this.#uncleanEpoch
   }
@@ -84,12 +84,12 @@ export abstract class ReplicaState {
     return this.#repairState
   }
 
-  /** The wall time of the last produced batch since startup; 0: none. */
+  /** The wall time of the last produced batch, or 0 if there was none since startup. */
   get lastAppendMs(): number {
     return this.#lastAppendMs
   }
 
-  /** The end offset of the last produced batch since startup; 0: none. Only transaction markers follow it. */
+  /** The end offset of the last produced batch, or 0 if none since startup. Only transaction markers follow it. */
   get dataEndOffset(): number {
     return this.#dataEndOffset
   }
@@ -99,13 +99,13 @@ export abstract class ReplicaState {
     return this.#lastDeletion
   }
 
-  /** Every replica that compaction waits for has the committed records below this offset; 0: not known. */
+  /** The offset below which every replica that compaction waits for has all committed records, or 0 if unknown. */
   get replicatedOffset(): number {
     return this.#replicatedOffset
   }
 
   get pin(): ReplicaPin | null {
-    return this.#pin
+    return this.#backupPin
   }
 
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
@@ -125,7 +125,7 @@ export abstract class ReplicaState {
     this.#isClosed = true
   }
 
-  /** The replica is the leader, so no other broker relies on its earlier fetches. */
+  /** Called when the replica becomes leader, because no other broker then relies on its earlier fetches. */
   resetRepairState(): void {
     this.#repairState = 'not-fetched'
   }
@@ -166,8 +166,8 @@ export abstract class ReplicaState {
     this.#replicatedOffset = offset
   }
 
-  /** Holds back retention and compaction for a backup attempt, in place of the previous attempt's pin. */
+  /** Keeps retention and compaction from removing what a backup needs. Replaces the previous attempt's offsets. */
   pinForBackup(pin: ReplicaPin): void {
-    this.#pin = pin
+    this.#backupPin = pin
   }
 }

@@ -47,7 +47,7 @@ export interface ReplicaOptions {
   readonly directory: DirectoryState
   /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
   readonly committedOffset?: number
-  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  /** Called when retention may have new segments to delete. By default, the next retention check finds them. */
   readonly onDeletable?: () => void
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onCorruption?: () => void
@@ -128,7 +128,7 @@ export class Replica extends ReplicaState {
     return this.#directory
   }
 
-  /** The committed segments in the object store; null: the partition was never tiered. */
+  /** The committed segments in the object store, or null if the partition was never tiered. */
   get remote(): RemoteLog | null {
     return this.#remote
   }
@@ -138,7 +138,7 @@ export class Replica extends ReplicaState {
     return this.#corruption
   }
 
-  /** Lets a compaction round notice that the log was truncated, reset or moved. */
+  /** How often the log was truncated, reset or moved. Compaction uses it to detect such a change. */
   get truncationCount(): number {
     return this.#truncationCount
   }
@@ -195,7 +195,7 @@ export class Replica extends ReplicaState {
     this.#countsWithAborted = null
     log.onDurable(() => this.#onDurable?.())
     if (!this.isSoleReplica) this.watchCorruption()
-    // A DeleteRecords request had already stored its log start.
+    // The reopened log starts later if a pending DeleteRecords request had already stored its new log start.
     if (log.logStartOffset > logStartOffset) this.#onRecordsDeleted()
     // Closing the old log has fsynced it.
     this.#onDurable?.()
@@ -262,7 +262,7 @@ export class Replica extends ReplicaState {
     return this.needsRepair && this.#corruption !== null
   }
 
-  /** A withdrawal from the ISR is final, even if retention deletes the corrupt records afterwards. */
+  /** Whether the log must be copied again. Once the replica starts to leave the ISR, retention cannot cancel this. */
   get needsResync(): boolean {
     return this.needsRepair || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
   }
@@ -366,7 +366,7 @@ export class Replica extends ReplicaState {
     if (fromOffset < sharedLogStart) return { fromOffset, untilOffset: sharedLogStart }
     const lostRange = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
     if (lostRange === undefined || this.#repairableRanges.includes(lostRange)) return null
-    // The offsets of a lost tail are reused.
+    // New records reuse the offsets of a lost log tail, so the gap may end before the lost range does.
     const untilOffset = Math.min(tryRead(() => gapEnd(log, fromOffset)) ?? 0, lostRange.untilOffset, this.highWatermark)
     return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
   }
@@ -403,8 +403,8 @@ export class Replica extends ReplicaState {
   }
 
   /**
-   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
-   * The log itself trims an empty batch that spans a compaction gap, and an empty log is reset.
+   * If this log ends with an offset gap inside the leader's first batch, truncates to that batch's base offset and
+   * returns true. Not needed for an empty batch that spans a compaction gap (Log trims it), or an empty log (reset).
    */
   truncateInsideBatch(records: Buffer): boolean {
     const { log } = this
@@ -464,7 +464,7 @@ export class Replica extends ReplicaState {
     if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(offset)
   }
 
-  /** Throws DiskError, also while the disk is stalled, because the new start must be fsynced. */
+  /** Deletes the records below `offset`. Throws DiskError, also on a stalled disk, because this needs an fsync. */
   moveLogStart(offset: number): void {
     if (offset <= this.#log.logStartOffset) return
     this.#directory.checkSyncs()
@@ -475,7 +475,7 @@ export class Replica extends ReplicaState {
 
   #onRecordsDeleted(): void {
     this.#logStartMoved()
-    // A replica that forgot the deletion could still be elected, and would serve the records again.
+    // Store a copy of the log start: a replica that lost it could be elected and serve the deleted records again.
     if (!this.isSoleReplica) this.#log.copyLogStart()
     this.#onDeletable()
   }
@@ -531,13 +531,13 @@ export class Replica extends ReplicaState {
   }
 
   /**
-   * The first record in [fromOffset, high watermark) that a consumer would receive; `earlier` if that is still valid.
-   * Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
+   * The first record in [fromOffset, high watermark) that a consumer would receive; `cachedResult` if that is still
+   * valid. Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
    */
-  findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
+  findUnread(fromOffset: number, cachedResult: Unread | null, withAborted = false): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
     const log = withAborted ? withoutAborts(this.#log) : this.#log
-    const result = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    const result = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, cachedResult))
     this.#sawTransactions ||= result?.sawTransactions === true
     return result
   }

@@ -7,7 +7,7 @@ const TIME_BUCKETS = 64
 export interface RetentionClockLimits {
   /** A larger forward jump is accepted only after it has lasted. */
   readonly jumpMs: number
-  /** How long a jump must last; 0: the wall clock is always trusted. */
+  /** How long a forward jump must last to be accepted. With 0, the wall clock is always trusted. */
   readonly confirmMs: number
 }
 
@@ -54,11 +54,11 @@ export class RetentionClock {
    */
   readonly #minimumOffsets: MinimumOffset[] = []
   #isAhead = false
-  /** The trusted wall − monotonic offset at the last reading; null: none yet. */
+  /** The trusted difference between wall and monotonic time at the last reading. Null until it is initialized. */
   #acceptedOffsetMs: number | null = null
-  /** The actual offset at the last reading; null: none in this run. */
+  /** The actual difference between wall and monotonic time at the last reading. Null before the first reading. */
   #lastOffsetMs: number | null = null
-  /** The wall clock is ahead only by the time between two runs. */
+  /** Whether the wall clock is ahead of this clock only by the time for which the broker was down. */
   #isAheadAfterDowntime = false
 
   constructor(options: RetentionClockOptions) {

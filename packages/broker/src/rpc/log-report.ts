@@ -13,11 +13,11 @@ export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'o
 
 export interface LogReport {
   readonly condition: LogCondition
-  /** The leader epoch of the last batch; −1: there is none. */
+  /** The leader epoch of the last batch, or −1 if there is no batch. */
   readonly lastEpoch: number
-  /** For an empty log, the leader epoch of its last deleted batch, or a later one. Undefined: unknown. */
+  /** For an empty log, an upper bound on the leader epoch of its last deleted batch. Undefined if unknown. */
   readonly deletedEpoch?: number
-  /** Undefined: the broker's release does not report it, or the log is unreadable. */
+  /** Undefined if the broker's release does not report the log start, or the log is unreadable. */
   readonly logStartOffset?: number
   readonly endOffset: number
   readonly highWatermark: number

@@ -3,7 +3,7 @@ import { CoordinatorError } from './coordinator-error.ts'
 import type { RpcHandlers, RpcName } from './table.ts'
 
 export interface OtherBrokers {
-  /** The other broker that leads a partition. Null: this broker leads it, or it has no leader. */
+  /** The id of the partition's leader. Null if this broker is the leader, or the partition has no leader. */
   leaderOf(topic: string, index: number): number | null
   /** Calls one of another broker's `Services`. Rejects with CoordinatorError, also if the broker is unreachable. */
   call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>

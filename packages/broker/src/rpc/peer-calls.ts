@@ -85,12 +85,12 @@ export class PeerCalls {
     try {
       message = this.#unpackr.unpack(bytes)
     } catch {
-      // The sender gets no response and times out.
+      // Drop a message that cannot be decoded. Its sender gets no response and times out.
       return
     }
     if (!Array.isArray(message)) return
     const [kind, id, ...rest] = message as [string, number, ...unknown[]]
-    if (kind === 'call') void this.#serve(from, id, rest as Request)
+    if (kind === 'call') void this.#handleRequest(from, id, rest as Request)
     else this.#onResponse(from, id, { kind, rest })
   }
 
@@ -103,7 +103,7 @@ export class PeerCalls {
     for (const id of this.#pendingCalls.keys()) this.#failCall(id, 'this broker is stopping')
   }
 
-  async #serve(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
+  async #handleRequest(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
     let response: readonly unknown[]
     try {
       response = ['answer', id, await this.#options.handle(name, args, from, peerVersion)]

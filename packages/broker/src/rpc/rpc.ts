@@ -7,7 +7,7 @@ import { RPCS, type Rpc, type RpcName } from './table.ts'
 /** The envelope of every response. Its field names are on the wire. */
 export interface RpcResponse {
   readonly answer: unknown
-  /** The metadata index that the response is based on, which the caller waits for; −1: none. */
+  /** The metadata log index that the response is based on and that the caller waits for, or −1 if there is none. */
   readonly index: number
 }
 
@@ -18,7 +18,7 @@ export interface RpcCall {
 
 const RPC_NAMES_BY_WIRE_NAME = new Map(Object.entries(RPCS).map(([name, { wireName }]) => [wireName, name as RpcName]))
 
-/** Rejects with PeerCallFailed; its reason is UNSUPPORTED_VERSION if the peer is too old for the RPC. */
+/** Sends an RPC. Rejects with PeerCallFailed, whose reason is UNSUPPORTED_VERSION if the peer is too old for it. */
 export async function sendRpc(
   calls: Pick<PeerCalls, 'call'>,
   to: PeerId,
@@ -45,7 +45,7 @@ export async function sendRpc(
   }
 }
 
-/** Rejects with an error whose `errorName` is sent to the caller. */
+/** Handles a peer's RPC. Rejects with an error whose `errorName` is sent to the caller. */
 export async function serveRpc(
   wireName: string,
   args: readonly unknown[],

@@ -29,14 +29,14 @@ export interface StructShape<F> extends Shape<Struct<F>> {
   readonly fields: F
 }
 
-function mismatchError(expected: string, value: unknown): ShapeMismatch {
-  return new ShapeMismatch(`expected ${expected}, found ${value === null ? 'null' : typeof value}`)
+function mismatchError(expectedType: string, value: unknown): ShapeMismatch {
+  return new ShapeMismatch(`expected ${expectedType}, found ${value === null ? 'null' : typeof value}`)
 }
 
-function primitive<T>(expected: string, accepts: (value: unknown) => boolean): Shape<T> {
+function primitive<T>(expectedType: string, isValid: (value: unknown) => boolean): Shape<T> {
   return {
     convert(value) {
-      if (!accepts(value)) throw mismatchError(expected, value)
+      if (!isValid(value)) throw mismatchError(expectedType, value)
       return value as T
     }
   }

@@ -8,19 +8,19 @@ export interface SharePartitionId {
 }
 
 export interface ShareProgress {
-  /** The lowest unfinished offset, or `nextOffset`. −1: the leader applies share.auto.offset.reset. */
+  /** The lowest unfinished offset, or `nextOffset`. If it is −1, the leader applies share.auto.offset.reset. */
   readonly startOffset: number
   /** The first offset that was never delivered. Earlier records are finished unless a SharePage lists them. */
   readonly nextOffset: number
   /** The number of unfinished records in the pages. */
   readonly unfinishedCount: number
-  /** The epoch of the leader that wrote this, by which a later leader detects a truncation. −1: none. */
+  /** The leader epoch in which this state was written, or −1. A later leader uses it to detect a truncation. */
   readonly leaderEpoch: number
 }
 
 /**
- * The state of unfinished records, in a format that only the leader reads. Slots are reused, which bounds the number of
- * keys.
+ * The state of unfinished records, in a format that only the leader reads. Page numbers (slots) are reused, which
+ * bounds the number of keys.
  */
 export interface SharePage {
   readonly slot: number
@@ -33,15 +33,15 @@ export interface ShareLoad extends SharePartitionId {
   /** A random id that is new for each load. */
   readonly ownerId: string
   readonly leaderEpoch: number
-  /** The first page slot to read. A value above 0 continues a load and does not change the owner. */
+  /** The number of the first page to read. A value above 0 continues a load and does not change the owner. */
   readonly fromSlot: number
 }
 
 export interface ShareLoadResponse {
   readonly progress: ShareProgress
-  /** The pages, by ascending slot. */
+  /** The pages, by ascending page number. */
   readonly pages: readonly SharePage[]
-  /** The `fromSlot` of the next request; null: these are the last pages. */
+  /** The `fromSlot` of the next request, or null if these are the last pages. */
   readonly nextSlot: number | null
 }
 

@@ -29,7 +29,7 @@ export const LOG_COMPARISON_VERSION = 1
 export const SUBJECT_ACL_VERSION = 1
 /** Version 2: share groups, whose records in `__consumer_offsets` an older broker cannot load. */
 export const SHARE_GROUP_VERSION = 2
-/** Version 2: every follower resyncs if it is behind its leader's purged offset. */
+/** Version 2: a follower resyncs if its leader has compacted away tombstones that the follower may lack. */
 export const PURGED_OFFSET_VERSION = 2
 /** Version 3: remote segments, the object store's id, and the RPCs of the continuous backup. */
 export const REMOTE_STORAGE_VERSION = 3
@@ -172,7 +172,7 @@ function rpc<const Request extends readonly Shape<unknown>[], Response>(
 
 const IDEMPOTENT = { isIdempotent: true }
 /** A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports it as missing. */
-const OPTIONAL = { since: 1 }
+const OPTIONAL_RPC = { since: 1 }
 const errorFields = { errorCode: number, errorMessage: optional(string) }
 const apiError = struct(errorFields)
 const partitionName = { topicId: string, index: number }
@@ -328,30 +328,30 @@ export const RPCS = {
     'measureBacklogs',
     [view.backlogQueries, struct({ withAges: boolean, budgetMs: number })],
     array(nullable(view.backlog)),
-    OPTIONAL
+    OPTIONAL_RPC
   ),
-  partitionBounds: rpc('partitionBounds', [view.partitionIds], array(nullable(view.partitionBounds)), OPTIONAL),
-  listGroupLags: rpc('listGroupLags', [nullable(string)], view.coordinatorPage(view.groupLag), OPTIONAL),
+  partitionBounds: rpc('partitionBounds', [view.partitionIds], array(nullable(view.partitionBounds)), OPTIONAL_RPC),
+  listGroupLags: rpc('listGroupLags', [nullable(string)], view.coordinatorPage(view.groupLag), OPTIONAL_RPC),
   describeGroupLag: rpc(
     'describeGroupLag',
     [string],
     view.found(struct({ ...view.groupDetails, lag: view.groupLag })),
-    OPTIONAL
+    OPTIONAL_RPC
   ),
-  describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL),
-  listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL),
+  describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL_RPC),
+  listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL_RPC),
   measureQueues: rpc('measureQueues', [view.queueQueries], array(nullable(view.queueMeasure)), { since: 2 }),
   listQueues: rpc('listQueues', [nullable(string)], view.coordinatorPage(struct(view.queue)), { since: 2 }),
   describeQueue: rpc('describeQueue', [string], view.found(view.queueDetails), { since: 2 }),
-  listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL),
-  listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL),
+  listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL_RPC),
+  listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL_RPC),
   describeLeaderLogs: rpc(
     'describeLeaderLogs',
     [view.partitionIds],
     nullable(array(nullable(view.leaderLog))),
-    OPTIONAL
+    OPTIONAL_RPC
   ),
-  describeBroker: rpc('describeBroker', [boolean], nullable(view.brokerReport), OPTIONAL),
+  describeBroker: rpc('describeBroker', [boolean], nullable(view.brokerReport), OPTIONAL_RPC),
 
   // Served by a partition's leader.
   partitionOffsets: rpc(

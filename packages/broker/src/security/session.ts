@@ -27,7 +27,7 @@ export interface Session {
   readonly isUnrestricted?: boolean
   /** The SASL state, if the listener requires authentication. */
   authentication?: Authentication | null
-  /** Null until the client reports it in ApiVersions. */
+  /** The client's software, or null until the client reports it in ApiVersions. */
   software: ClientSoftware | null
   /** Called, possibly twice, when no further request can come. Responses may still be pending. */
   onEnded?: (() => void) | null

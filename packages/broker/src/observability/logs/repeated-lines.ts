@@ -24,7 +24,7 @@ export class RepeatedLines {
   readonly #onSuppressed: () => void
   readonly #remindersMax: number
   /** This map stays small, because the first word of a key never comes from a client. */
-  readonly #sites = new Map<string, CallSite>()
+  readonly #callSites = new Map<string, CallSite>()
   readonly #reminders = new Map<string, Reminder>()
 
   constructor(clock: Clock, onSuppressed: () => void = () => {}, remindersMax = REMINDERS_MAX) {
@@ -36,7 +36,7 @@ export class RepeatedLines {
   /** Logs a single event, such as a failed request or a closed connection. */
   write(key: string, line: RepeatedLine): void {
     if (!line.log.isEnabled(line.level)) return
-    this.#siteOf(key).write(line)
+    this.#callSiteOf(key).write(line)
   }
 
   /**
@@ -53,7 +53,7 @@ export class RepeatedLines {
       return false
     }
     const suppressed = reminder?.suppressed ?? 0
-    this.#siteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
+    this.#callSiteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
     // Deleting the key first keeps the map ordered by age, so that the oldest key is evicted.
     this.#reminders.delete(key)
     if (this.#reminders.size >= this.#remindersMax) this.#dropOldest()
@@ -64,15 +64,15 @@ export class RepeatedLines {
   /** Writes the pending counts of suppressed lines and cancels all timers. Called at shutdown. */
   flush(): void {
     while (this.#reminders.size > 0) this.#dropOldest()
-    for (const site of this.#sites.values()) site.flush()
+    for (const site of this.#callSites.values()) site.flush()
   }
 
-  #siteOf(key: string): CallSite {
+  #callSiteOf(key: string): CallSite {
     const name = key.split(' ', 1)[0] ?? key
-    const existingSite = this.#sites.get(name)
+    const existingSite = this.#callSites.get(name)
     if (existingSite !== undefined) return existingSite
     const site = new CallSite(this.#clock, this.#onSuppressed)
-    this.#sites.set(name, site)
+    this.#callSites.set(name, site)
     return site
   }
 

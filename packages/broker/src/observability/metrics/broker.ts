@@ -4,7 +4,7 @@ import type { BrokerMetrics, Cells } from '@streambus/metrics'
 import type { BrokerStatus, BrokerView, LogDirectoryView } from '../../cluster-view/broker-view.ts'
 import { LOG_LEVELS } from '../logs/log.ts'
 
-/** The numbers of the states in `streambus_broker_status`. */
+/** The value of `streambus_broker_status` for each status. */
 const STATUS_NUMBERS: Record<BrokerStatus, number> = { stopped: 0, starting: 1, running: 2, stopping: 3 }
 
 /** Updates the gauges of the broker's status, cluster, storage and recovery before each scrape. */

@@ -106,14 +106,14 @@ export interface LagSeriesLimits {
 /** Aggregates the entries beyond a series limit: lags are summed, and other values are the worst entry's. */
 class Overflow {
   count = 0
-  /** Null if the lag of any entry is unknown. */
+  /** The total lag, or null if the lag of any entry is unknown. */
   lag: number | null = 0
   #lagSeconds = 0
   #isAgeKnown = true
   #headroomSeconds = Number.POSITIVE_INFINITY
   #newlyLostRecords = 0
 
-  /** The highest lag in seconds. Like the next two getters, it reports a bad value even if some entry is unknown. */
+  /** The highest lag in seconds. If an entry is unknown, these getters return null instead of a healthy value. */
   get lagSeconds(): number | null {
     return this.#isAgeKnown || this.#lagSeconds > 0 ? this.#lagSeconds : null
   }

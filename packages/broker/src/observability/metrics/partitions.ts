@@ -117,7 +117,7 @@ interface TopicGauges {
 
 /**
  * The gauges of topics and partitions. They are reused across scrapes, and removed at the first scrape after their
- * topic is deleted. Topics with a slot (see TopicSlots) get series, and so do their partitions, in name order until the
+ * topic is deleted. The topics that TopicSlots selects get series, and so do their partitions, in name order until the
  * series budget is used up. The remainder is aggregated under `__other__`.
  */
 class PartitionSeries {
@@ -220,7 +220,7 @@ class PartitionSeries {
     }
   }
 
-  /** Removes the series of topics that were deleted or have lost their slot. */
+  /** Removes the series of topics that were deleted or that TopicSlots no longer selects. */
   #removeStaleTopics(names: readonly string[]): void {
     const existingTopics = new Set(names)
     const staleTopics = new Set(

@@ -149,7 +149,7 @@ export interface QueueEventsOptions extends Telemetry {
 }
 
 /** The series of one group and topic, which its share partitions have in common. */
-interface Series {
+interface GroupTopicSeries {
   readonly labels: readonly [group: string, topic: string]
   readonly counters: ReturnType<typeof countersOf>
   openCount: number
@@ -158,7 +158,7 @@ interface Series {
 
 export class QueueEvents implements ShareProbe {
   readonly #options: QueueEventsOptions
-  readonly #series = new Map<string, Series>()
+  readonly #series = new Map<string, GroupTopicSeries>()
   readonly #totals = new Map<string, JobTotals>()
 
   constructor(options: QueueEventsOptions) {
@@ -212,7 +212,7 @@ export class QueueEvents implements ShareProbe {
     }
   }
 
-  #seriesOf({ groupId, topic }: SharePartitionName): Series {
+  #seriesOf({ groupId, topic }: SharePartitionName): GroupTopicSeries {
     const { metrics, pairsMax } = this.#options
     const hasOwnSeries = this.#series.has(`${topic} ${groupId}`) || this.#series.size < pairsMax()
     if (!hasOwnSeries) metrics.cells.queueDeliveries.noteDropped(1)
@@ -283,7 +283,7 @@ function keyOf({ groupId, topic, partition }: SharePartitionName): string {
 }
 
 /** All series start at zero, so that Prometheus sees their first event as an increase. */
-function countersOf(cells: Cells, labels: Series['labels']) {
+function countersOf(cells: Cells, labels: GroupTopicSeries['labels']) {
   const byLabel = <Key extends string, Cell>(keys: readonly Key[], cellOf: (key: Key) => Cell) =>
     Object.fromEntries(keys.map(key => [key, cellOf(key)])) as Record<Key, Cell>
   return {
@@ -296,7 +296,7 @@ function countersOf(cells: Cells, labels: Series['labels']) {
   }
 }
 
-function removeCounters(cells: Cells, labels: Series['labels']): void {
+function removeCounters(cells: Cells, labels: GroupTopicSeries['labels']): void {
   for (const outcome of OUTCOMES) cells.queueFinishedJobs.remove(...labels, outcome)
   for (const cause of RETRY_CAUSES) cells.queueRetries.remove(...labels, cause)
   const { queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors } = cells

@@ -160,7 +160,7 @@ export class RemoteMonitor implements RemoteProbe {
       this.#failingTasks.set(task, partitionNameOf(partition))
   }
 
-  /** Logs a recovery. An upload counts only if it belongs to the partition that failed. */
+  /** Logs that a failing task works again. For uploads, the partition that failed must be the one that succeeded. */
   #logRecovery(task: Task, partition?: ProbedPartition): void {
     if (this.#failingTasks.get(task) !== partitionNameOf(partition)) return
     this.#failingTasks.delete(task)

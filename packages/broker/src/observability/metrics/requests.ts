@@ -58,7 +58,7 @@ const PARSE_ERRORS: Record<ParseErrorReason, string> = {
   'unsupported-version': 'unsupported_version'
 }
 
-interface SliCells {
+interface SliMetrics {
   /** The core latency histogram of produce or fetch requests. */
   readonly latency: Histogram
   readonly available: { readonly good: Counter; readonly bad: Counter }
@@ -98,7 +98,7 @@ class ApiCells {
   readonly phases: Readonly<Record<Phase, PhaseCells>>
   readonly waitOperation: WaitOperation | null
   readonly walk: ErrorWalk
-  readonly sli: SliCells | null
+  readonly sli: SliMetrics | null
   readonly #name: string
   readonly #cells: BrokerMetrics['cells']
   readonly #versions: (Counter | undefined)[] = []
@@ -132,7 +132,7 @@ class ApiCells {
     this.completionPhase = completionPhaseOf(name)
     this.waitOperation = isFollower ? null : (WAIT_OF_API[name] ?? null)
     this.walk = compileErrorWalk(response.fields)
-    this.sli = isFollower ? null : sliCellsOf(cells, name)
+    this.sli = isFollower ? null : sliMetricsOf(cells, name)
     const histogramLabel = APIS_WITH_PHASE_HISTOGRAMS.has(name) ? label : 'other'
     const phaseCells = (phaseName: Phase) =>
       new PhaseCells(
@@ -214,13 +214,13 @@ class ApiTable {
 
 export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
   const { cells } = metrics
-  const table = new ApiTable(cells, apis)
+  const apiTable = new ApiTable(cells, apis)
   const parseErrors = seriesByLabel(Object.values(PARSE_ERRORS), reason => cells.requestParseErrors.child(reason))
   const finishedRows = new MeasurementBuffer(10, (numbers, at) =>
-    recordFinished(table.at(numbers[at] as number), numbers, at)
+    recordFinished(apiTable.at(numbers[at] as number), numbers, at)
   )
   const sentRows = new MeasurementBuffer(3, (numbers, at) => {
-    const { phases } = table.at(numbers[at] as number)
+    const { phases } = apiTable.at(numbers[at] as number)
     phases.response_queue.spent(numbers[at + 1] as number)
     phases.send.spent(numbers[at + 2] as number)
   })
@@ -231,10 +231,10 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   return {
     trailingBytes: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
     rejected: reason => parseErrors[PARSE_ERRORS[reason]]?.add(1),
-    started: request => table.at(table.slotOf(request)).inFlight.add(1),
+    started: request => apiTable.at(apiTable.slotOf(request)).inFlight.add(1),
     finished(request, response) {
-      const slot = table.slotOf(request)
-      const api = table.at(slot)
+      const slot = apiTable.slotOf(request)
+      const api = apiTable.at(slot)
       api.inFlight.add(-1)
       const hasErrors = api.countErrors(response)
       bufferFinished(api, slot, request, finishedRows)
@@ -243,7 +243,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
       reportWait(waits, api, request)
     },
     failed(request) {
-      const api = table.at(table.slotOf(request))
+      const api = apiTable.at(apiTable.slotOf(request))
       api.inFlight.add(-1)
       api.failures.add(1)
       api.results.bad.add(1)
@@ -251,10 +251,10 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
     },
     sent(request, flushedMs, sentMs) {
       const { numbers } = sentRows
-      const at = sentRows.next()
-      numbers[at] = table.slotOf(request)
-      numbers[at + 1] = flushedMs - request.readyMs
-      numbers[at + 2] = sentMs - flushedMs
+      const rowStart = sentRows.next()
+      numbers[rowStart] = apiTable.slotOf(request)
+      numbers[rowStart + 1] = flushedMs - request.readyMs
+      numbers[rowStart + 2] = sentMs - flushedMs
     }
   }
 }
@@ -262,20 +262,20 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
 function bufferFinished(api: ApiCells, slot: number, request: TrackedRequest, rows: MeasurementBuffer): void {
   const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
   const { numbers } = rows
-  const at = rows.next()
-  numbers[at] = slot
-  numbers[at + 1] = apiVersion
-  numbers[at + 2] = receivedMs - arrivedMs
-  numbers[at + 3] = handledMs - receivedMs
-  numbers[at + 4] = parkedMs
-  numbers[at + 5] = readyMs - handledMs - parkedMs
-  numbers[at + 6] = request.requestBytes
-  numbers[at + 7] = request.responseBytes
-  numbers[at + 8] = api.goodCount
-  numbers[at + 9] = api.badCount
+  const rowStart = rows.next()
+  numbers[rowStart] = slot
+  numbers[rowStart + 1] = apiVersion
+  numbers[rowStart + 2] = receivedMs - arrivedMs
+  numbers[rowStart + 3] = handledMs - receivedMs
+  numbers[rowStart + 4] = parkedMs
+  numbers[rowStart + 5] = readyMs - handledMs - parkedMs
+  numbers[rowStart + 6] = request.requestBytes
+  numbers[rowStart + 7] = request.responseBytes
+  numbers[rowStart + 8] = api.goodCount
+  numbers[rowStart + 9] = api.badCount
 }
 
-/** Adds a row that `bufferFinished` has written to the metrics. */
+/** Updates the metrics from one row that `bufferFinished` has written. */
 function recordFinished(api: ApiCells, numbers: Float64Array, at: number): void {
   const column = (index: number): number => numbers[at + index] as number
   const [localMs, parkedMs, completionMs] = [column(3), column(4), column(5)]
@@ -307,7 +307,7 @@ function recordLatency(api: ApiCells, request: TrackedRequest, limits: RequestLi
   else bad.add(1)
 }
 
-/** JoinGroup and SyncGroup wait until their response is ready. A long poll's wait excludes the read that follows. */
+/** Reports how long a request was delayed. For a long poll, this excludes the read that follows the wait. */
 function reportWait(waits: WaitProbe, api: ApiCells, request: TrackedRequest): void {
   if (api.waitOperation === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
@@ -319,7 +319,7 @@ function reportWait(waits: WaitProbe, api: ApiCells, request: TrackedRequest): v
   }
 }
 
-function sliCellsOf(cells: BrokerMetrics['cells'], name: string): SliCells | null {
+function sliMetricsOf(cells: BrokerMetrics['cells'], name: string): SliMetrics | null {
   if (name !== 'Produce' && name !== 'Fetch') return null
   const isProduce = name === 'Produce'
   const sliPrefix = isProduce ? 'produce' : 'fetch'
@@ -355,9 +355,9 @@ export class MeasurementBuffer {
   /** Reserves a row and returns its start index. The caller must write every column. */
   next(): number {
     if (this.#usedLength === this.numbers.length) this.flush()
-    const at = this.#usedLength
+    const rowStart = this.#usedLength
     this.#usedLength += this.#columnCount
-    return at
+    return rowStart
   }
 
   /** Flushes the buffered rows. Call before the metrics are read. */

@@ -41,11 +41,11 @@ type WalkStep = (struct: Struct, visit: ErrorVisitor) => void
 
 /** Compiles a response schema into a function that visits only the fields that contain error codes. */
 export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
-  const step = compile(fields, false)
+  const step = compileStruct(fields, false)
   return step === null ? () => {} : (response, visit) => step(response as Struct, visit)
 }
 
-function compile(fields: readonly FieldSpec[], isNested: boolean): WalkStep | null {
+function compileStruct(fields: readonly FieldSpec[], isNested: boolean): WalkStep | null {
   const steps = fields.map(field => compileField(field, isNested)).filter(step => step !== null)
   const [firstStep] = steps
   if (firstStep === undefined) return null
@@ -59,12 +59,12 @@ function compileField({ name, type }: FieldSpec, isNested: boolean): WalkStep | 
   if (name === 'errorCode' && type.kind === 'int16') return (struct, visit) => visit(codeOf(struct), isNested)
   if (name === 'acknowledgeErrorCode') return visitAcknowledgeError
   if (type.kind === 'struct') {
-    const nestedStep = compile(type.fields, true)
+    const nestedStep = compileStruct(type.fields, true)
     return nestedStep && ((struct, visit) => walkStruct(nestedStep, struct[name], visit))
   }
   if (type.kind !== 'array' || type.element.kind !== 'struct') return null
-  const inner = compile(type.element.fields, true)
-  return inner && ((struct, visit) => walkArray(inner, struct[name], visit))
+  const elementStep = compileStruct(type.element.fields, true)
+  return elementStep && ((struct, visit) => walkArray(elementStep, struct[name], visit))
 }
 
 /** ShareFetch has a second code per partition, which is also 0 if nothing was acknowledged. */

@@ -146,16 +146,16 @@ export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSou
   const { cells } = metrics
   metrics.beforeRender(() => {
     let unflushedRecords = 0
-    let producers = 0
+    let producerCount = 0
     let oldestUnsyncedMs = Number.POSITIVE_INFINITY
     for (const log of logs()) {
       unflushedRecords += log.logEndOffset - log.durableEndOffset
-      producers += log.producerCount
+      producerCount += log.producerCount
       if (log.unsyncedSinceMs >= 0) oldestUnsyncedMs = Math.min(oldestUnsyncedMs, log.unsyncedSinceMs)
     }
     cells.unflushedMessages.set(unflushedRecords)
     cells.unflushedOldest.set(unflushedRecords === 0 ? 0 : Math.max(0, clock.monotonicMs() - oldestUnsyncedMs) / 1000)
-    cells.producerIds.set(producers)
+    cells.producerIds.set(producerCount)
     cells.openSegmentFiles.set(openFiles())
   })
 }

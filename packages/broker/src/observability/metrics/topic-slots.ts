@@ -22,7 +22,7 @@ export class TopicSlots {
     return this.#generation
   }
 
-  /** True when the topic has a slot, or gets one now. */
+  /** Whether the topic has its own series. Assigns a free slot if the topic needs one. */
   claim(topic: string): boolean {
     if (this.#topicsWithSlot.has(topic)) return true
     if (this.#topicsWithSlot.size >= this.#limit() || this.isExcluded(topic)) return false
@@ -67,8 +67,8 @@ export class TopicFilter {
   readonly #readSettings: () => FilterSettings
   readonly #compile: (text: string) => Pattern
   #compiledSettings: FilterSettings
-  #include: Pattern
-  #exclude: Pattern
+  #includePattern: Pattern
+  #excludePattern: Pattern
 
   /** `compile` must accept every pattern that passes the validation of the settings. */
   constructor(readSettings: () => FilterSettings, compile: (text: string) => Pattern) {
@@ -76,21 +76,21 @@ export class TopicFilter {
     this.#compile = compile
     const { include, exclude } = readSettings()
     this.#compiledSettings = { include, exclude }
-    this.#include = compile(include)
-    this.#exclude = compile(exclude)
+    this.#includePattern = compile(include)
+    this.#excludePattern = compile(exclude)
   }
 
   /** Tests the topic against the patterns as of the last `reload`. */
   has(topic: string): boolean {
-    return this.#include.matches(topic) && !this.#exclude.matches(topic)
+    return this.#includePattern.matches(topic) && !this.#excludePattern.matches(topic)
   }
 
   /** Recompiles the patterns if their settings have changed, and returns whether they have. */
   reload(): boolean {
     const { include, exclude } = this.#readSettings()
     if (include === this.#compiledSettings.include && exclude === this.#compiledSettings.exclude) return false
-    this.#include = this.#compile(include)
-    this.#exclude = this.#compile(exclude)
+    this.#includePattern = this.#compile(include)
+    this.#excludePattern = this.#compile(exclude)
     this.#compiledSettings = { include, exclude }
     return true
   }

@@ -59,8 +59,8 @@ class TopicMetrics implements TopicProbe {
   readonly #sharedMetrics: SharedMetrics
   readonly #name: string
   /** The topic's counters. Null until it has traffic, so that idle topics do not use up `metrics.topics.max`. */
-  #cachedCells: TopicCells | null = null
-  /** The generation of TopicSlots in which `#cachedCells` was looked up. */
+  #cachedCounters: TopicCells | null = null
+  /** The generation of TopicSlots in which `#cachedCounters` was looked up. */
   #generation = 0
   #isDeleted = false
 
@@ -128,14 +128,14 @@ class TopicMetrics implements TopicProbe {
   gone(): void {
     this.#sharedMetrics.series.end(this.#name)
     this.#isDeleted = true
-    this.#cachedCells = this.#sharedMetrics.series.other()
+    this.#cachedCounters = this.#sharedMetrics.series.other()
   }
 
   #topicCells(): TopicCells {
     const { series, slots } = this.#sharedMetrics
-    if (this.#cachedCells !== null && this.#generation === slots.generation) return this.#cachedCells
+    if (this.#cachedCounters !== null && this.#generation === slots.generation) return this.#cachedCounters
     this.#generation = slots.generation
-    return (this.#cachedCells = this.#isDeleted ? series.other() : series.cellsOf(this.#name))
+    return (this.#cachedCounters = this.#isDeleted ? series.other() : series.cellsOf(this.#name))
   }
 }
 
@@ -177,21 +177,21 @@ class TopicCells {
 }
 
 /**
- * The per-topic counters. A topic has its own series while it has a slot, and counts under `__other__` otherwise. When
- * a topic is deleted, its counts move to `__other__` in the same scrape. So the sum never decreases, at the cost of a
- * spike in the rate of `__other__`. The broker-wide totals are separate counters, and are not affected.
+ * The per-topic counters. A topic has its own series if TopicSlots selects it, and counts under `__other__` otherwise.
+ * When a topic is deleted, its counts move to `__other__` in the same scrape. So the sum never decreases, at the cost
+ * of a spike in the rate of `__other__`. The broker-wide totals are separate counters, and are not affected.
  */
 class TopicSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
-  #overflowCells: TopicCells | null = null
+  #overflowCounters: TopicCells | null = null
 
   constructor(cells: Cells, slots: TopicSlots) {
     this.#cells = cells
     this.#slots = slots
   }
 
-  /** The topic's own counters if it gets a slot, otherwise those of `__other__`. */
+  /** The topic's own counters if TopicSlots selects it, otherwise those of `__other__`. */
   cellsOf(topic: string): TopicCells {
     if (this.#slots.claim(topic)) return new TopicCells(this.#cells, topic)
     if (!this.#slots.isExcluded(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
@@ -199,7 +199,7 @@ class TopicSeries {
   }
 
   other(): TopicCells {
-    return (this.#overflowCells ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
+    return (this.#overflowCounters ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
   }
 
   /** Removes the series of a deleted topic. */

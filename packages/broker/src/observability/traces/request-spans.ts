@@ -54,7 +54,7 @@ export interface RequestSpans {
 /** Builds a root span for the request and a child span for each phase. The spans retain no request data. */
 export function spansOf({ apiName, track, subject, phases, error, errorType }: RequestSpans): readonly SpanSpec[] {
   const startMs = phases[0]?.startMs ?? track.arrivedMs
-  // A handler that threw at once has no phases and was never ready.
+  // If the handler threw immediately, the request has no phases and no valid `readyMs`.
   const endMs = Math.max(startMs, phases.at(-1)?.endMs ?? track.readyMs)
   const operation = OPERATIONS[apiName]
   const name = operation?.name ?? apiName

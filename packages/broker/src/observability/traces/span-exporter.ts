@@ -58,7 +58,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     spanProcessors: [
       new sdk.BatchSpanProcessor({
         exporter,
-        maxQueueSize: SPANS_WAITING_MAX,
+        maxQueueSize: QUEUED_SPANS_MAX,
         maxExportBatchSize: EXPORT_BATCH_SPANS_MAX,
         scheduledDelayMillis: EXPORT_DELAY_MS
       })
@@ -120,7 +120,7 @@ class PresetIds {
 /** Receives the outcome of spans, for the metrics. */
 export interface SpanProbe {
   exported(count: number): void
-  /** The export queue was full. */
+  /** Called for spans that were dropped because the export queue was full. */
   dropped(count: number): void
   failed(count: number, error: Error | null): void
   /** The spans exceeded the rate limit for slow or failed requests. */
@@ -132,7 +132,7 @@ export interface SpanProbe {
 }
 
 /** The capacity of the export queue: about 8 MB, or several seconds of slow and failed requests at the rate limit. */
-const SPANS_WAITING_MAX = 8_192
+const QUEUED_SPANS_MAX = 8_192
 
 /** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
 class SpanQueue {
@@ -145,7 +145,7 @@ class SpanQueue {
   }
 
   tryReserve(count: number): boolean {
-    if (this.#isClosed || this.#pendingCount + count > SPANS_WAITING_MAX) {
+    if (this.#isClosed || this.#pendingCount + count > QUEUED_SPANS_MAX) {
       this.#probe.dropped(count)
       return false
     }

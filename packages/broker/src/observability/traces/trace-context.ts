@@ -16,7 +16,7 @@ const TRACEPARENT_BYTES = 55
 const TRACEPARENT_PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/
 const INVALID_VERSION = 'ff'
 
-/** Null for an invalid header. The additional fields of later versions are ignored. */
+/** Parses a header, or returns null if it is invalid. The additional fields of later versions are ignored. */
 export function parseTraceparent(text: string): TraceContext | null {
   const match = TRACEPARENT_PATTERN.exec(text)
   if (match === null) return null

@@ -18,7 +18,7 @@ const SIGNAL = 'traces'
 const REASON_LENGTH_MAX = 500
 const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
 
-/** Null if tracing is disabled. Rejects with installation instructions if OpenTelemetry is missing. */
+/** Opens the exporter, or null if tracing is disabled. Rejects with install instructions without OpenTelemetry. */
 export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
   const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
   // The series start at zero, so that Prometheus sees the first event as an increase.
@@ -104,13 +104,13 @@ export function tracingFailure(error: unknown): unknown {
 
 /** Deterministically samples every n-th request, where n = 1 / ratio. The ratio may change between calls. */
 export class RatioSampler {
-  #credit = 0
+  #accumulatedRatio = 0
 
   /** Whether to sample the next request. `ratio` is between 0 and 1. */
   admits(ratio: number): boolean {
-    this.#credit += ratio
-    if (this.#credit < 1) return false
-    this.#credit -= 1
+    this.#accumulatedRatio += ratio
+    if (this.#accumulatedRatio < 1) return false
+    this.#accumulatedRatio -= 1
     return true
   }
 }

@@ -13,7 +13,7 @@ export interface BacklogQuery extends PartitionId {
 }
 
 export interface MeasureOptions {
-  /** False: only count records, and leave the age and the retention headroom unknown. */
+  /** Whether to also measure the oldest unread record's age and the time until retention deletes it. */
   readonly withAges: boolean
   /** Time for reading logs. When it is used up, the remaining backlogs are estimated. */
   readonly budgetMs: number
@@ -30,9 +30,9 @@ export interface Backlog {
   /** The number of unread records, excluding markers, aborted records and compaction gaps. May be an overestimate. */
   readonly records: number
   readonly hasTransactions: boolean
-  /** The group has read all records before an open transaction. */
+  /** Whether the group has read everything up to an open transaction, and waits for it to end. */
   readonly isHeldBack: boolean
-  /** Age of the oldest unread record; null: unknown. */
+  /** The age of the oldest unread record, or null if it is unknown. */
   readonly lagSeconds: number | null
   /** The time until retention may delete the oldest unread record. Infinity if never, null if unknown. */
   readonly headroomSeconds: number | null
@@ -42,7 +42,7 @@ export interface Backlog {
 
 /** A partition's offsets, for computing the lag at a commit. */
 export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAgoStartOffset' | 'endOffset'> {
-  /** Only transaction markers follow this offset; 0: unknown. */
+  /** The offset after which the log has only transaction markers, or 0 if it is unknown. */
   readonly dataEndOffset: number
   /** The latest DeleteRecords. Kafka Streams sends one right after a commit, which must not count as a loss. */
   readonly lastDeletion: { readonly previousStartOffset: number; readonly agoMs: number } | null

@@ -43,9 +43,9 @@ interface TimeBudget {
   leftMs: number
 }
 
-type Range = Pick<Backlog, 'logStartOffset' | 'endOffset'>
+type OffsetRange = Pick<Backlog, 'logStartOffset' | 'endOffset'>
 
-interface History {
+interface OffsetHistories {
   readonly ends: EndOffsetHistory
   readonly starts: StartOffsetHistory
 }
@@ -56,9 +56,9 @@ interface Search extends UnreadQuery<Unread> {
 
 export class LocalBacklogs {
   readonly #options: LocalBacklogsOptions
-  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHE_ENTRIES_MAX })
+  readonly #unreadAges = new UnreadAges<Unread>({ entriesMax: CACHE_ENTRIES_MAX })
   readonly #remoteAges = new RemoteAges()
-  readonly #histories = new WeakMap<Replica, History>()
+  readonly #histories = new WeakMap<Replica, OffsetHistories>()
   #cacheSweptMs: number
   #isSampling = false
   #isStopped = false
@@ -73,7 +73,7 @@ export class LocalBacklogs {
     return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
   }
 
-  /** Null for a partition that this broker does not lead. */
+  /** The partition's start and end offsets, or null if this broker is not its leader. */
   bounds(id: PartitionId): PartitionBounds | null {
     const replica = this.#leaderReplica(id)
     if (replica === null) return null
@@ -88,7 +88,7 @@ export class LocalBacklogs {
     }
   }
 
-  /** Time until retention may delete the record at `offset`. Infinity: never. Null: unknown. */
+  /** The time until retention may delete the record at `offset`. Infinity if never, null if unknown. */
   headroomSeconds(id: PartitionId, offset: number): number | null {
     const replica = this.#leaderReplica(id)
     return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
@@ -125,7 +125,7 @@ export class LocalBacklogs {
     this.#isSampling = false
     if (clock.monotonicMs() - this.#cacheSweptMs < CACHE_PERIOD_MS) return
     this.#cacheSweptMs = clock.monotonicMs()
-    this.#ages.endRound()
+    this.#unreadAges.endRound()
     this.#remoteAges.endRound()
   }
 
@@ -178,12 +178,15 @@ export class LocalBacklogs {
   }
 
   /** Returns `nothing` if only markers, aborted records or deleted records follow the committed offset. */
-  #classifyBacklog(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
-    const unread = this.#ages.foundFor(search)
+  #classifyBacklog(
+    search: Search,
+    { logStartOffset, endOffset }: OffsetRange
+  ): 'nothing' | 'open-transaction' | 'records' {
+    const searchResult = this.#unreadAges.foundFor(search)
     const { clientLogStart, highWatermark, lastStableOffset } = search.partition
-    // Records that were deleted meanwhile are still inside the measured range.
-    if (unread === null || clientLogStart !== logStartOffset) return 'records'
-    const { record, nextOffset, untilOffset } = unread
+    // If the log start has moved during the measurement, the range still includes the deleted records.
+    if (searchResult === null || clientLogStart !== logStartOffset) return 'records'
+    const { record, nextOffset, untilOffset } = searchResult
     // A cached search does not cover the records that were appended since.
     if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
     const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
@@ -191,7 +194,7 @@ export class LocalBacklogs {
   }
 
   /** Returns `offsetLag` minus the transaction markers, aborted records and compaction gaps found so far. */
-  *#countRecords(search: Search, range: Range, offsetLag: number, budget: TimeBudget): Generator<void, number> {
+  *#countRecords(search: Search, range: OffsetRange, offsetLag: number, budget: TimeBudget): Generator<void, number> {
     const { partition: replica, withAborted } = search
     if (!replica.hasTransactions && !replica.settings.isCompacted) return offsetLag
     const { clock } = this.#options
@@ -220,14 +223,14 @@ export class LocalBacklogs {
     let previousOffset = -1
     while (budget.leftMs > 0) {
       const startedMs = clock.monotonicMs()
-      const seconds = this.#ages.secondsOf(search)
+      const seconds = this.#unreadAges.secondsOf(search)
       budget.leftMs -= clock.monotonicMs() - startedMs
-      const resumeOffset = this.#ages.searchedTo(search) ?? -1
+      const resumeOffset = this.#unreadAges.searchedTo(search) ?? -1
       if (seconds !== null || resumeOffset <= previousOffset) return seconds
       previousOffset = resumeOffset
       yield
     }
-    return this.#ages.estimateOf(search)
+    return this.#unreadAges.estimateOf(search)
   }
 
   #headroom(replica: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
@@ -247,13 +250,13 @@ export class LocalBacklogs {
     return tryRead(() => log.lookUp(({ all }) => retentionHeadroomSeconds(inputFor(all))))
   }
 
-  /** A new leader's high watermark may be below the previous one until its followers have fetched. */
+  /** The local leader replica. Null while a new leader's high watermark may still be below its predecessor's. */
   #leaderReplica({ topic, partition }: PartitionId): Replica | null {
     const leader = this.#options.partitions.leader(topic, partition)
     return this.#isStopped || typeof leader === 'string' || !leader.isHighWatermarkCurrent ? null : leader.replica
   }
 
-  #historyOf(replica: Replica): History {
+  #historyOf(replica: Replica): OffsetHistories {
     let history = this.#histories.get(replica)
     if (history !== undefined) return history
     const nowMs = this.#options.clock.wallMs()

@@ -19,7 +19,7 @@ interface Query extends UnreadQuery {
 
 interface Search {
   readonly startOffset: number
-  /** The record's timestamp, or the offset below which there is no record. */
+  /** The timestamp of the oldest unread record or, if none was found, the offset at which the search ended. */
   result: { readonly timestamp: number } | { readonly endOffset: number } | 'loading' | null
 }
 

@@ -11,7 +11,7 @@ export interface HeadroomInput {
   readonly config: Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'segmentMs' | 'segmentBytes'>
   readonly logStartOffset: number
   readonly committedOffset: number
-  /** The oldest record that the group has not read; null: it has read everything. */
+  /** The offset of the group's oldest unread record, or null if the group has read everything. */
   readonly unreadOffset: number | null
   /** Measured growth of the log. */
   readonly bytesPerSecond: number

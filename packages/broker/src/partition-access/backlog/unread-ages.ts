@@ -63,7 +63,7 @@ export class UnreadAges<Found extends UnreadSearchResult = UnreadSearchResult> {
     return this.#groups.size
   }
 
-  /** Null if the record cannot be read, or if a long search will continue in the next call. */
+  /** The oldest unread record's age. Null if it is unreadable, or if the search will continue in the next call. */
   secondsOf(query: UnreadQuery<Found>): number | null {
     const { group, partition, committedOffset, nowMs } = query
     if (committedOffset >= partition.highWatermark) return 0

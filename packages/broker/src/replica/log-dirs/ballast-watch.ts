@@ -12,7 +12,7 @@ const RECOVERY_FACTOR = 2
 const RETRY_MS = 5_000
 
 export interface BallastProbe {
-  /** Called when producers are rejected because the ballast is released, and with null when it is restored. */
+  /** Called with the reason when a full disk rejects producers, and with null when the reserve file is restored. */
   fullRejection(path: string, rejection: string | null): void
 }
 
@@ -25,8 +25,8 @@ interface WatchedDirectory {
 }
 
 /**
- * The space of a released ballast is only for deletions, checkpoints and the next startup. Directories on one file
- * system share their free space, so they all reject producers while any of their ballasts is released.
+ * The space that a released reserve file frees is only for deletions, checkpoints and the next startup. Directories on
+ * one file system share their free space, so they all reject producers while any reserve file there is released.
  */
 export class BallastWatch {
   readonly #context: MonitorContext<BallastProbe>
@@ -64,7 +64,7 @@ export class BallastWatch {
   }
 
   #restoreBallast(entry: WatchedDirectory): void {
-    // The directory's logs report a failing disk.
+    // A disk error is ignored here, because the partition logs in this directory report a failing disk.
     if (tryDisk(() => entry.directory.ballast.allocate()) === true) return
     entry.retryMs = this.#context.clock.monotonicMs() + RETRY_MS
   }

@@ -68,7 +68,7 @@ export class DirectoryState {
     throw new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: this.path, message })
   }
 
-  /** How many produce requests failed for lack of space although no limit had rejected them. */
+  /** How many produce requests passed the free-space limits and then failed for lack of disk space. */
   get failedWriteCount(): number {
     return this.#failedWriteCount
   }
@@ -77,7 +77,7 @@ export class DirectoryState {
     this.#failedWriteCount++
   }
 
-  /** A message while writes fail for lack of space although no limit rejects them; otherwise null. */
+  /** The error message while writes pass the free-space limits but fail for lack of space; otherwise null. */
   get failing(): string | null {
     return this.#writeFailure
   }

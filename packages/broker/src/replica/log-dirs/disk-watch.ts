@@ -28,7 +28,7 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
 export class DiskWatch {
   readonly #options: DiskWatchOptions
   readonly #states: ReadonlyMap<LogDirectory, DirectoryState>
-  readonly #watches: readonly { readonly stalls: StallWatch; readonly space: SpaceWatch; state: DirectoryState }[]
+  readonly #monitors: readonly { readonly stalls: StallWatch; readonly space: SpaceWatch; state: DirectoryState }[]
   readonly #ballastWatch: BallastWatch
   #stallTimer: Timer | null = null
   #spaceTimer: Timer | null = null
@@ -41,7 +41,7 @@ export class DiskWatch {
     this.#states = new Map(
       options.directories.map(directory => [directory, new DirectoryState(directory.path, directory.ballast)])
     )
-    this.#watches = [...this.#states].map(([directory, state]) => {
+    this.#monitors = [...this.#states].map(([directory, state]) => {
       const onStuck = (error: DiskError): void => this.#onStuck(error)
       const runningMs = (nowMs: number): number => syncRunningMs(directory, nowMs)
       return {
@@ -114,7 +114,7 @@ export class DiskWatch {
   #checkSpace(): void {
     this.#ballastWatch.check()
     let headroomBytes = Number.POSITIVE_INFINITY
-    for (const { space, state } of this.#watches) {
+    for (const { space, state } of this.#monitors) {
       // statfs on an unresponsive device may block indefinitely.
       if (!state.isStalled) headroomBytes = Math.min(headroomBytes, space.check())
     }
@@ -127,7 +127,7 @@ export class DiskWatch {
     const gapMs = nowMs - this.#lastCheckMs
     this.#lastCheckMs = nowMs
     const pausedMs = gapMs > 2 * CHECK_INTERVAL_MS ? gapMs - CHECK_INTERVAL_MS : 0
-    for (const { stalls, space, state } of this.#watches) {
+    for (const { stalls, space, state } of this.#monitors) {
       const wasStalled = state.isStalled
       stalls.check(nowMs, pausedMs)
       // The free space was not checked during the stall.

@@ -7,7 +7,7 @@ import { tryDisk } from './disk-failure.ts'
 
 /** With several log directories, each has this file, which lists them all as "id absolutePath" lines. */
 const SIBLINGS_FILE = '.log-dirs'
-const FSTAB = '/etc/fstab'
+const FSTAB_PATH = '/etc/fstab'
 /** File system types whose mount points are empty after every boot, or that have no mount point. */
 const VOLATILE_TYPES: ReadonlySet<string> = new Set(['swap', 'tmpfs', 'ramfs'])
 
@@ -23,8 +23,8 @@ export interface MountCheckOptions {
 
 export class MountCheck {
   readonly #options: MountCheckOptions
-  /** The directory ids of the readable entries of `log.dirs`, by path; null: the directory is empty. */
-  readonly #ids = new Map<string, string | null>()
+  /** The directory id of each readable path in `log.dirs`, or null if the directory is empty. */
+  readonly #idsByPath = new Map<string, string | null>()
   /** The ids that the directories had at the last start, by absolute path. */
   readonly #previousIds = new Map<string, string>()
 
@@ -35,7 +35,7 @@ export class MountCheck {
         const id = options.idIn(path)
         // Throws for a path that is unreadable or not a directory, which would look empty too.
         if (id === null && options.disk.exists(path)) options.disk.list(path)
-        this.#ids.set(path, id)
+        this.#idsByPath.set(path, id)
         const lines = readText(options.disk, `${path}/${SIBLINGS_FILE}`).matchAll(/^(\S+) (.+)$/gm)
         for (const [, siblingId = '', sibling = ''] of lines) this.#previousIds.set(sibling, siblingId)
       } catch (error) {
@@ -48,9 +48,9 @@ export class MountCheck {
   /** Why `path` must not be used as a new log directory, as a message for the operator; null if it may be used. */
   problem(path: string): string | null {
     const { disk, lost } = this.#options
-    if (this.#ids.get(path) !== null) return null
+    if (this.#idsByPath.get(path) !== null) return null
     const id = this.#previousIds.get(resolve(path))
-    if (id !== undefined && ![...this.#ids.values()].includes(id)) {
+    if (id !== undefined && ![...this.#idsByPath.values()].includes(id)) {
       if (lost.includes(id)) return null
       const remedy = `if its data is permanently lost, set log.dirs.lost=${id} to use it as a new directory`
       return `log directory ${path} is empty, but had the id ${id} before: mount its disk and restart; ${remedy}`
@@ -60,7 +60,7 @@ export class MountCheck {
       : unmountedAncestor(disk, resolve(path))
     if (mountPoint === null) return null
     const remedy = `to create a new log directory there without that disk, start once with log.dirs.lost=${path}`
-    return `log directory ${path} is empty, and ${mountPoint} of ${FSTAB} is not mounted: mount it and restart; ${remedy}`
+    return `log directory ${path} is empty, and ${mountPoint} of ${FSTAB_PATH} is not mounted: mount it and restart; ${remedy}`
   }
 
   /**
@@ -76,7 +76,7 @@ export class MountCheck {
   #hasOwnDisk(path: string): boolean {
     const { disk, paths } = this.#options
     if (unmountedAncestor(disk, resolve(path)) !== null) return false
-    const otherPaths = [resolve('/'), ...paths.filter(each => this.#ids.get(each) != null)]
+    const otherPaths = [resolve('/'), ...paths.filter(each => this.#idsByPath.get(each) != null)]
     const isSeparate = tryDisk(() => {
       let ancestor = resolve(path)
       while (!disk.exists(ancestor) && ancestor !== dirname(ancestor)) ancestor = dirname(ancestor)
@@ -89,7 +89,7 @@ export class MountCheck {
   record(directoryIds: ReadonlyMap<string, string>): void {
     const { disk, paths } = this.#options
     const lines = paths.flatMap(path => {
-      const id = directoryIds.get(path) ?? this.#ids.get(path) ?? this.#previousIds.get(resolve(path))
+      const id = directoryIds.get(path) ?? this.#idsByPath.get(path) ?? this.#previousIds.get(resolve(path))
       return id === undefined ? [] : [`${id} ${resolve(path)}\n`]
     })
     const text = paths.length > 1 ? lines.join('') : ''
@@ -105,12 +105,12 @@ export class MountCheck {
   }
 }
 
-/** The unmounted mount point of fstab at or above `path`; null if there is none, or a mounted one is nearer. */
+/** The nearest mount point at or above `path`, if fstab lists it and it is not mounted; otherwise null. */
 function unmountedAncestor(disk: Disk, path: string): string | null {
   return tryDisk(() => {
     const isMounted = (mountPoint: string): boolean =>
       disk.exists(mountPoint) && disk.space(mountPoint).device !== disk.space(dirname(mountPoint)).device
-    const parentMounts = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
+    const parentMounts = mountPointsIn(readText(disk, FSTAB_PATH)).filter(each => `${path}/`.startsWith(`${each}/`))
     if (parentMounts.length === 0) return null
     for (
       let directory = path;

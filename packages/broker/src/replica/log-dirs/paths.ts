@@ -3,11 +3,10 @@ import { sep } from 'node:path'
 import { parsePartitionDirectoryName } from '@streambus/storage-log'
 import { ConfigErrors } from '../../config/errors.ts'
 
-/** A resolved path. */
 export interface ResolvedPath {
   /** The absolute path, with symbolic links resolved. */
   readonly path: string
-  /** Identifies the directory under any of its names; null: it does not exist. */
+  /** Identifies the directory under any of its names. Null if the directory does not exist. */
   readonly identity: string | null
 }
 

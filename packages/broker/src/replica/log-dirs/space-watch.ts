@@ -133,7 +133,7 @@ export function spareBytesIn(disk: Disk, { path, ballast }: LogDirectory): numbe
     if (disk.space(path).availableBytes < BALLAST_BYTES) ballast.release()
     return Math.max(0, disk.space(path).availableBytes - BALLAST_BYTES / 2)
   } catch (error) {
-    // The directory's logs report a failing disk.
+    // The error is ignored here, because the partition logs in this directory report a failing disk.
     if (error instanceof DiskError) return 0
     throw error
   }

@@ -14,14 +14,14 @@ export interface StallWatchOptions extends MonitorContext<StallProbe> {
 export interface StallProbe {
   /** Called at every check with the duration of the oldest pending fsync. */
   syncRunning(path: string, runningMs: number): void
-  /** Called once per stall, when it exceeds the first limit. */
+  /** Called once per stall, when its duration exceeds the warning limit. */
   stalled(path: string, runningMs: number): void
   /** Called when producers are rejected, and with null when they are accepted again. */
   stallRejection(path: string, rejection: string | null): void
   stallEnded(path: string): void
 }
 
-interface Pause {
+interface ProcessPause {
   readonly endedMs: number
   readonly pausedMs: number
 }
@@ -32,7 +32,7 @@ interface Pause {
  */
 export class StallWatch {
   readonly #options: StallWatchOptions
-  #pauses: Pause[] = []
+  #pauses: ProcessPause[] = []
   #isReported = false
   #isRejecting = false
 
@@ -49,16 +49,16 @@ export class StallWatch {
     const { warnMs, refuseMs, exitMs } = limits()
     const runningMs = this.#runningMs(nowMs, pausedMs)
     probe.syncRunning(state.path, runningMs)
-    const exceeds = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
+    const exceedsLimit = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
     const stallText = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
-    if (exceeds(exitMs)) {
+    if (exceedsLimit(exitMs)) {
       const message = `${stallText}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
       return onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: state.path, message }))
     }
-    const rejection = exceeds(refuseMs)
+    const rejection = exceedsLimit(refuseMs)
       ? `${stallText}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
       : null
-    const warning = exceeds(warnMs)
+    const warning = exceedsLimit(warnMs)
       ? `${stallText}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk`
       : null
     state.setStall(warning, rejection)

@@ -16,7 +16,7 @@ const THROTTLE_CHECK_MS = 1_000
 const FSYNC_WAIT_MS = 5
 /** A leader that has not responded this long after WAIT_MS_MAX counts as failed: its machine may be down. */
 const RESPONSE_TIMEOUT_MS = 1_500
-/** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
+/** After a process pause, the timeout fires before pending responses are read, so it is rechecked after this delay. */
 const RECHECK_MS = 20
 /** The bounds of the retry backoff. */
 const BACKOFF_MS_MIN = 20
@@ -36,7 +36,7 @@ export interface LeaderLink {
 
 export interface FetcherOptions {
   readonly clock: Clock
-  /** Creates a link; called again after a timeout. */
+  /** Creates a connection to the leader. Called again after a timeout. */
   readonly link: () => LeaderLink
   readonly nodeId: number
   readonly brokerEpoch: () => number
@@ -72,7 +72,7 @@ export class Fetcher {
   #inFlight = 0
   #backoffMs = 0
   #timer: Timer | null = null
-  #watchdog: Timer | null = null
+  #timeoutTimer: Timer | null = null
   #lastContactMs = 0
   #receivedBytes: number | undefined
   #isSendScheduled = false
@@ -119,7 +119,7 @@ export class Fetcher {
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
-    this.#watchdog?.cancel()
+    this.#timeoutTimer?.cancel()
     this.#link.close()
   }
 
@@ -144,10 +144,10 @@ export class Fetcher {
     const mayOverlap = this.#sessionId !== 0 && this.#inFlight < IN_FLIGHT_MAX
     if (hasUpdates ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#awaitingFsync.size === 0)
       this.#send()
-    else if (this.#inFlight === 0) this.#setTimer(FSYNC_WAIT_MS, () => this.#poll())
+    else if (this.#inFlight === 0) this.#setTimer(FSYNC_WAIT_MS, () => this.#fetchIfIdle())
   }
 
-  #poll(): void {
+  #fetchIfIdle(): void {
     if (this.#inFlight === 0 && this.#followed.size > this.#awaitingFsync.size) this.#send()
   }
 
@@ -155,7 +155,7 @@ export class Fetcher {
     const generation = this.#sessionGeneration
     const requestNumber = ++this.#requestCount
     if (this.#inFlight === 0) this.#recordContact()
-    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#checkTimeout())
+    this.#timeoutTimer ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#checkTimeout())
     const request = this.#buildRequest(requestNumber)
     const sentMs = this.#options.clock.monotonicMs()
     this.#inFlight++
@@ -176,14 +176,14 @@ export class Fetcher {
 
   /** Reconnects if the leader has not responded in time. All requests share this one timer. */
   #checkTimeout(hasRechecked = false): void {
-    this.#watchdog = null
+    this.#timeoutTimer = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
     // A large response on a slow link is still arriving.
     if (this.#link.receivedBytes !== this.#receivedBytes) this.#recordContact()
     const remainingMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
     if (remainingMs > 0 || !hasRechecked) {
-      this.#watchdog = clock.after(Math.max(remainingMs, RECHECK_MS), () => this.#checkTimeout(remainingMs <= 0))
+      this.#timeoutTimer = clock.after(Math.max(remainingMs, RECHECK_MS), () => this.#checkTimeout(remainingMs <= 0))
       return
     }
     mark('a fetch times out')
@@ -197,7 +197,7 @@ export class Fetcher {
     const topics = new Map<string, ReturnType<FollowerFetchState['request']>[]>()
     let catchUpBytes: number | undefined
     for (const fetchState of this.#duePartitions) {
-      // The topic had `flush.policy=os` when the partition was queued.
+      // A queued partition can have unsynced records if its topic had `flush.policy=os` when it was queued.
       if (!fetchState.isDurable) {
         this.#awaitingFsync.add(fetchState)
         fetchState.replica.log.requestSync()

@@ -50,7 +50,7 @@ export class FollowerFetchState {
   readonly #onDurable: () => void
   /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
   #isCopiedFromStart = false
-  /** The fetch offset of a withdrawn follower whose own log start is out of the leader's range. */
+  /** The offset at which a corrupt follower reports its empty log, if its own log start is out of range. */
   #withdrawnOffset: number | null = null
   /** True until the log is known to be a prefix of the leader's log, as an ISR member's committed records are. */
   #isUnmatched: boolean
@@ -84,7 +84,7 @@ export class FollowerFetchState {
     if (!this.isDurable) replica.log.requestSync()
   }
 
-  /** An empty log can join the ISR with its first fetch, and its producer state may be that of lost records. */
+  /** Whether an empty log may have producer state of lost records. It could join the ISR with its first fetch. */
   get #hasStaleProducers(): boolean {
     const { log, uncleanEpoch } = this.replica
     if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
@@ -114,11 +114,11 @@ export class FollowerFetchState {
     const { logEndOffset, logStartOffset } = log
     if (this.isWithdrawn) return this.#withdrawalRequest()
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
-    // The leader could not resolve an epoch above its own.
+    // An epoch above the leader's is corrupt, and the leader could not look up its end offset.
     if (lastEpoch > this.leaderEpoch) {
       this.replica.markCorrupt(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
     }
-    // See `#canContinue`. After an unclean election such a log may be caught up, and must not join the ISR.
+    // A log that `#canContinue` will reject must not join the ISR, even if it is caught up after an unclean election.
     const willResync = lastEpoch >= 0 && !this.#isCopiedFromStart && this.replica.isBelowPurgedOffset
     return {
       partition: index,
@@ -150,7 +150,7 @@ export class FollowerFetchState {
   accept(response: LeaderResponse): FollowStep {
     const { replica } = this
     if (this.isWithdrawn) return this.#onWithdrawalResponse(response)
-    if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(response)
+    if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#onOutOfRange(response)
     if (response.errorCode !== Errors.NONE.code) return 'later'
     if (response.divergingEpoch.epoch >= 0) return this.#truncateDiverged(response)
     if (this.#isUnmatched && this.#endsAtLeaderStart(response)) return this.#restart(response.logStartOffset)
@@ -181,10 +181,10 @@ export class FollowerFetchState {
   }
 
   /**
-   * The leader has deleted everything that this log holds; or this log is empty and begins at an offset that the
-   * leader lacks or has reused. Neither reset discards a record that is still valid.
+   * Handles OFFSET_OUT_OF_RANGE. Resets the log if the leader has deleted all its records, or if it is empty and begins
+   * at an offset that the leader lacks or has reused. Neither reset discards a record that is still valid.
    */
-  #outOfRange({ logStartOffset: leaderStart, highWatermark }: LeaderResponse): FollowStep {
+  #onOutOfRange({ logStartOffset: leaderStart, highWatermark }: LeaderResponse): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
@@ -199,8 +199,8 @@ export class FollowerFetchState {
   }
 
   /**
-   * The leader has deleted the records that could show a divergence. This log may hold different records at those
-   * offsets, and its producer state would keep a transaction open whose marker it never gets.
+   * Whether this log ends at the leader's log start, so that no common record could show a divergence. If the logs have
+   * diverged, the follower's producer state could keep a transaction open whose marker it never gets.
    */
   #endsAtLeaderStart({ logStartOffset: leaderStart }: LeaderResponse): boolean {
     const { logStartOffset, logEndOffset } = this.replica.log
@@ -271,7 +271,7 @@ export class FollowerFetchState {
     return 'fetch'
   }
 
-  /** A response without an error shows that the leader has registered the withdrawal. */
+  /** Handles the response to a corrupt follower's report of an empty log. Success means that the leader has it. */
   #onWithdrawalResponse({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
     const { replica } = this
     if (errorCode === Errors.NONE.code) replica.confirmWithdrawal()
@@ -317,7 +317,7 @@ export class FollowerFetchState {
     const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
     const pendingStep = this.#saveDiscarded(isUnknown ? log.logStartOffset : target)
     if (pendingStep !== null) return pendingStep
-    // Compaction may have removed earlier records in favor of the discarded records. The leader still has the former.
+    // Resync, because compaction may have replaced records that the leader still has with records now discarded.
     if (
       predatesUncleanElection &&
       (settings.isCompacted || commonEndOffset < target || target <= response.logStartOffset)
@@ -341,9 +341,9 @@ export class FollowerFetchState {
   }
 
   /**
-   * A filler (an empty batch that spans a compaction gap) has the epoch of the batch after it, so a replica that copied
-   * a compaction gap starts that epoch early. Truncating to `target` is harmless if each committed record from there on
-   * lies in such a gap of the leader: it was superseded. Null: not known yet.
+   * Whether truncating to `target` is harmless, because each committed record from there on lies in a compaction gap of
+   * the leader. Null if that is not known yet. Such a false divergence occurs because the empty batch that spans a gap
+   * has the epoch of the next batch, so a replica that copied the gap starts that epoch early.
    */
   #isExplainedByGaps(target: number, response: LeaderResponse): boolean | null {
     const { log, highWatermark, settings } = this.replica
@@ -352,7 +352,7 @@ export class FollowerFetchState {
     if (firstDiscarded < response.divergingEpoch.endOffset) return false
     const { divergingGapEnd } = response.compaction
     if (divergingGapEnd >= 0) return divergingGapEnd >= highWatermark
-    // A leader of an older release does not report its gap. It must at least have committed as much.
+    // A leader of an older release does not report its gap, so require its high watermark to reach the follower's.
     if (!settings.isCompacted) return false
     return response.highWatermark >= highWatermark ? true : null
   }

@@ -88,7 +88,7 @@ export class FollowerSession implements FollowerContact {
     this.lastContactMs = this.#host.clock.monotonicMs()
     this.#completeDelayedFetch()
     for (const { topicId, partitions } of request.forgottenTopicsData) {
-      for (const index of partitions) this.#forget(topicId, index)
+      for (const index of partitions) this.#removePartition(topicId, index)
     }
     for (const { topicId, partitions } of request.topics) {
       for (const requested of partitions) this.#updatePartition(topicId, requested)
@@ -164,7 +164,7 @@ export class FollowerSession implements FollowerContact {
     else if (partition.hasUpdates) this.committed(partition)
   }
 
-  #forget(topicId: string, index: number): void {
+  #removePartition(topicId: string, index: number): void {
     const partition = this.#partitions.get(topicId, index)
     if (partition === undefined) return
     partition.leadership?.inSync?.markStuck(this.brokerId)
@@ -258,7 +258,7 @@ class SessionPartition implements LogEndWatcher {
   #sentOffset = -1
   #sentHighWatermark = -1
   #sentLogStart = -1
-  /** When the log grew beyond the follower's offset, and where that batch ended; −1: the follower is caught up. */
+  /** The append time and end offset of the first batch that the follower lacks. The time is −1 if it is caught up. */
   #appendedMs = -1
   #appendedOffset = 0
 
@@ -274,7 +274,7 @@ class SessionPartition implements LogEndWatcher {
     this.#isRequested = true
     if (requested.fetchOffset === this.#sentOffset) {
       mark('a follower does not append what it was sent')
-      // Either the follower's disk fails, or a checksum is wrong.
+      // The follower repeats an offset, so either its disk is failing or the leader sent a corrupt batch.
       this.leadership?.inSync?.markStuck(this.#session.brokerId)
       this.leadership?.replica.log.distrust()
     }
@@ -328,7 +328,7 @@ class SessionPartition implements LogEndWatcher {
     if (ahead.length + 1 >= minInSync) inSync.markStuck(this.#session.brokerId)
   }
 
-  /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
+  /** Prompts a new request from a follower that has not reported the new log start (older release, stalled disk). */
   #checkLogStart(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isRequested || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
@@ -348,7 +348,7 @@ class SessionPartition implements LogEndWatcher {
     this.leadership = null
   }
 
-  /** Builds the partition's response. Null: there are records, but no space for them. Rethrows read errors. */
+  /** Builds the partition's response, or returns null if its records do not fit. Rethrows read errors. */
   read(limits: ReadLimits): PartitionResult | null {
     const { leadership } = this
     const requested = this.#requested
@@ -390,7 +390,7 @@ class SessionPartition implements LogEndWatcher {
     return this.#requested !== null && (this.leadership?.replica.log.logEndOffset ?? 0) > this.#requested.fetchOffset
   }
 
-  /** The follower's offset counts only if its log is a prefix of the leader's. */
+  /** Validates the fetch offset, and records it as acknowledged if the follower's log is a prefix of the leader's. */
   #evaluate(leader: Leadership, requested: FollowedPartition): ErrorName {
     const { fetchOffset } = requested
     if (this.#divergence() !== null) return 'NONE'

@@ -13,7 +13,7 @@ export interface ReplicaRepairOptions {
   readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
-  /** False: elections do not compare logs, so a leader that yields would be elected again. Default: true. */
+  /** Whether elections compare logs. If not, a leader that steps down would be elected again. Default: true. */
   readonly comparesLogs?: () => boolean
   /** Restarts the replica's fetching. */
   readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
@@ -62,7 +62,7 @@ export class ReplicaRepair {
     this.#retryAtMs.set(key, nowMs + RETRY_MS)
     const isYielding = step === 'yield'
     const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
-    // A request to leave the ISR that was sent before the withdrawal does not fence the leader's proposals in between.
+    // Only a request sent after the leader has seen the empty log fences all ISR proposals that include this replica.
     const wasWithdrawn = replica?.repairState === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {

@@ -172,7 +172,7 @@ export class Replication implements ReplicationHost {
     this.#fetchStates.clear()
   }
 
-  /** Serves a follower whose identity the caller has verified. Null: this broker is shutting down. */
+  /** Serves a follower whose identity the caller has verified. Returns null if this broker is shutting down. */
   handleFetch(
     request: FetchRequest,
     context: ResponseContext

@@ -27,13 +27,13 @@ export interface ScrubOptions {
   readonly probe: ScrubProbe
 }
 
-/** Takes at least one step per tick, and as many more as the pass needs to end in time. */
+/** Verifies replicas in small steps: at least one per tick, and more if needed to cover all within `passMs`. */
 export class Scrub {
   readonly #options: ScrubOptions
   #pass: Pass | null = null
   #timer: Timer | null = null
   /** The event loop time that steps may still take. A slow step makes it negative, and later ticks repay that. */
-  #creditMs = 0
+  #timeBudgetMs = 0
 
   constructor(options: ScrubOptions) {
     this.#options = options
@@ -49,7 +49,7 @@ export class Scrub {
     const stepsLeft = pass.stepsLeft(nowMs)
     const ticksLeft = Math.max(1, (intervalMs * PLANNED_FRACTION - elapsedMs) / tickMs)
     probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - intervalMs))
-    this.#creditMs = Math.min(this.#creditMs, 0) + tickMs * BUSY_FRACTION_MAX
+    this.#timeBudgetMs = Math.min(this.#timeBudgetMs, 0) + tickMs * BUSY_FRACTION_MAX
     this.#run(pass, Math.ceil(stepsLeft / ticksLeft))
   }
 
@@ -61,10 +61,10 @@ export class Scrub {
 
   #run(pass: Pass, stepCount: number): void {
     const { clock, probe } = this.#options
-    if (this.#creditMs <= 0) return
+    if (this.#timeBudgetMs <= 0) return
     const startedMs = clock.monotonicMs()
     const byteCount = pass.step()
-    this.#creditMs -= clock.monotonicMs() - startedMs
+    this.#timeBudgetMs -= clock.monotonicMs() - startedMs
     if (byteCount === null) this.#pass = null
     else {
       probe.verified(byteCount)
@@ -86,13 +86,13 @@ export class Scrub {
   }
 }
 
-/** One verification of the given replicas. Each reports its own corruption. */
+/** One verification pass over the given replicas. Each replica reports the corruption found in its log. */
 class Pass {
   readonly startedMs: number
   stepCount = 0
   readonly #replicas: readonly ScrubbedReplica[]
   readonly #steps: Generator<number, void>
-  /** The position of the current replica, and `stepCount` when it was begun. */
+  /** The index of the current replica, and the value of `stepCount` when its verification began. */
   #cursor = { index: 0, stepCount: 0 }
   #estimate = { stepCount: 0, atMs: Number.NEGATIVE_INFINITY }
 
@@ -102,7 +102,7 @@ class Pass {
     this.#steps = this.#verifyAll()
   }
 
-  /** The bytes that the step has verified; null: the pass is complete. */
+  /** Runs one step. Returns the number of verified bytes, or null if the pass is complete. */
   step(): number | null {
     return this.#steps.next().value ?? null
   }

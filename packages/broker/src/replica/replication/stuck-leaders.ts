@@ -10,7 +10,7 @@ export interface StuckLeadersOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Whether a broker is registered, not fenced, and not shutting down. */
   readonly isLive: (brokerId: number) => boolean
-  /** The broker has fetched from this one, for any partition, within the session timeout. */
+  /** Whether that broker has fetched any partition from this broker within the session timeout. */
   readonly isFetching: (brokerId: number) => boolean
   readonly onYield: (leadership: Leadership, reason: string) => void
 }
@@ -46,7 +46,7 @@ export class StuckLeaders {
     inSync.yieldLeadership()
   }
 
-  /** Why another replica would serve the partition better; null: none would. */
+  /** Why another replica would serve the partition better, or null if none would. */
   #reason({ replica, minInSync, isAppendFailing }: Leadership, inSync: IsrTracker): string | null {
     const { isLive, isFetching } = this.#options
     const isFailing = isAppendFailing || replica.directory.isStalled

@@ -25,7 +25,7 @@ const REGISTRY_OPERATIONS = [
   'DESCRIBE_CONFIGS',
   'ALTER_CONFIGS'
 ] as const
-/** No subject name contains NUL, so a prefix followed by NUL represents the names that match no longer prefix. */
+/** Appended to a prefix, this forms a subject name that no more specific ACL matches, because no name contains NUL. */
 const UNMATCHED_SUFFIX = '\0'
 const DEFAULT_DENIAL: Decision = { isAllowed: false, reason: 'no-match', rule: null }
 
@@ -44,21 +44,21 @@ export interface HttpAccess extends Pick<Access, 'isAllowed' | 'wouldAllow'> {
 }
 
 export interface HttpPolicy {
-  /** Null while the ACLs are not loaded: then only super users are allowed. */
+  /** Returns the current ACLs, or null while they are not loaded. Only super users are allowed until then. */
   readonly current: () => {
     readonly authorizer: Authorizer
     readonly rules: RuleSet
     readonly probe: AccessProbe
   } | null
   readonly superUsers: ReadonlySet<string>
-  /** False: the role or token allows whatever no ACL denies. */
+  /** Whether an operation needs an ALLOW ACL. If false, the role or token allows whatever no ACL denies. */
   readonly requiresAllow: boolean
 }
 
 export class CallerAccess implements HttpAccess {
   readonly #policy: HttpPolicy
   readonly #session: Session
-  #permissions: { readonly version: number; readonly table: RegistryPermissions } | null = null
+  #cachedPermissions: { readonly version: number; readonly table: RegistryPermissions } | null = null
 
   constructor(policy: HttpPolicy, caller: RequestOrigin, listener: string) {
     this.#policy = policy
@@ -78,11 +78,12 @@ export class CallerAccess implements HttpAccess {
   registryRights(): RegistryPermissions {
     const rules = this.#policy.current()?.rules
     const version = rules?.version ?? -1
-    if (this.#permissions?.version !== version) this.#permissions = { version, table: this.#computePermissions(rules) }
-    return this.#permissions.table
+    if (this.#cachedPermissions?.version !== version)
+      this.#cachedPermissions = { version, table: this.#computePermissions(rules) }
+    return this.#cachedPermissions.table
   }
 
-  /** A subject's literal name or else its longest prefix determines all ACLs that match it. */
+  /** Computes the allowed operations for each subject name and prefix in the ACLs. The most specific entry applies. */
   #computePermissions(rules: RuleSet | undefined): RegistryPermissions {
     const operationsOn = (type: ResourceType, name: string): readonly string[] =>
       REGISTRY_OPERATIONS.filter(operation => this.wouldAllow(operation, type, name))

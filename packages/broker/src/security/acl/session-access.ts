@@ -89,10 +89,10 @@ export class SessionAccess implements Access {
 
 /** Returns a function that creates each session's decision cache at its first request. */
 export function sessionAccessFactory(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
-  const sessions = new WeakMap<Session, SessionAccess>()
+  const accessBySession = new WeakMap<Session, SessionAccess>()
   return session => {
-    let access = sessions.get(session)
-    if (access === undefined) sessions.set(session, (access = new SessionAccess(authorizer, session, probe)))
+    let access = accessBySession.get(session)
+    if (access === undefined) accessBySession.set(session, (access = new SessionAccess(authorizer, session, probe)))
     return access
   }
 }

@@ -45,7 +45,7 @@ export interface AuditReport {
   /** The sequence number and hash of the last event. Store both elsewhere to detect a later truncation. */
   readonly lastSequence: number
   readonly lastHash: string
-  /** Null if the hash chain is intact. */
+  /** Describes the break in the hash chain. Null if the chain is intact. */
   readonly problem: string | null
 }
 

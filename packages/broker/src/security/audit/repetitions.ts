@@ -29,7 +29,7 @@ interface Entry {
   readonly event: string
   readonly outcome: string
   readonly fields: AuditFields
-  /** The group of related events; null if this entry aggregates many. */
+  /** The key of the event's group (see `Occurrence.common`). Null for an entry that counts events over the limits. */
   readonly group: string | null
   /** The number of occurrences since this entry's last line. */
   repeatCount: number
@@ -112,7 +112,7 @@ export class EventAggregator {
     for (const map of [this.#loggedEvents, this.#overflowEvents]) {
       for (const [key, entry] of map) {
         if (this.#writeSummary(entry)) continue
-        if (entry.isIdle) this.#forget(map, key, entry)
+        if (entry.isIdle) this.#removeEntry(map, key, entry)
         entry.isIdle = true
       }
     }
@@ -129,7 +129,7 @@ export class EventAggregator {
     return true
   }
 
-  #forget(map: Map<string, Entry>, key: string, { group }: Entry): void {
+  #removeEntry(map: Map<string, Entry>, key: string, { group }: Entry): void {
     map.delete(key)
     if (group === null) return
     const groupSize = (this.#groupSizes.get(group) ?? 1) - 1

@@ -131,7 +131,7 @@ export class Authentication {
     try {
       const { reply, authenticated } = await this.#saslServer.next(token)
       if (authenticated === null) return { reply, lifetimeMs: 0 }
-      const lifetimeMs = this.#accept(authenticated)
+      const lifetimeMs = this.#completeLogin(authenticated)
       probe.succeeded(this.#mechanism, authenticated.user, {
         tookMs: clock.monotonicMs() - this.#startedMs,
         isReauthentication: hadUser
@@ -149,7 +149,7 @@ export class Authentication {
     }
   }
 
-  #accept({ user, expiresAtMs }: AuthenticatedUser): number {
+  #completeLogin({ user, expiresAtMs }: AuthenticatedUser): number {
     if (this.#user !== null && this.#user !== user) {
       throw new AuthenticationError(
         'bad_credentials',

@@ -41,7 +41,7 @@ export class KeyCache {
     }
   }
 
-  /** Resolves with the reason why the last attempt failed, or null. */
+  /** Reloads the keys, unless that was just tried. Resolves with the error of the last attempt, or null. */
   async refresh(): Promise<Error | null> {
     const { clock, refreshMs } = this.#options
     // Without keys no client can log in, so each login may retry.

@@ -10,7 +10,7 @@ export interface AuthenticatedUser {
 
 export interface SaslStep {
   readonly reply: Buffer
-  /** Null until the token exchange is complete. */
+  /** The authenticated user, or null until the token exchange is complete. */
   readonly authenticated: AuthenticatedUser | null
 }
 

@@ -1,7 +1,7 @@
 // SASL OAUTHBEARER (RFC 7628): the client presents a token that an identity provider has signed.
 import { type AuthenticatedUser, AuthenticationError, EMPTY_TOKEN, type SaslServer } from './mechanism.ts'
 
-/** Rejects with AuthenticationError. */
+/** Verifies a token and resolves with its user. Rejects with AuthenticationError. */
 export type VerifyToken = (token: string) => Promise<AuthenticatedUser>
 
 /** Separates the fields of a message. */

@@ -4,7 +4,7 @@ import { AuthenticationError, EMPTY_TOKEN, type SaslServer, type SaslStep } from
 import { hasPassword, type ScramMechanism } from './scram-credential.ts'
 import type { ScramUsers } from './scram-table.ts'
 
-/** Whether the password is that of the user; null: there is no such user. */
+/** Whether the user's password is correct, or null if there is no such user. */
 export type CheckPassword = (user: string, password: string) => Promise<boolean | null>
 
 export function plain(check: CheckPassword): SaslServer {
@@ -32,7 +32,7 @@ export function plain(check: CheckPassword): SaslServer {
 
 const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
 
-/** Whether the password is that of the user; null: there is no such user. */
+/** Whether the user's password is correct, or null if there is no such user. */
 export async function checkPassword(
   user: string,
   password: string,

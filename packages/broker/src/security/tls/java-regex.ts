@@ -84,7 +84,7 @@ class Translator {
       const inlineFlags = this.#consume(/^\(\?([a-zA-Z-]+)\)/)
       if (inlineFlags !== null) Object.assign(flags, withFlags(flags, inlineFlags[1] as string))
       else if (this.#consume(/^\|/)) source += '|'
-      else source += this.#withQuantifier(this.#atom(flags))
+      else source += this.#withQuantifier(this.#translateAtom(flags))
     }
     return source
   }
@@ -101,7 +101,7 @@ class Translator {
     return `(?:(?=(?<${name}>${source}))\\k<${name}>)`
   }
 
-  #atom(flags: Flags): string {
+  #translateAtom(flags: Flags): string {
     if (/^[*+?{]/.test(this.#remainingInput))
       throw new SyntaxError(`nothing to repeat before ${this.#remainingInput[0]}`)
     if (this.#consume(/^\(/)) return this.#group(flags)
@@ -112,7 +112,7 @@ class Translator {
     const [, anchor] = this.#consume(/^\\([AzZbB])/) ?? []
     if (anchor !== undefined) return ANCHORS[anchor] as string
     const reference = this.#consume(/^\\(?:([1-9])|k<(\w+)>)/)
-    if (reference === null) return this.#predefinedClass(flags) ?? rangeOf(flags, this.#character())
+    if (reference === null) return this.#predefinedClass(flags) ?? rangeOf(flags, this.#parseCharacter())
     if (flags.isCaseInsensitive) throw new SyntaxError('a case-insensitive back reference is not supported')
     return `\\k<g${reference[1] ?? this.#groupNumbers.get(reference[2] as string)}>`
   }
@@ -152,8 +152,8 @@ class Translator {
     if (this.#consume(/^\[/)) return this.#characterClass(flags)
     const classSource = this.#predefinedClass(flags)
     if (classSource !== null) return classSource
-    const first = this.#character()
-    return rangeOf(flags, first, this.#consume(/^-(?![[\]])/) ? this.#character() : first)
+    const first = this.#parseCharacter()
+    return rangeOf(flags, first, this.#consume(/^-(?![[\]])/) ? this.#parseCharacter() : first)
   }
 
   #predefinedClass({ isCaseInsensitive }: Flags): string | null {
@@ -168,7 +168,7 @@ class Translator {
   }
 
   /** The code point of a literal or an escape. */
-  #character(): number {
+  #parseCharacter(): number {
     const hex = this.#consume(/^\\(?:x\{([\da-fA-F]+)\}|x([\da-fA-F]{2})|u([\da-fA-F]{4}))/)
     if (hex !== null) return Number.parseInt(hex[1] ?? hex[2] ?? (hex[3] as string), 16)
     const [, octal] = this.#consume(/^\\0([0-3]?[0-7]{1,2})/) ?? []
@@ -207,7 +207,7 @@ function unicodeProperty(name: string): string {
     try {
       return new RegExp(candidate, 'v').source
     } catch {
-      // The next candidate may exist.
+      // JavaScript does not know the name in this form, so try the next candidate.
     }
   }
   throw new SyntaxError(`\\p{${name}} is not supported`)

@@ -66,7 +66,7 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
   if (!isPem(bytes)) {
     const { 'ssl.keystore.password': storePassword, 'ssl.key.password': keyPassword } = settings
     const entry = withKeystoreErrors(`ssl.keystore.location ${location}`, () =>
-      // An empty password opens a JKS file, whose key may have another password, but no PKCS12 file.
+      // Without a store password, open PKCS12 with the key password. JKS opens with an empty password.
       sources
         .readKeystore(bytes, storePassword || (bytes[0] === DER_SEQUENCE ? keyPassword : ''))
         .keyEntry(keyPassword || storePassword)
@@ -150,7 +150,7 @@ function pemOf(disk: Disk, name: string, text: string): string {
   try {
     return pemText(readTlsFile(disk, name, text.trim()))
   } catch (error) {
-    // The value may be a private key without its header line.
+    // Do not quote `ssl.keystore.key` in the error: its value may be a private key without its header line.
     if (name !== 'ssl.keystore.key') throw error
     throw new TlsProblem(`${name} is neither PEM text ("-----BEGIN PRIVATE KEY-----") nor the path of a readable file`)
   }

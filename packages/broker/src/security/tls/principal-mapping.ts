@@ -3,7 +3,7 @@ import { type JavaRegex, translateJavaRegex } from './java-regex.ts'
 
 /** Kafka's rule syntax. A slash or a comma inside a rule is escaped with a backslash. */
 const RULE_PATTERN = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/s
-const DEFAULT = 'DEFAULT'
+const DEFAULT_RULE = 'DEFAULT'
 
 /** Maps a certificate subject to a principal name. Returns null if the rule does not match. */
 type Rule = (subject: string) => string | null
@@ -20,7 +20,7 @@ export function mappingProblem(text: string): string | null {
 
 /** Builds a mapper that applies the first rule matching the whole subject, or returns null, which Kafka rejects. */
 export function principalMapper(text: string): (subject: string) => string | null {
-  const rules = splitRules(text.trim() || DEFAULT).map(parseRule)
+  const rules = splitRules(text.trim() || DEFAULT_RULE).map(parseRule)
   return subject => {
     for (const rule of rules) {
       const name = rule(subject)
@@ -31,7 +31,7 @@ export function principalMapper(text: string): (subject: string) => string | nul
 }
 
 function parseRule(text: string): Rule {
-  if (text === DEFAULT) return subject => subject
+  if (text === DEFAULT_RULE) return subject => subject
   const [, pattern, replacement = '', caseFlag = ''] = RULE_PATTERN.exec(text) ?? []
   if (pattern === undefined) {
     throw new Error(`"${text}" is neither DEFAULT nor RULE:pattern/replacement/, optionally followed by L or U`)
@@ -73,7 +73,7 @@ function templateOf(replacement: string, { groupCount, groupNumbers }: JavaRegex
   })
 }
 
-/** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT` separates rules. */
+/** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT_RULE` separates rules. */
 function splitRules(text: string): readonly string[] {
   const rules = text.split(/,\s*(?=RULE:|DEFAULT\s*(?:,|$))/).map(rule => rule.trim())
   return rules.filter(rule => rule !== '')

@@ -21,7 +21,7 @@ const SERVER_VALIDITY_DAYS = 825
 const OWNER_ONLY_MODE = 0o600
 const STRICT_TEXT = 'While this file exists, --secure uses its strict defaults: see docs/SECURITY.md.\n'
 
-/** Absolute paths. All but the first two hold secrets, and only their owner can read them. */
+/** Absolute paths. All except `directory` and `authority` (the CA certificate) are secrets with owner-only access. */
 export interface SecureFiles {
   readonly directory: string
   readonly authority: string
@@ -93,8 +93,8 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
     // Keep the old names, which clients may still use.
     const allHosts = [...new Set([...certificateHosts(files.broker), ...hosts])]
     const commonName = allHosts[0] ?? 'broker'
-    const server = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
-    write(files.broker, server.key + server.certificate)
+    const serverCert = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
+    write(files.broker, serverCert.key + serverCert.certificate)
   }
   // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
   const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))

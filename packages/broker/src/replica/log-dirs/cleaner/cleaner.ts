@@ -18,7 +18,7 @@ const RECORD_BYTES_MIN = 9
 /** The bytes per key in the key map: 24-byte entries at a load factor of 0.9. */
 const KEY_BYTES = 27
 const KEY_MAP_BYTES_MIN = 64 * 1024
-/** A log discards cleaned segments that are passed with this generation. */
+/** Passing this generation to `Log.swapIn` makes the log discard the cleaned segments. */
 const NO_GENERATION = -1
 
 export interface CleanerSettings {
@@ -48,7 +48,7 @@ export interface LogCleanerOptions {
   readonly directories: readonly LogDirectory[]
   /** Swapping segments on a stalled disk would block the event loop. */
   readonly isStalled: (directory: LogDirectory) => boolean
-  /** Producers are rejected for lack of space. Every dirty log is then due, and rounds keep within `spareBytes`. */
+  /** Whether the disk is too full for producers. All dirty logs are then compacted, using at most `spareBytes`. */
   readonly isOutOfSpace: (directory: LogDirectory) => boolean
   /** The disk space that a round may use now. */
   readonly spareBytes: (directory: LogDirectory) => number
@@ -79,7 +79,7 @@ export class LogCleaner {
    * Logs that are skipped until the next backoff: their last round failed, or needs a marker that is not durable yet.
    */
   readonly #skippedReplicas = new Set<CleanableReplica>()
-  /** The earliest delete horizon that a partition's last round left; −1: none. */
+  /** The earliest tombstone delete horizon after each partition's last compaction, or −1 if there is none. */
   readonly #deleteHorizons = new WeakMap<CleanableReplica, number>()
   #timer: Timer | null = null
   #currentRun: Promise<void> = Promise.resolve()
@@ -131,7 +131,7 @@ export class LogCleaner {
     this.#skippedReplicas.clear()
     for (;;) {
       const candidate = this.#isStopped ? null : this.#findDirtiestLog()
-      if (candidate === null || !(await this.#clean(candidate))) return
+      if (candidate === null || !(await this.#runRound(candidate))) return
     }
   }
 
@@ -144,7 +144,7 @@ export class LogCleaner {
     let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
     while (!this.#isStopped && !partition.isClosed && !this.#skippedReplicas.has(partition) && !isStalled(logDir)) {
       const round = this.#planRound(partition, logDir, isAllDirty)
-      if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, logDir, round }))) return
+      if (round === null || round.plan.dirtyBytes === 0 || !(await this.#runRound({ partition, logDir, round }))) return
       isAllDirty = false
     }
   }
@@ -199,7 +199,7 @@ export class LogCleaner {
   }
 
   /** Runs one compaction round. Returns false if the cleaner should back off before the next round. */
-  async #clean({ partition, logDir, round }: Candidate): Promise<boolean> {
+  async #runRound({ partition, logDir, round }: Candidate): Promise<boolean> {
     const { runner, probe, settings } = this.#options
     const { log } = partition
     const sizeBefore = log.sizeBytes
@@ -214,8 +214,8 @@ export class LogCleaner {
     const onGroup = (group: CleanedGroup): void => {
       try {
         const canSwap = !this.#isStopped && !partition.isClosed && !this.#options.isStalled(logDir)
-        // After a skipped group, all later ones are skipped: they may lack the tombstone or marker of a record that
-        // remains.
+        // Once a group of cleaned segments is discarded, all later groups must be discarded too: they may lack the
+        // tombstone or marker of a record that remains.
         isComplete &&= canSwap && !isTruncated() && partition.admitPurge(group.purgedOffset)
         isComplete = canSwap && log.swapIn(group, isComplete ? round.generation : NO_GENERATION)
       } catch (error) {
@@ -250,7 +250,7 @@ export class LogCleaner {
       const hasLostInput = isTruncated() || input.segments.some(({ endOffset }) => endOffset <= log.logStartOffset)
       if (hasLostInput && isMissingInput(error)) return false
       this.#handleFailure(partition, error as Error)
-      // Otherwise the dirtiest log would keep all others from being compacted.
+      // Skip the failed log, or it would be chosen again as the dirtiest and block the compaction of all others.
       this.#skippedReplicas.add(partition)
       return true
     } finally {
@@ -336,7 +336,7 @@ class UncleanableLogs {
     return this.#retries.size
   }
 
-  /** Records a failure, and returns the wait until the retry. `isUrgent`: the wait does not grow. */
+  /** Records a failure, and returns the backoff until the retry. With `isUrgent`, the backoff does not grow. */
   add(replica: CleanableReplica, isUrgent: boolean): number {
     const previousMs = isUrgent ? 0 : (this.#retries.get(replica)?.waitMs ?? 0)
     const waitMs = Math.min(Math.max(2 * previousMs, RETRY_MS_MIN), RETRY_MS_MAX)

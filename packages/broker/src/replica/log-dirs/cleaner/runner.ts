@@ -4,7 +4,7 @@ import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus
 
 export interface CompactionJob {
   readonly input: CompactionInput
-  /** The I/O rate limit for reads and writes together; Infinity: no limit. */
+  /** The I/O rate limit for reads and writes together. Infinity means no limit. */
   readonly bytesPerSecond: number
   /** Called for each group of cleaned segments as soon as it is durable, in order, on the event loop. */
   readonly onGroup: (group: CleanedGroup) => void

@@ -93,16 +93,16 @@ export class LogChecks {
           const { logDir, topic, index } = checkOf(log)
           logDir.lowerCheckpoints(topic.name, index, offset)
         },
-        onChecked: (log, bytes) => this.#advance(checkOf(log), bytes),
+        onChecked: (log, bytes) => this.#addProgress(checkOf(log), bytes),
         onOutcome: (log, outcome) => {
           this.#outcomes.set(log.directory, outcome)
-          this.#advance(checkOf(log), Number.POSITIVE_INFINITY).checkedSegments++
+          this.#addProgress(checkOf(log), Number.POSITIVE_INFINITY).checkedSegments++
         }
       }
     )
   }
 
-  /** Returns and forgets the result for the log in `directory`; null: not checked. Rethrows the check's error. */
+  /** Removes and returns the result for the log in `directory`, or null if it was not checked. Rethrows its error. */
   take(directory: string): CheckedLog | null {
     const outcome = this.#outcomes.get(directory)
     this.#outcomes.delete(directory)
@@ -154,7 +154,7 @@ export class LogChecks {
   }
 
   /** Progress never exceeds the planned bytes. */
-  #advance(log: PlannedCheck, bytes: number): CheckProgress {
+  #addProgress(log: PlannedCheck, bytes: number): CheckProgress {
     const progress = this.#progress.get(log.logDir.path) as CheckProgress
     const addedBytes = Math.min(bytes, log.bytes - log.checkedBytes)
     log.checkedBytes += addedBytes

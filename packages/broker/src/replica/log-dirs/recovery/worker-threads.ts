@@ -91,7 +91,7 @@ function respond(resultFlag: Int32Array, lowerCheckpoint: () => void): void {
     lowerCheckpoint()
     result = LOWERED
   } catch {
-    // The thread fails this log with its own error and leaves the files unchanged.
+    // On NOT_LOWERED, the worker fails the check of this log and leaves its files unchanged.
   }
   Atomics.store(resultFlag, 0, result)
   Atomics.notify(resultFlag, 0)
