@@ -20,7 +20,7 @@ export interface AdminPortLookup {
   readonly io: { readonly clock: Clock }
 }
 
-/** An address, or the reason why there is none, worded to follow 'the admin port'. */
+/** The admin port's address, or the reason why it is unavailable, as the rest of the sentence 'the admin port …'. */
 export type AdminPort =
   | { readonly address: AdminAddress; readonly missing: null }
   | { readonly address: null; readonly missing: string; readonly isOnPurpose: boolean }
@@ -28,10 +28,10 @@ export type AdminPort =
 const CLIENT_ID = 'streambus-cli'
 /** Timeout for reading the broker's `admin.listener`. */
 const LOOKUP_TIMEOUT_MS = 5_000
-const SETTING = 'admin.listener'
+const LISTENER_SETTING = 'admin.listener'
 const DENIED = Symbol('denied')
 
-/** Throws UsageError for an address that cannot be read. */
+/** Finds the admin port. Throws UsageError for an address that cannot be parsed. */
 export async function findAdminPort(call: AdminPortLookup): Promise<AdminPort> {
   const port = await locate(call)
   const { security = null } = call.options
@@ -83,22 +83,26 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
   // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
   const resources = brokers.map(({ nodeId }) => {
-    return { resourceType: ConfigResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
+    return {
+      resourceType: ConfigResourceType.broker,
+      resourceName: String(nodeId),
+      configurationKeys: [LISTENER_SETTING]
+    }
   })
   const { results } = await connection.send(describeConfigsApi, { resources })
   if (results.some(({ errorCode }) => errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)) return DENIED
-  return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? null
+  return results.flatMap(({ configs }) => configs).find(({ name }) => name === LISTENER_SETTING)?.value ?? null
 }
 
 /** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
 async function reachableAdminPort(brokerAddress: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
   if (listener === DENIED) {
     return unavailablePort(
-      `is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`
+      `is unknown without --admin: reading ${LISTENER_SETTING} requires the DescribeConfigs ACL on the cluster`
     )
   }
   if (listener === null) return unavailablePort('is unknown: the broker reports none (Apache Kafka has no admin port)')
-  if (listener === '' || listener === 'none') return unavailablePort(`is disabled (${SETTING}=none)`)
+  if (listener === '' || listener === 'none') return unavailablePort(`is disabled (${LISTENER_SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []
   const isTls = /^https/i.test(protocol)
   if (Number(port) === 0) return unavailablePort("is an ephemeral port; see the broker's startup log")
@@ -106,12 +110,14 @@ async function reachableAdminPort(brokerAddress: Address, listener: string | typ
   if (!isLoopback(host) || isLoopback(brokerAddress.host))
     return availablePort({ ...listenerAddress, host: brokerAddress.host })
   if (await isThisMachine(brokerAddress.host)) return availablePort(listenerAddress)
-  return unavailablePort(`listens on loopback only (${SETTING}=${listener})`)
+  return unavailablePort(`listens on loopback only (${LISTENER_SETTING}=${listener})`)
 }
 
 async function isThisMachine(host: string): Promise<boolean> {
   const localAddresses = new Set(
-    Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address))
+    Object.values(networkInterfaces()).flatMap(interfaceAddresses =>
+      (interfaceAddresses ?? []).map(({ address }) => address)
+    )
   )
   const addresses = await lookup(host, { all: true }).catch(() => [])
   return addresses.some(({ address }) => localAddresses.has(address))

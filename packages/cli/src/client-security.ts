@@ -26,7 +26,7 @@ export async function readClientSettings(file: string | undefined, pairs: readon
   const text = file === undefined ? '' : fileText('--command-config', file)
   for (const { name, text: value } of readProperties(file ?? '', text)) values.set(name, value)
   for (const { name, value } of parsePairs(pairs, '-X')) values.set(name.trim(), value)
-  const identification = values.get('ssl.endpoint.identification.algorithm')?.trim().toLowerCase()
+  const identificationAlgorithm = values.get('ssl.endpoint.identification.algorithm')?.trim().toLowerCase()
   const get: GetSetting = (...names) =>
     names.map(name => values.get(name)?.trim() ?? '').find(value => value !== '') ?? ''
   const login = loginOf(get)
@@ -39,7 +39,9 @@ export async function readClientSettings(file: string | undefined, pairs: readon
   }
   return {
     security: {
-      tls: protocol.endsWith('SSL') ? await tlsOf(get, identification !== '' && identification !== 'none') : null,
+      tls: protocol.endsWith('SSL')
+        ? await tlsOf(get, identificationAlgorithm !== '' && identificationAlgorithm !== 'none')
+        : null,
       login: protocol.startsWith('SASL_') ? login : null
     },
     bootstrap: get('bootstrap.servers', 'metadata.broker.list') || null
@@ -87,12 +89,12 @@ async function trustAnchorsOf(get: GetSetting): Promise<string> {
   if (inlinePem !== '' || name === undefined) return reflowPem(inlinePem)
   const path = get(name)
   if (isPem(name, path)) return fileText(name, path)
-  const anchors = await inKeystore(
+  const trustAnchors = await inKeystore(
     { name, path, password: get('ssl.truststore.password') },
     store => store.trustAnchors
   )
-  if (anchors.length === 0) throw new UsageError(`${name} ${path} has no trusted certificate entry`)
-  return anchors.join('')
+  if (trustAnchors.length === 0) throw new UsageError(`${name} ${path} has no trusted certificate entry`)
+  return trustAnchors.join('')
 }
 
 async function identityOf(get: GetSetting): Promise<Pick<ClientTls, 'cert' | 'key' | 'passphrase'>> {
@@ -130,7 +132,7 @@ function pemOf(get: GetSetting, texts: readonly string[], paths: readonly string
   return fileText(name, get(name))
 }
 
-/** PEM text in a properties file is often one long line. */
+/** Restores the line breaks of PEM text, which is often one long line in a properties file. */
 function reflowPem(pem: string): string {
   return pem.replaceAll(/\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*/g, '\n$1\n')
 }

@@ -7,9 +7,13 @@ import type { Call } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
 const CLIENT_ID = 'streambus-cli'
-/** A broker waits a few seconds for an election before it responds to DescribeQuorum. */
-const PROBE = { connectTimeoutMs: 2_000, requestTimeoutMs: 10_000, retry: { totalMs: 0, pauseMs: 1, pauseMsMax: 1 } }
-const QUORUM_SYMPTOMS: ReadonlySet<string> = new Set([
+/** The request timeout is long because a broker waits for an election before it responds to DescribeQuorum. */
+const QUORUM_PROBE = {
+  connectTimeoutMs: 2_000,
+  requestTimeoutMs: 10_000,
+  retry: { totalMs: 0, pauseMs: 1, pauseMsMax: 1 }
+}
+const QUORUM_LOSS_ERRORS: ReadonlySet<string> = new Set([
   'NOT_CONTROLLER',
   'REQUEST_TIMED_OUT',
   'LEADER_NOT_AVAILABLE',
@@ -39,17 +43,17 @@ export async function explainQuorumLoss(call: Call<unknown>, error: Error): Prom
   if (cause instanceof Error) error.message += `; ${cause.message}`
 }
 
-/** Null if the cluster has a quorum; 'unknown' if it cannot be checked, for example without permission. */
+/** The error for a lost quorum; null if there is a quorum; 'unknown' if the check fails, for example on an ACL. */
 function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
-  const options = { ...clientOptions(call), ...PROBE }
+  const options = { ...clientOptions(call), ...QUORUM_PROBE }
   return withClient(options, quorumError).catch(() => 'unknown' as const)
 }
 
-/** Whether a lost quorum can cause this error, because brokers are not fenced and leaders do not fail over. */
+/** Whether a lost metadata quorum can cause this error. Without a quorum there is no fencing and no failover. */
 function mayLackQuorum(error: unknown): boolean {
   if (error instanceof WireError) return error.failure === 'advertised-unreachable'
   const isExplained = error instanceof BrokerError && error.message.includes('no metadata quorum')
-  return error instanceof BrokerError && QUORUM_SYMPTOMS.has(error.errorName) && !isExplained
+  return error instanceof BrokerError && QUORUM_LOSS_ERRORS.has(error.errorName) && !isExplained
 }
 
 function clientOptions({ io, options }: Call<unknown>): ClientOptions {
@@ -88,17 +92,17 @@ export async function withController<T>(call: Call, run: (cluster: ClusterClient
   let client: ClusterClient | undefined
   let timer: Timer | undefined
   let isFinished = false
-  const schedule = (): void => {
+  const scheduleCheck = (): void => {
     timer = call.io.clock.after(CHECK_INTERVAL_MS, () => void check())
   }
   const check = async (): Promise<void> => {
     const error = await findQuorumError(call)
     if (isFinished || error === 'unknown') return
-    if (error === null) return schedule()
+    if (error === null) return scheduleCheck()
     error.message += '; a change that was already sent may still be applied when the quorum returns'
     quorumLoss.reject(error)
   }
-  schedule()
+  scheduleCheck()
   try {
     const start = (cluster: ClusterClient): Promise<T> => {
       client = cluster

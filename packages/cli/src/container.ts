@@ -38,9 +38,9 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
       secure: { type: 'boolean' }
     }
   })
-  const { 'admin-listener': adminListener, 'log-dirs': logDirs, ...others } = values
-  const baseOptions = settingsFromFlags({ ...others, adminListener, logDirs } as StartOptions)
-  const runOptions = others.secure === true ? beforeSecure(baseOptions) : baseOptions
+  const { 'admin-listener': adminListener, 'log-dirs': logDirs, ...otherFlags } = values
+  const baseOptions = settingsFromFlags({ ...otherFlags, adminListener, logDirs } as StartOptions)
+  const runOptions = otherFlags.secure === true ? beforeSecure(baseOptions) : baseOptions
   return startConfig({ ...runOptions, environment, readFile: file => fs.readFileSync(file) })
 }
 

@@ -6,20 +6,20 @@
  */
 export function splitRow(row: string, separator: string): string[] | null {
   const columns: string[] = []
-  for (let at = 0; ; at += separator.length) {
-    const quotedMatch = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(at))
+  for (let position = 0; ; position += separator.length) {
+    const quotedMatch = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(position))
     if (quotedMatch === null) {
-      const end = endOfColumn(row, separator, at)
-      columns.push(row.slice(at, end))
-      at = end
+      const end = endOfColumn(row, separator, position)
+      columns.push(row.slice(position, end))
+      position = end
     } else {
       const [matchedText, content = '', quote] = quotedMatch
       if (quote === '') return null
-      const end = endOfColumn(row, separator, at + matchedText.length)
-      columns.push(content.replaceAll('""', '"') + row.slice(at + matchedText.length, end).trimEnd())
-      at = end
+      const end = endOfColumn(row, separator, position + matchedText.length)
+      columns.push(content.replaceAll('""', '"') + row.slice(position + matchedText.length, end).trimEnd())
+      position = end
     }
-    if (at >= row.length) return columns
+    if (position >= row.length) return columns
   }
 }
 

@@ -27,14 +27,14 @@ export class CorruptDataError extends Error {
   override readonly name = 'DamagedError'
 }
 
-interface Report {
+interface ErrorReport {
   readonly exitCode: number
   readonly code: string
   readonly message: string
 }
 
 /** Maps an error to its exit code, error code and message. */
-function describeError(error: unknown): Report {
+function describeError(error: unknown): ErrorReport {
   if (error instanceof UsageError) return { exitCode: ExitCode.usage, code: 'USAGE', message: error.message }
   // Compared by name, so that other commands do not load @streambus/apply.
   if (error instanceof Error && error.name === 'SpecError') {

@@ -4,7 +4,7 @@ import { ExitCode } from './exit-codes.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** One Ctrl-C under npm or npx arrives twice: from the terminal and, milliseconds later, from npm. */
-const SAME_SIGNAL_MS = 500
+const DUPLICATE_SIGNAL_MS = 500
 
 /** The part of `process` that is used. */
 export interface SignalSource {
@@ -23,7 +23,7 @@ export function onInterrupt(run: () => void, { source, clock }: { source: Signal
     if (firstSignalMs === null) {
       firstSignalMs = nowMs
       run()
-    } else if (nowMs - firstSignalMs > SAME_SIGNAL_MS) source.exit(ExitCode.interrupted)
+    } else if (nowMs - firstSignalMs > DUPLICATE_SIGNAL_MS) source.exit(ExitCode.interrupted)
   }
   for (const signal of SIGNALS) source.on(signal, onSignal)
   return () => {

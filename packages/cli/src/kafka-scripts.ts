@@ -12,16 +12,16 @@ import { UsageError } from './usage-error.ts'
 
 const TIMEOUT_MS = 30_000
 const POLL_MS = 500
-const TEXT = { type: 'string' } as const
+const STRING_OPTION = { type: 'string' } as const
 const FLAG = { type: 'boolean' } as const
-const CONNECTION = { 'bootstrap-server': TEXT, 'command-config': TEXT } as const
+const CONNECTION_OPTIONS = { 'bootstrap-server': STRING_OPTION, 'command-config': STRING_OPTION } as const
 
 type Script = (args: string[], io: Io) => Promise<number>
 
 /** The emulated programs by name, without `.sh`. */
 export const KAFKA_SCRIPTS: Readonly<Record<string, Script>> = {
   'kafka-topics': topics,
-  'kafka-broker-api-versions': brokers,
+  'kafka-broker-api-versions': listBrokers,
   'kafka-cluster': clusterId,
   'kafka-metadata-quorum': quorum,
   cub: kafkaReady,
@@ -46,24 +46,24 @@ function throwUnsupported(feature: string): never {
   throw new UsageError(`${feature} cannot be used`)
 }
 
-interface Connection {
+interface ConnectionFlags {
   readonly 'bootstrap-server'?: string | undefined
   readonly 'command-config'?: string | undefined
 }
 
-async function metadataOf(connection: Connection, io: Io) {
+async function metadataOf(connection: ConnectionFlags, io: Io) {
   const { security, bootstrap } = await readClientSettings(connection['command-config'], [])
   const options = { bootstrap: bootstrapOf(connection, bootstrap), timeout: TIMEOUT_MS, security }
   const call: Call = { io, args: [], options }
   return withCluster(call, cluster => cluster.retry(() => cluster.metadata(null)))
 }
 
-/** Kafka's tools accept a listener name before each address. */
-function bootstrapOf(connection: Connection, fallback: string | null = null): string {
+/** The bootstrap addresses, without the listener prefix (such as PLAINTEXT://) that Kafka's tools accept. */
+function bootstrapOf(connection: ConnectionFlags, fallback: string | null = null): string {
   return (connection['bootstrap-server'] ?? fallback ?? 'localhost:9092').replaceAll(/\w+:\/\//g, '')
 }
 
-function cliOptions(connection: Connection): readonly string[] {
+function cliOptions(connection: ConnectionFlags): readonly string[] {
   return ['--bootstrap', bootstrapOf(connection), ...option('command-config', connection['command-config'])]
 }
 
@@ -72,20 +72,20 @@ function option(name: string, value: string | undefined): readonly string[] {
 }
 
 async function topics(args: string[], io: Io): Promise<number> {
-  const isDefault = (at: number): boolean =>
-    /^--(partitions|replication-factor)$/.test(args[at] ?? '') && args[at + 1] === '-1'
+  const isDefault = (i: number): boolean =>
+    /^--(partitions|replication-factor)$/.test(args[i] ?? '') && args[i + 1] === '-1'
   const { values } = parseArgs({
     // Drop options set to -1, which selects the broker's default, because parseArgs would parse -1 as an option.
-    args: args.filter((_, at) => !isDefault(at) && !isDefault(at - 1)),
+    args: args.filter((_, i) => !isDefault(i) && !isDefault(i - 1)),
     options: {
-      ...CONNECTION,
+      ...CONNECTION_OPTIONS,
       list: FLAG,
       describe: FLAG,
       create: FLAG,
-      topic: TEXT,
-      partitions: TEXT,
-      'replication-factor': TEXT,
-      config: { ...TEXT, multiple: true },
+      topic: STRING_OPTION,
+      partitions: STRING_OPTION,
+      'replication-factor': STRING_OPTION,
+      config: { ...STRING_OPTION, multiple: true },
       'if-not-exists': FLAG,
       'exclude-internal': FLAG
     }
@@ -116,8 +116,8 @@ async function topics(args: string[], io: Io): Promise<number> {
 }
 
 /** Lists the brokers, without their API versions. */
-async function brokers(args: string[], io: Io): Promise<number> {
-  const { values } = parseArgs({ args, options: CONNECTION })
+async function listBrokers(args: string[], io: Io): Promise<number> {
+  const { values } = parseArgs({ args, options: CONNECTION_OPTIONS })
   for (const { host, port, nodeId, rack } of (await metadataOf(values, io)).brokers) {
     io.stdout.line(`${host}:${port} (id: ${nodeId} rack: ${rack})`)
   }
@@ -125,8 +125,12 @@ async function brokers(args: string[], io: Io): Promise<number> {
 }
 
 async function clusterId(args: string[], io: Io): Promise<number> {
-  const options = { 'bootstrap-server': { ...TEXT, short: 'b' }, config: { ...TEXT, short: 'c' } }
-  const { values, positionals } = parseArgs({ args, options: { ...CONNECTION, ...options }, allowPositionals: true })
+  const options = { 'bootstrap-server': { ...STRING_OPTION, short: 'b' }, config: { ...STRING_OPTION, short: 'c' } }
+  const { values, positionals } = parseArgs({
+    args,
+    options: { ...CONNECTION_OPTIONS, ...options },
+    allowPositionals: true
+  })
   if (positionals.join() !== 'cluster-id') throwUnsupported('commands other than cluster-id')
   const metadata = await metadataOf({ 'command-config': values.config, ...values }, io)
   io.stdout.line(`Cluster ID: ${metadata.clusterId}`)
@@ -134,7 +138,7 @@ async function clusterId(args: string[], io: Io): Promise<number> {
 }
 
 function quorum(args: string[], io: Io): Promise<number> {
-  const options = { ...CONNECTION, status: FLAG, replication: FLAG }
+  const options = { ...CONNECTION_OPTIONS, status: FLAG, replication: FLAG }
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
   if (positionals.join() !== 'describe') throwUnsupported('commands other than describe')
   return runCli([...cliOptions(values), 'quorum', 'describe'], io)
@@ -142,7 +146,7 @@ function quorum(args: string[], io: Io): Promise<number> {
 
 /** `cub kafka-ready BROKERS SECONDS`: waits until the cluster has that many brokers. */
 async function kafkaReady(args: string[], io: Io): Promise<number> {
-  const options = { bootstrap_broker_list: { ...TEXT, short: 'b' }, config: { ...TEXT, short: 'c' } }
+  const options = { bootstrap_broker_list: { ...STRING_OPTION, short: 'b' }, config: { ...STRING_OPTION, short: 'c' } }
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
   const [command, count, seconds] = positionals
   if (command !== 'kafka-ready' || !/^\d+,\d+$/.test(`${count},${seconds}`)) {
@@ -169,7 +173,7 @@ async function kafkaReady(args: string[], io: Io): Promise<number> {
 
 /** Emulates `nc -z HOST PORT`, which checks that a TCP port is open. */
 async function portIsOpen(args: string[]): Promise<number> {
-  const options = { z: FLAG, v: FLAG, n: FLAG, w: TEXT }
+  const options = { z: FLAG, v: FLAG, n: FLAG, w: STRING_OPTION }
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
   const [host = '', port = ''] = positionals
   if (values.z !== true || !/^\d+$/.test(port)) throwUnsupported('forms other than -z HOST PORT')

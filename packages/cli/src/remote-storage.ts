@@ -10,7 +10,7 @@ import type { Call } from './io.ts'
 /** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
 const ADMIN_TIMEOUT_MS = 10_000
 
-/** A null value means unknown. */
+/** The size and age of the data that is due for upload. A null value means unknown. */
 export interface UploadLag {
   readonly uploadLagBytes: number | null
   readonly uploadLagMs: number | null
@@ -65,7 +65,7 @@ export function uploadLagText(lag: UploadLag | null | undefined): string {
   return bytes === 0 ? 'none' : `${formatBytes(bytes)}, ${formatDuration(ms)}`
 }
 
-const SETTING = 'remote.storage.url'
+const STORE_URL_SETTING = 'remote.storage.url'
 
 interface StoreBroker extends UploadLag {
   readonly id: number
@@ -88,7 +88,7 @@ interface KnownStatus extends RemoteSize, UploadLag {
 /** The object store's status. The `unknown` field is the reason why the admin API could not be read. */
 export type RemoteStatus = KnownStatus | { readonly url: string; readonly unknown: string }
 
-type Fact = readonly [name: string, value: string]
+type StatusField = readonly [name: string, value: string]
 
 /** Resolves with null, and skips the admin port, if no reachable broker reports a `remote.storage.url`. */
 export type RemoteStatusReader = (cluster: ClusterClient, state: ClusterState) => Promise<RemoteStatus | null>
@@ -117,14 +117,18 @@ function readStatus(call: Call<AdminOption>, cluster: ClusterClient, url: string
 
 /** Reads a broker's remote.storage.url without retries, so that a failed broker does not delay the status. */
 async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
-  const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: [SETTING] }
+  const resource = {
+    resourceType: ConfigResourceType.broker,
+    resourceName: String(id),
+    configurationKeys: [STORE_URL_SETTING]
+  }
   const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources: [resource] })
-  return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? ''
+  return results.flatMap(({ configs }) => configs).find(({ name }) => name === STORE_URL_SETTING)?.value ?? ''
 }
 
-export function remoteFacts(status: RemoteStatus | null): Fact[] {
+export function remoteFacts(status: RemoteStatus | null): StatusField[] {
   if (status === null) return []
-  const store: Fact = ['object store', status.url]
+  const store: StatusField = ['object store', status.url]
   if ('unknown' in status) return [store, ['store state', `unknown: ${status.unknown}`]]
   const { sizeBytes, segments, originSegments, backup } = status
   const age = backup.lastCutAgeMs === null ? 'none' : `${formatDuration(backup.lastCutAgeMs)} ago`

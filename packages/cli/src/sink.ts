@@ -2,8 +2,8 @@
 import { fstatSync, writeSync } from 'node:fs'
 import { Writable } from 'node:stream'
 
-const ROWS = 24
-const COLUMNS = 80
+const DEFAULT_ROWS = 24
+const DEFAULT_COLUMNS = 80
 
 /**
  * After EPIPE (`… | head`), writes are dropped and `isBroken` is true, which is not an error. Any other write error is
@@ -30,7 +30,7 @@ export class Sink {
   get size(): { readonly rows: number; readonly columns: number } {
     if (!this.isTty) return { rows: Number.POSITIVE_INFINITY, columns: Number.POSITIVE_INFINITY }
     const { rows, columns } = this.stream as { rows?: number; columns?: number }
-    return { rows: rows || ROWS, columns: columns || COLUMNS }
+    return { rows: rows || DEFAULT_ROWS, columns: columns || DEFAULT_COLUMNS }
   }
 
   /** The reader closed the pipe or a write failed; stop producing output. */

@@ -26,8 +26,8 @@ export function parseTimestamp(text: string): number | null {
 
 function keywordTimeMs(text: string, nowMs: number): number | null {
   const todayMs = nowMs - (nowMs % DAY_MS)
-  const words: Readonly<Record<string, number>> = { now: nowMs, today: todayMs, yesterday: todayMs - DAY_MS }
-  return Object.hasOwn(words, text.toLowerCase()) ? (words[text.toLowerCase()] as number) : null
+  const timesByKeyword: Readonly<Record<string, number>> = { now: nowMs, today: todayMs, yesterday: todayMs - DAY_MS }
+  return Object.hasOwn(timesByKeyword, text.toLowerCase()) ? (timesByKeyword[text.toLowerCase()] as number) : null
 }
 
 /** The digit count gives the unit: current Unix time has 10 digits in seconds, and 3 more for each finer unit. */
@@ -63,8 +63,8 @@ function dateTimeMs(text: string): number | null {
     : zone.replace(/^([+-]\d\d):?(\d\d)?$/, (_, hours, minutes = '00') => `${hours}:${minutes}`)
   const timestampMs = Date.parse(`${date}T${time.replace(',', '.')}${offset}`)
   // Date.parse rolls invalid days, such as February 30, over into the next month.
-  const isDay = !Number.isNaN(timestampMs) && new Date(`${date}T00:00Z`).toISOString().startsWith(date)
-  return isDay ? timestampMs : null
+  const isValidDate = !Number.isNaN(timestampMs) && new Date(`${date}T00:00Z`).toISOString().startsWith(date)
+  return isValidDate ? timestampMs : null
 }
 
 /** Suggests ISO forms for a date that is compact or does not start with the year. */

@@ -1,6 +1,6 @@
 // The error for invalid arguments, and parsers for option values: integers, name=value pairs and escape sequences.
 
-/** The message states what is expected. */
+/** An invalid command line. The message states what is expected. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
@@ -15,14 +15,14 @@ export function parseInteger(text: string, option: string, range: { min: number;
 /** `name=value` pairs, in order. Throws UsageError. The value may be empty and may contain '='. */
 export function parsePairs(pairs: readonly string[], option: string): { name: string; value: string }[] {
   return pairs.map((pair, index) => {
-    const at = pair.indexOf('=')
-    if (at <= 0) throw new UsageError(`${option} ${shownPair(pair, index)} is not NAME=VALUE`)
-    return { name: pair.slice(0, at), value: pair.slice(at + 1) }
+    const equalsIndex = pair.indexOf('=')
+    if (equalsIndex <= 0) throw new UsageError(`${option} ${describePair(pair, index)} is not NAME=VALUE`)
+    return { name: pair.slice(0, equalsIndex), value: pair.slice(equalsIndex + 1) }
   })
 }
 
 /** A malformed pair is quoted only if it is a plain setting name; anything else may be a secret. */
-function shownPair(pair: string, index: number): string {
+function describePair(pair: string, index: number): string {
   const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
   return isName ? `'${pair}'` : `number ${index + 1}`
 }

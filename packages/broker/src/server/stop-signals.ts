@@ -13,17 +13,17 @@ export interface SignalSource {
 }
 
 /**
- * The first signal aborts the result, and a second one calls `force`. SIGHUP never forces an exit: when a terminal or
- * an SSH session closes, both the kernel and the shell send it.
+ * The first signal aborts the returned AbortSignal, and a second calls `forceExit`. SIGHUP never forces an exit: when a
+ * terminal or an SSH session closes, both the kernel and the shell send it.
  */
-export function stopSignals(source: SignalSource, clock: Clock, force: () => void): AbortSignal {
+export function stopSignals(source: SignalSource, clock: Clock, forceExit: () => void): AbortSignal {
   const controller = new AbortController()
   let firstSignalMs = -1
   for (const signal of SIGNALS) {
     source.on(signal, () => {
       const nowMs = clock.monotonicMs()
       if (firstSignalMs >= 0) {
-        if (signal !== 'SIGHUP' && nowMs - firstSignalMs > DUPLICATE_SIGNAL_MS) force()
+        if (signal !== 'SIGHUP' && nowMs - firstSignalMs > DUPLICATE_SIGNAL_MS) forceExit()
         return
       }
       firstSignalMs = nowMs

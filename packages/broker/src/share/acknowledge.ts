@@ -3,7 +3,7 @@ import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
 import type { DeliveryState } from './delivery-state.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 
-const TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
+const ACKNOWLEDGE_TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
 
 export interface AcknowledgementBatch {
   readonly firstOffset: number
@@ -35,7 +35,7 @@ export function validateAcknowledgements(
     if (types.length !== 1 && types.length !== lastOffset - firstOffset + 1) {
       return invalidRequest(`${range} have ${types.length} acknowledge types: send one for all, or one for each`)
     }
-    const unknownType = types.find(type => !TYPES.has(type))
+    const unknownType = types.find(type => !ACKNOWLEDGE_TYPES.has(type))
     if (unknownType !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknownType}`)
     if (!mayRenew && types.includes(AcknowledgeType.renew)) {
       return invalidRequest(`${range} are renewed in a request without IsRenewAck`)

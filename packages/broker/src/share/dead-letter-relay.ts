@@ -1,4 +1,4 @@
-// Writes a share partition's archiving records to the dead-letter topic, and removes each once its write is durable.
+// Writes a share partition's failed records to the dead-letter topic, and finishes each once its write is durable.
 
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
@@ -56,12 +56,12 @@ export class DeadLetterRelay {
     for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
     // Commit first: a former leader must not dead-letter a record that a member has accepted on the new leader.
     if (!(await commit()) || this.#state === 'stopped') return
-    const { letters, unreadable } = await this.#readLoaded(offsets)
+    const { letters, unreadable } = await this.#readWhenLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
     if (this.#state !== 'busy') return
-    for (const [at, { record }] of letters.entries()) {
-      if (errors[at] instanceof DeadLetterTopicError) continue
-      if (errors[at] !== null) delivery.postponeArchiving(record.offset)
+    for (const [index, { record }] of letters.entries()) {
+      if (errors[index] instanceof DeadLetterTopicError) continue
+      if (errors[index] !== null) delivery.postponeArchiving(record.offset)
       else if (delivery.archiving.has(record.offset))
         delivery.finish(delivery.table.get(record.offset) as InFlightRecord, 'dead_lettered')
     }
@@ -78,7 +78,7 @@ export class DeadLetterRelay {
   }
 
   /** Reads the records, and waits if the first one is in remote storage. */
-  #readLoaded(offsets: readonly number[]): Promise<DeadLetterRead> {
+  #readWhenLoaded(offsets: readonly number[]): Promise<DeadLetterRead> {
     const read = (): DeadLetterRead =>
       this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets)
     return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {

@@ -5,9 +5,9 @@ import { acceptsDeadLetters, topicSettings } from '../config/topic.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 
-const OPT_IN = 'errors.deadletterqueue.group.enable'
-const PREFIX = 'errors.deadletterqueue.topic.name.prefix'
-const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable'
+const OPT_IN_SETTING = 'errors.deadletterqueue.group.enable'
+const PREFIX_SETTING = 'errors.deadletterqueue.topic.name.prefix'
+const AUTO_CREATE_SETTING = 'errors.deadletterqueue.auto.create.topics.enable'
 
 /** An auto-created topic's max.message.bytes exceeds the source topic's by this much, for the added headers. */
 const HEADROOM_BYTES = 64 * 1024
@@ -34,20 +34,21 @@ export interface DeadLetterTopicOptions {
 }
 
 /**
- * The broker writes without a client's ACLs, so the prefix and the topic's opt-in are all that keep a group out of
- * other topics. Both can change at any time, and are checked for each write. Rejects with the remedy.
+ * Finds or creates the topic, or rejects with a remedy. ACLs do not apply to these writes, so only the name prefix and
+ * the topic's opt-in setting protect other topics. Both can change at any time, and are checked for each write.
  */
 export async function deadLetterTopic(
   options: DeadLetterTopicOptions,
   name: string,
   source: string
 ): Promise<TopicImage> {
-  const prefix = options.settings()[PREFIX]
+  const prefix = options.settings()[PREFIX_SETTING]
   const remedy = "change the group's errors.deadletterqueue.topic.name"
   if (INTERNAL_TOPICS.has(name)) throw new Error(`it is an internal topic: ${remedy}`)
-  if (!name.startsWith(prefix)) throw new Error(`its name does not begin with "${prefix}" (${PREFIX}): ${remedy}`)
+  if (!name.startsWith(prefix))
+    throw new Error(`its name does not begin with "${prefix}" (${PREFIX_SETTING}): ${remedy}`)
   const topic = options.controller.image.topicByName(name) ?? (await create(options, name, source))
-  if (!isDeadLetterTopic(topic)) throw new Error(`it does not accept dead letters: set ${OPT_IN}=true on it`)
+  if (!isDeadLetterTopic(topic)) throw new Error(`it does not accept dead letters: set ${OPT_IN_SETTING}=true on it`)
   return topic
 }
 
@@ -60,11 +61,12 @@ async function create(
   name: string,
   source: string
 ): Promise<TopicImage> {
-  const remedy = `create it with ${OPT_IN}=true`
-  if (!settings()[AUTO_CREATE]) throw new Error(`it does not exist: ${remedy}, or set ${AUTO_CREATE}=true`)
+  const remedy = `create it with ${OPT_IN_SETTING}=true`
+  if (!settings()[AUTO_CREATE_SETTING])
+    throw new Error(`it does not exist: ${remedy}, or set ${AUTO_CREATE_SETTING}=true`)
   const { maxMessageBytes } = topicSettings(controller.image.topicByName(source)?.configs ?? new Map(), settings())
   const configs = new Map([
-    [OPT_IN, 'true'],
+    [OPT_IN_SETTING, 'true'],
     // The broker's default may be compact, which would keep only the last dead letter of each key.
     ['cleanup.policy', 'delete'],
     ['max.message.bytes', String(Math.min(maxMessageBytes + HEADROOM_BYTES, INT32_MAX))]

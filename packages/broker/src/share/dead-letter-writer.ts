@@ -22,14 +22,14 @@ const BATCH_BYTES_MAX = 1024 * 1024
 /** Limits how often a record is dead-lettered again, in case groups consume each other's dead-letter topics. */
 const HOPS_MAX = 8
 
-const MESSAGES: Readonly<Record<ArchiveCause, string>> = {
+const CAUSE_MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   rejected: 'A worker rejected the record.',
   exhausted: 'The record reached share.delivery.count.limit.',
   invalid_delay: 'The streambus.delay.ms header is invalid.'
 }
 
 /** The produce errors that a single dead letter can cause, with their remedies. */
-const LETTER_ERRORS: Partial<Record<ErrorName, string>> = {
+const RECORD_ERROR_REMEDIES: Partial<Record<ErrorName, string>> = {
   MESSAGE_TOO_LARGE: "raise its max.message.bytes, or turn off the group's errors.deadletterqueue.copy.record.enable",
   RECORD_LIST_TOO_LARGE: 'raise its segment.bytes',
   INVALID_RECORD: 'use a dead-letter topic without compaction and schema validation'
@@ -40,7 +40,7 @@ export interface DeadLetterWriterOptions extends DeadLetterTopicOptions {
   readonly clock: Pick<Clock, 'wallMs'>
 }
 
-interface Target extends PartitionName {
+interface TargetPartition extends PartitionName {
   readonly maxMessageBytes: number
 }
 
@@ -88,7 +88,7 @@ export class DeadLetterWriter implements DeadLetterSink {
   }
 
   /** Maps each source partition to one dead-letter partition, without a fallback, to keep dead letters in order. */
-  async #targetOf(name: string, sharePartition: SharePartitionName): Promise<Target> {
+  async #targetOf(name: string, sharePartition: SharePartitionName): Promise<TargetPartition> {
     const { partitions, configs } = await deadLetterTopic(this.#options, name, sharePartition.topic)
     const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
     return { topic: name, partition: sharePartition.partition % partitions.length, maxMessageBytes }
@@ -100,7 +100,13 @@ export class DeadLetterWriter implements DeadLetterSink {
     const previousOrigin = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null
     const hops = previousOrigin === null ? 0 : previousOrigin.hops + 1
     const origin = { topic, topicId: source?.id ?? null, partition, offset: original.offset }
-    const headers = deadLetterHeaders({ ...origin, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
+    const headers = deadLetterHeaders({
+      ...origin,
+      group: groupId,
+      deliveryCount,
+      message: CAUSE_MESSAGES[cause],
+      hops
+    })
     // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
     if (!isCopied) return { letter, hops, record: { headers, timestamp } }
@@ -113,7 +119,7 @@ export class DeadLetterWriter implements DeadLetterSink {
   }
 
   /** Appends a batch, and bisects it if the topic rejects it. Other errors are thrown, to preserve the order. */
-  async #append(target: Target, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
+  async #append(target: TargetPartition, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()
     for (const { record } of entries) builder.append(record)
@@ -127,7 +133,7 @@ export class DeadLetterWriter implements DeadLetterSink {
       return
     }
     const reason = `${result.errorName}, ${result.message.replace(/\.$/, '')}`
-    const remedy = LETTER_ERRORS[result.errorName]
+    const remedy = RECORD_ERROR_REMEDIES[result.errorName]
     if (remedy === undefined)
       throw new Error(`partition ${partition} is unavailable (${reason}): check it with streambus cluster health`)
     if (entries.length === 1) {
@@ -147,7 +153,7 @@ function cycleProblem({ record }: DeadLetter): string {
 }
 
 /** Splits the entries into batches. A dead letter that exceeds the size limit gets its own batch. */
-function batchesOf(entries: readonly Entry[], { maxMessageBytes }: Target): Entry[][] {
+function batchesOf(entries: readonly Entry[], { maxMessageBytes }: TargetPartition): Entry[][] {
   const bytesMax = Math.min(maxMessageBytes, BATCH_BYTES_MAX)
   const batches: Entry[][] = []
   const builder = new RecordBatchBuilder()

@@ -23,15 +23,15 @@ export interface DeliveryTime {
 }
 
 export interface DeliveryStateOptions {
-  /** `isKeyOrdered` must not change. */
+  /** Returns the group's current settings. `isKeyOrdered` must not change while this state exists. */
   readonly settings: () => ShareGroupSettings
   readonly prng: Prng
   readonly probe: SharePartitionProbe
 }
 
 /**
- * Each record of the table is in exactly one of the indexes. They are derived from the records' fields, so a record
- * that only becomes due or unblocked needs no write.
+ * Keeps the in-flight records in `table`, and each record's offset in exactly one per-state index. The indexes are
+ * derived from the records' fields, so a record that only becomes due or unblocked needs no state write.
  */
 export class DeliveryState {
   readonly table = new InFlightTable()
@@ -260,7 +260,7 @@ export class DeliveryState {
    */
   #restoreRecord(record: InFlightRecord): void {
     const latestMs = this.#now.wallMs + this.#options.settings().backoffMaxMs
-    // The clock may have been ahead when the record was released.
+    // Cap the backoff, because the wall clock may have been ahead when the record was released.
     if (record.deliveryCount > 0 && record.dueMs > latestMs)
       this.table.update(Object.assign(record, { dueMs: latestMs }))
     const isFirstOfKey = this.#claimKey(record)
@@ -317,7 +317,7 @@ export class DeliveryState {
     const blockedOffset = this.#blockedByKey.get(key)?.shift()
     if (blockedOffset === undefined) return void this.#blockedByKey.delete(key)
     this.#blockedCount--
-    // `deleteBelow` also finishes a record that is blocked by an acquired one.
+    // The offsets are equal if `deleteBelow` has removed a record that was still blocked.
     if (blockedOffset !== offset) this.#enqueue(this.#recordAt(blockedOffset))
   }
 

@@ -20,7 +20,7 @@ const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
 /** The minimum number of records per scan step, which matters when most records are delayed or blocked. */
 const SCAN_RECORDS_MIN = 64
-/** A scan pauses when its changed pages fill about one state write, so commits need not wait for the whole scan. */
+/** A scan pauses at this many changed state pages, about one write, so commits need not wait for the whole scan. */
 const CHANGED_PAGES_MAX = 128
 
 /** One acquisition drops at most this many in-flight records that are no longer in the log. */
@@ -109,7 +109,7 @@ export class Dispatcher {
   #addRecords({ batch, position }: RecordLocation, countMax: number): number {
     const { delivery } = this.#options
     const count = Math.min(countMax, batch.offsets.length - position)
-    const records = batch.select(Array.from({ length: count }, (_, at) => position + at))
+    const records = batch.select(Array.from({ length: count }, (_, index) => position + index))
     forEachRecord(records, {}, record => {
       delivery.add(this.#toInFlight(record))
       return !delivery.isFull
@@ -123,7 +123,7 @@ export class Dispatcher {
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = delivery.now.wallMs
     const { skips } = replica.clock
-    // When a test skips time, `nowMs` includes every skip, and the record's time only those before it was written.
+    // Tests can advance the clock. `nowMs` includes all such skips, so add those made after the record was written.
     const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
     const delay = isDelayEnabled ? delayOf(record.headers) : 0
     const isInvalid = typeof delay !== 'number'

@@ -4,13 +4,13 @@ import type { ArchiveCause } from './dead-letter.ts'
 /** Times are wall-clock times plus any time that a test has skipped. Except in `offset`, 0 means "none". */
 export interface InFlightRecord {
   readonly offset: number
-  /** The fingerprint of the record's key. */
+  /** The hash of the record's key (see `fingerprint`). */
   readonly key: number
   /** When the record first became due for delivery. */
   readonly sinceMs: number
   /** When the record's delay or retry backoff ends. */
   dueMs: number
-  /** Includes the current delivery attempt. */
+  /** The number of delivery attempts, including the current one. */
   deliveryCount: number
   /** The fingerprint of the member that has acquired the record. */
   memberHash: number
@@ -22,8 +22,8 @@ export interface InFlightRecord {
 export function fingerprint(bytes: Uint8Array): number {
   let low = 0x811c_9dc5
   let high = bytes.length
-  for (let at = 0; at < bytes.length; at++) {
-    low = Math.imul(low ^ (bytes[at] as number), 0x0100_0193)
+  for (let position = 0; position < bytes.length; position++) {
+    low = Math.imul(low ^ (bytes[position] as number), 0x0100_0193)
     high = Math.imul(high ^ (high >>> 15) ^ low, 0x2c1b_3c6d)
   }
   return (high >>> 16) * 2 ** 32 + (low >>> 0) || 1
@@ -33,12 +33,12 @@ export function fingerprint(bytes: Uint8Array): number {
  * A page is a format byte and its records by ascending offset. A record is a byte of flags, then unsigned varints: the
  * distance from the previous offset, the zigzag difference from the previous `sinceMs`, and the fields that are not 0.
  */
-const FORMAT = 1
+const PAGE_FORMAT = 1
 const HAS_KEY = 1
 const HAS_BACKOFF = 2
 const HAS_COUNT = 4
 const HAS_MEMBER = 8
-/** `dueMs` equals `sinceMs`. */
+/** Set if `dueMs` equals `sinceMs`, so that `dueMs` need not be stored. */
 const IS_DELAYED = 16
 const ARCHIVE_CAUSE_SHIFT = 5
 const ARCHIVE_CAUSES = [null, 'rejected', 'exhausted', 'invalid_delay'] as const
@@ -55,7 +55,7 @@ export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
     for (; rest >= 128; rest = Math.floor(rest / 128)) scratch[length++] = (rest % 128) | 128
     scratch[length++] = rest
   }
-  write(FORMAT)
+  write(PAGE_FORMAT)
   let previous = { offset: 0, sinceMs: 0 }
   for (const record of records) {
     const flags = flagsOf(record)
@@ -85,20 +85,21 @@ function flagsOf({ key, sinceMs, dueMs, deliveryCount, memberHash, archiveCause 
 
 /** Throws RangeError for bytes that are not a page. */
 export function decodePage(bytes: Uint8Array): InFlightRecord[] {
-  let at = 0
+  let position = 0
   const read = (): number => {
-    for (let value = 0, factor = 1; at < bytes.length && factor < 2 ** 56; factor *= 128) {
-      const byte = bytes[at++] as number
+    for (let value = 0, factor = 1; position < bytes.length && factor < 2 ** 56; factor *= 128) {
+      const byte = bytes[position++] as number
       value += (byte & 127) * factor
       if (byte < 128) return value
     }
     throw new RangeError('a page of the share state is truncated')
   }
-  if (read() !== FORMAT || at === bytes.length) throw new RangeError('a page of the share state has an unknown format')
+  if (read() !== PAGE_FORMAT || position === bytes.length)
+    throw new RangeError('a page of the share state has an unknown format')
   const records: InFlightRecord[] = []
   let offset = 0
   let sinceMs = 0
-  while (at < bytes.length) {
+  while (position < bytes.length) {
     const flags = read()
     offset += read()
     const zigzag = read()

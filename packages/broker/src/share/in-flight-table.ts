@@ -19,11 +19,11 @@ interface Page {
   bytes: Uint8Array | null
 }
 
-/** A record that `get` returns is a live object only until the next `takeChanges` or `trim`. */
+/** Callers may modify a record that `get` returns only until the next `takeChanges` or `trim`, which may encode it. */
 export class InFlightTable {
   /** The non-empty pages, sorted by offset. */
   readonly #pages: Page[] = []
-  /** The unwritten pages by slot, which is a page's reusable storage key. Null marks a deleted page. */
+  /** The pages with unwritten changes, by slot (a page's reusable storage key). Null marks a deleted page. */
   readonly #dirtyPages = new Map<number, Page | null>()
   /** The decoded pages, oldest first. */
   readonly #decodedPages = new Set<Page>()
@@ -49,7 +49,7 @@ export class InFlightTable {
     for (const { slot, bytes } of storedPages) {
       if (bytes === null) continue
       const records = decodePage(bytes)
-      // The copy keeps the RPC's buffer from being retained.
+      // Copy the bytes, so that the page does not keep the whole RPC buffer alive.
       const page = {
         slot,
         fromOffset: (records[0] as InFlightRecord).offset,
@@ -68,8 +68,8 @@ export class InFlightTable {
 
   /** Returns the first record at or above `offset`, and the records that follow it in its page. */
   pageFrom(offset: number): InFlightRecord[] {
-    for (let at = Math.max(0, this.#indexOf(offset)); at < this.#pages.length; at++) {
-      const records = this.#recordsOf(this.#pages[at] as Page).filter(record => record.offset >= offset)
+    for (let index = Math.max(0, this.#indexOf(offset)); index < this.#pages.length; index++) {
+      const records = this.#recordsOf(this.#pages[index] as Page).filter(record => record.offset >= offset)
       if (records.length > 0) return records
     }
     return []
@@ -92,19 +92,19 @@ export class InFlightTable {
       this.#pages.push(page)
       this.#decodedPages.add(page)
     }
-    page.size = this.#edit(page).push(record)
+    page.size = this.#recordsForUpdate(page).push(record)
     this.#size++
   }
 
   /** Called after a record's fields have changed. */
   update({ offset }: InFlightRecord): void {
-    this.#edit(this.#pages[this.#indexOf(offset)] as Page)
+    this.#recordsForUpdate(this.#pages[this.#indexOf(offset)] as Page)
   }
 
   delete({ offset }: InFlightRecord): void {
     const index = this.#indexOf(offset)
     const page = this.#pages[index] as Page
-    const records = this.#edit(page)
+    const records = this.#recordsForUpdate(page)
     const [deleted] = records.splice(positionOf(records, offset), 1)
     assert(deleted?.offset === offset, 'only an in-flight record is deleted')
     this.#size--
@@ -118,7 +118,7 @@ export class InFlightTable {
   takeChanges(bytesMax: number, keyBytes: number): SharePage[] {
     const changes: SharePage[] = []
     let bytes = 0
-    const take = (slot: number, page: Page | null): void => {
+    const addChange = (slot: number, page: Page | null): void => {
       this.#dirtyPages.delete(slot)
       if (page === null) this.#freeSlots.push(slot)
       else page.bytes ??= encodePage(this.#recordsOf(page))
@@ -126,12 +126,12 @@ export class InFlightTable {
       bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
     }
     // Deletions go first, so that no stored page lies inside the range of a merged one.
-    for (const [slot, page] of this.#dirtyPages) if (page === null && bytes < bytesMax) take(slot, null)
+    for (const [slot, page] of this.#dirtyPages) if (page === null && bytes < bytesMax) addChange(slot, null)
     for (const [slot, page] of this.#dirtyPages) {
       if (page === null || bytes >= bytesMax) break
       const mergedPage = this.#mergeWithPrevious(page)
-      if (mergedPage !== null) take(mergedPage.slot, mergedPage)
-      take(slot, mergedPage === null ? page : null)
+      if (mergedPage !== null) addChange(mergedPage.slot, mergedPage)
+      addChange(slot, mergedPage === null ? page : null)
     }
     this.trim()
     return changes
@@ -152,7 +152,7 @@ export class InFlightTable {
     const index = this.#indexOf(page.fromOffset)
     const previous = this.#pages[index - 1]
     if (previous === undefined || previous.size + page.size > PAGE_RECORDS_MAX / 2) return null
-    previous.size = this.#edit(previous).push(...this.#recordsOf(page))
+    previous.size = this.#recordsForUpdate(previous).push(...this.#recordsOf(page))
     this.#deletePage(index)
     return previous
   }
@@ -166,10 +166,10 @@ export class InFlightTable {
   /** The index of the page for `offset`; −1 if the offset is below every page. */
   #indexOf(offset: number): number {
     const pages = this.#pages
-    return firstWhere(pages.length, at => (pages[at] as Page).fromOffset > offset) - 1
+    return firstWhere(pages.length, index => (pages[index] as Page).fromOffset > offset) - 1
   }
 
-  #edit(page: Page): InFlightRecord[] {
+  #recordsForUpdate(page: Page): InFlightRecord[] {
     const records = this.#recordsOf(page)
     page.bytes = null
     this.#dirtyPages.set(page.slot, page)
@@ -186,5 +186,5 @@ export class InFlightTable {
 }
 
 function positionOf(records: readonly InFlightRecord[], offset: number): number {
-  return firstWhere(records.length, at => (records[at] as InFlightRecord).offset >= offset)
+  return firstWhere(records.length, index => (records[index] as InFlightRecord).offset >= offset)
 }

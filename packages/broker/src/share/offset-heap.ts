@@ -8,7 +8,7 @@ export class OffsetHeap {
     return this.#offsets.length
   }
 
-  /** Infinity if the heap is empty. */
+  /** The lowest priority value, or Infinity if the heap is empty. */
   get firstPriority(): number {
     return this.#priorities[0] ?? Number.POSITIVE_INFINITY
   }
@@ -18,7 +18,7 @@ export class OffsetHeap {
     return this.#offsets.reduce((lowest, offset) => Math.min(lowest, offset), Number.POSITIVE_INFINITY)
   }
 
-  /** The offsets in the first `count` positions, which include the first by priority. */
+  /** The first `count` offsets of the heap array. They include the root, but are not sorted. */
   top(count: number): number[] {
     return this.#offsets.slice(0, count)
   }
@@ -27,49 +27,49 @@ export class OffsetHeap {
     this.#insert(this.size, priority, offset)
   }
 
-  /** The heap must not be empty. */
+  /** Removes and returns the offset with the lowest priority value. The heap must not be empty. */
   pop(): number {
     const first = this.#offsets[0] as number
     const priority = this.#priorities.pop() as number
     const offset = this.#offsets.pop() as number
     const { size } = this
     if (size === 0) return first
-    let at = 0
-    for (let child = 1; child < size; child = 2 * at + 1) {
+    let index = 0
+    for (let child = 1; child < size; child = 2 * index + 1) {
       if (child + 1 < size && this.#priorityAt(child + 1) < this.#priorityAt(child)) child++
       if (this.#priorityAt(child) >= priority) break
-      at = this.#move(child, at)
+      index = this.#move(child, index)
     }
-    this.#priorities[at] = priority
-    this.#offsets[at] = offset
+    this.#priorities[index] = priority
+    this.#offsets[index] = offset
     return first
   }
 
   /** Removes the offsets below `offset`. Rebuilding in place is safe, as writes never pass the read position. */
   removeBelow(offset: number): void {
     let size = 0
-    for (let at = 0; at < this.size; at++) {
-      const entryOffset = this.#offsets[at] as number
-      if (entryOffset >= offset) this.#insert(size++, this.#priorityAt(at), entryOffset)
+    for (let index = 0; index < this.size; index++) {
+      const entryOffset = this.#offsets[index] as number
+      if (entryOffset >= offset) this.#insert(size++, this.#priorityAt(index), entryOffset)
     }
     this.#priorities.length = size
     this.#offsets.length = size
   }
 
   #insert(end: number, priority: number, offset: number): void {
-    let at = end
-    for (let parent = (at - 1) >> 1; at > 0 && this.#priorityAt(parent) > priority; parent = (at - 1) >> 1) {
-      at = this.#move(parent, at)
+    let index = end
+    for (let parent = (index - 1) >> 1; index > 0 && this.#priorityAt(parent) > priority; parent = (index - 1) >> 1) {
+      index = this.#move(parent, index)
     }
-    this.#priorities[at] = priority
-    this.#offsets[at] = offset
+    this.#priorities[index] = priority
+    this.#offsets[index] = offset
   }
 
-  #priorityAt(at: number): number {
-    return this.#priorities[at] as number
+  #priorityAt(index: number): number {
+    return this.#priorities[index] as number
   }
 
-  /** Returns the position that has become free. */
+  /** Moves an entry, and returns the index that has become free. */
   #move(from: number, to: number): number {
     this.#priorities[to] = this.#priorityAt(from)
     this.#offsets[to] = this.#offsets[from] as number

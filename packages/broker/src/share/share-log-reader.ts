@@ -51,7 +51,7 @@ export class ShareLogReader {
     this.#cache = cache
   }
 
-  /** Null if retention or compaction has removed the record. */
+  /** Locates the record at `offset`. Returns null if retention or compaction has removed it. */
   find(offset: number): RecordLocation | null {
     if (offset < this.#replica.clientLogStart) return null
     const { first } = this.from(offset, false)
@@ -62,7 +62,7 @@ export class ShareLogReader {
   from(offset: number, skipsAborted: boolean): LogSearchResult {
     const window = this.#windowAt(offset, skipsAborted)
     const { batches } = window
-    const bytes = batches[firstWhere(batches.length, at => readLastOffset(batches[at] as Buffer, 0) >= offset)]
+    const bytes = batches[firstWhere(batches.length, index => readLastOffset(batches[index] as Buffer, 0) >= offset)]
     if (bytes === undefined) return { first: null, nextOffset: window.nextOffset }
     // The batch after a compaction gap may not be committed yet.
     if (readBaseOffset(bytes, 0) > offset) return { first: null, nextOffset: readBaseOffset(bytes, 0) }
@@ -70,7 +70,7 @@ export class ShareLogReader {
     if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
     const batch = window.indexed.get(bytes) ?? this.#index(bytes, window)
     const { offsets } = batch
-    const position = firstWhere(offsets.length, at => (offsets[at] as number) >= offset)
+    const position = firstWhere(offsets.length, index => (offsets[index] as number) >= offset)
     return { first: position === offsets.length ? null : { batch, position }, nextOffset }
   }
 
@@ -130,13 +130,13 @@ export class ShareLogReader {
    */
   #validBatches(batches: Buffer[]): Buffer[] {
     const { logEndOffset } = this.#replica.log
-    for (const [at, batch] of batches.entries()) {
-      const next = batches[at + 1]
+    for (const [index, batch] of batches.entries()) {
+      const next = batches[index + 1]
       const limit = next === undefined ? logEndOffset : Math.min(logEndOffset, readBaseOffset(next, 0))
       const endOffset = readLastOffset(batch, 0) + 1
       const isIntact = readCrc(batch, 0) === computeCrc(batch, 0, batch.length)
       if (isIntact && endOffset <= limit) continue
-      if (at > 0) return batches.slice(0, at)
+      if (index > 0) return batches.slice(0, index)
       throw this.#corruptionError(
         isIntact ? 'its offsets overlap the next batch' : 'CRC mismatch',
         Math.min(endOffset, limit)
@@ -171,7 +171,7 @@ export class ShareLogReader {
       quarantined: null,
       way: `Unless another replica has it, ${deletionRemedy(endOffset)}`
     })
-    // A resync does not replace a remote segment.
+    // Request a resync from another replica only for local data, because a resync cannot repair a remote segment.
     if (!replica.isSoleReplica && endOffset > replica.log.logStartOffset)
       replica.markCorrupt(error, replica.log.logEndOffset)
     return error
@@ -192,7 +192,7 @@ function isAborted(batch: Buffer, { aborted }: ReadWindow): boolean {
 
 const CACHE_BYTES_MAX = 16 * 1024 * 1024
 
-/** The batches of one read. */
+/** A window: the cached batches of one log read. */
 export interface ReadWindow {
   readonly fromOffset: number
   readonly nextOffset: number

@@ -24,8 +24,8 @@ import { StateWriter } from './state-writer.ts'
 /** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
 /** While members wait, the state is written at this interval to detect a reset of the group's offsets. */
-const CONFIRM_MS = 5_000
-/** A larger backward step of the wall clock reloads the state, which shortens backoffs that would be too long. */
+const OWNERSHIP_CHECK_MS = 5_000
+/** If the wall clock steps back by more than this, the state is reloaded, which caps the pending retry backoffs. */
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
@@ -73,7 +73,7 @@ export class SharePartition {
   /** The delayed ShareFetch requests, oldest first. */
   readonly #waiters = new Set<ShareFetchWaiter>()
   #settings: ShareGroupSettings
-  /** Null until the state is loaded. */
+  /** Writes state changes to the coordinator; null until the state is loaded. */
   #writer: StateWriter | null = null
   #closedBy: ShareError | null = null
   #timer: Timer | null = null
@@ -151,7 +151,7 @@ export class SharePartition {
     if (acquisition !== null && 'count' in acquisition) {
       this.#probe.delivered(acquisition.count)
       this.leadership.replica.probe.consumed(acquisition.count, acquisition.records.length, -1)
-    } else if (this.#delivery.now.monotonicMs - this.#lastCommitMs >= CONFIRM_MS) void this.commit()
+    } else if (this.#delivery.now.monotonicMs - this.#lastCommitMs >= OWNERSHIP_CHECK_MS) void this.commit()
     this.#onStateChanged()
     return acquisition
   }
@@ -183,7 +183,10 @@ export class SharePartition {
     return error === null ? null : shareErrorOf(error)
   }
 
-  /** Call only after loading. Resolves with null if closed. `ownerId` is the owner that the coordinator has stored. */
+  /**
+   * Call only after loading. Null if closed. If `ownerId`, the state's owner according to the coordinator, is not this
+   * instance, a write first checks whether the loaded state is stale.
+   */
   async stats(ownerId: string | null): Promise<SharePartitionStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
@@ -203,7 +206,7 @@ export class SharePartition {
     this.#waiters.delete(waiter)
   }
 
-  /** FetchWatcher: an offset has moved, remote data has arrived, or the leadership has ended. */
+  /** Called by the replica when an offset has moved, remote data has arrived, or the leadership has ended. */
   wake(): void {
     const { endedBy } = this.leadership
     if (endedBy === null) this.#scheduleWaiters()
@@ -233,9 +236,9 @@ export class SharePartition {
     const delivery = this.#delivery
     try {
       const { progress: stored, pages } = await store.load({ ...id, ...owner })
-      const resume = (): number | null =>
+      const findResumeOffset = (): number | null =>
         this.#closedBy === null ? resumeOffset(leadership.replica, stored, this.#settings) : null
-      const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, resume)
+      const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, findResumeOffset)
       if (nextOffset === null) return
       delivery.advance(this.#now())
       await runSliced(clock, delivery.restore(pages, nextOffset))

@@ -47,7 +47,7 @@ export class SharePartitions {
     return sharePartition
   }
 
-  /** `ownerId` is the owner that the coordinator has stored. Rejects with DataAccessError. */
+  /** `ownerId` identifies the leader that last loaded the state from the coordinator. Rejects with DataAccessError. */
   async stats(id: SharePartitionId, ownerId: string | null): Promise<SharePartitionStats> {
     // After an offset reset, the first attempt only finds that the loaded state is stale.
     for (let attempt = 1; ; attempt++) {

@@ -20,9 +20,9 @@ export interface SharePartitionProbe {
   delivered(count: number): void
   finished(outcome: RecordOutcome, count: number): void
   retried(cause: RetryCause): void
-  /** The record is dead-lettered if the group has a dead-letter topic, and otherwise delivered without a delay. */
+  /** A record's delay header is invalid. It goes to the dead-letter topic, if any, or is delivered without a delay. */
   invalidDelay(offset: number, problem: string): void
-  /** The records stay in the archiving state, and the write is retried. */
+  /** A dead-letter write failed. The records stay in the archiving state, and the write is retried. */
   deadLetterFailed(error: Error): void
   /** The state could not be loaded or written, or the log could not be read. Members retry. */
   failed(error: Error): void
@@ -51,6 +51,6 @@ export interface SharePartitionStats {
   readonly deadLettersPending: number
   /** An in-flight limit is reached, so no more records are read until some are finished. */
   readonly isFull: boolean
-  /** The age of the oldest record, counted from the end of its delay. Null: there is none, or all are delayed. */
+  /** The age of the oldest record, counted from the end of its delay. Null if there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }

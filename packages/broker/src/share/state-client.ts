@@ -13,7 +13,7 @@ const REQUEST_BYTES_MAX = 512 * 1024
 export interface StateStore {
   /** Loads the whole state of a share partition. Rejects with DataAccessError. */
   load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoadResponse, 'nextSlot'>>
-  /** Calls `take` at the end of this event loop turn, and resolves with null once that write is committed. */
+  /** Builds the write at the end of this event loop turn, and resolves with null once it is committed. */
   write(take: () => ShareWrite): Promise<DataAccessError | null>
 }
 
@@ -50,14 +50,14 @@ export class StateClient implements StateStore {
     }
   }
 
-  write(take: () => ShareWrite): Promise<DataAccessError | null> {
+  write(buildWrite: () => ShareWrite): Promise<DataAccessError | null> {
     if (this.#queuedWrites.length === 0) afterTurn(this.#options.clock, () => this.#sendAll())
-    return new Promise(resolve => void this.#queuedWrites.push(() => ({ write: take(), resolve })))
+    return new Promise(resolve => void this.#queuedWrites.push(() => ({ write: buildWrite(), resolve })))
   }
 
   /** A request has the writes of one group, so that an unavailable coordinator delays no other group. */
   #sendAll(): void {
-    const pendingWrites = this.#queuedWrites.splice(0).map(take => take())
+    const pendingWrites = this.#queuedWrites.splice(0).map(buildWrite => buildWrite())
     for (const [groupId, groupWrites] of Map.groupBy(pendingWrites, ({ write }) => write.groupId)) {
       let requestWrites: PendingWrite[] = []
       let bytes = 0
@@ -79,7 +79,7 @@ export class StateClient implements StateStore {
       this.#route(groupId),
       async (brokerId, writes) => ((await write(brokerId, writes)) as readonly ErrorName[]).map(errorOf)
     )
-    for (const [at, { resolve }] of pendingWrites.entries()) resolve(outcomes[at] as DataAccessError | null)
+    for (const [index, { resolve }] of pendingWrites.entries()) resolve(outcomes[index] as DataAccessError | null)
   }
 
   #route(groupId: string): Route<unknown> {

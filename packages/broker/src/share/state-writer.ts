@@ -65,7 +65,7 @@ export class StateWriter {
     this.#isWriting = false
   }
 
-  /** The stored `nextOffset` advances only with the last dirty page, so no stored state omits a record below it. */
+  /** Advances the stored `nextOffset` only with the last dirty page, or a reload could lose records below it. */
   #buildWrite(): ShareWrite {
     const { id, ownerId, leaderEpoch, delivery, writeBytesMax } = this.#options
     const { table } = delivery

@@ -11,8 +11,8 @@ export function configRules(
   return {
     configProblem: (configs, topic) =>
       validateTopicConfigs(configs)[0]?.message ?? tiering.topicProblem(topic, configs),
-    configChanges(alteration, current) {
-      const changes = options.configChanges(alteration, current)
+    configChanges(alteration, currentValues) {
+      const changes = options.configChanges(alteration, currentValues)
       const problem = 'errorCode' in changes ? null : tiering.alterationProblem(alteration, changes)
       return problem === null ? changes : apiError('INVALID_CONFIG', problem)
     }

@@ -1,11 +1,11 @@
-// A cache of downloads, whose size limit includes those in flight.
+// A cache of object store downloads. Its size limit also counts the downloads in flight.
 import type { Clock, Timer } from '@streambus/base'
 import type { FetchWatcher } from '../replica/fetch-watchers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 
 const DOWNLOADS_MAX = 32
 /** Limits read-ahead, so that the other connections and half of the cache stay free for waiting readers. */
-const AHEAD_DOWNLOADS_MAX = 24
+const READ_AHEAD_DOWNLOADS_MAX = 24
 export const AHEAD_SHARE = 0.5
 /** A download that a reader waits for is not evicted for this long, or readers could evict each other forever. */
 const EVICTION_GRACE_MS = 5_000
@@ -13,14 +13,14 @@ const EVICTION_GRACE_MS = 5_000
 const READ_EVICTION_GRACE_MS = 1_000
 /** A queued download expires this long after its last request. */
 const QUEUED_MS_MAX = 10_000
-/** Read-ahead data unused for this long may be evicted: an active reader touches its whole window on each read. */
+/** Read-ahead data unused for this long may be evicted. An active reader marks all of its data as used on each read. */
 const ABANDONED_MS = 1_000
 const IDLE_MS_MAX = 30_000
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 5_000
 /** Readers see an error only after this many failures in a row. */
-const FAILURES_REPORTED = 2
-/** How often a blocked queue and backoffs are checked. */
+const FAILURES_BEFORE_ERROR = 2
+/** How often to check whether a queued download can start, or a backoff has ended. */
 const POLL_MS = 50
 
 export interface Download<T> {
@@ -40,15 +40,15 @@ export interface DownloadCacheOptions {
 interface Entry<T> {
   download: Download<T>
   readonly watchers: Set<FetchWatcher>
-  /** Null until the download completes. */
+  /** The downloaded data; null until the download completes. */
   value: T | null
   /** A reader had a cache miss on this entry, and has not read it yet. */
   isAwaited: boolean
   usedMs: number
-  /** When the protection from eviction ends or, after a failure, the backoff. */
+  /** When the protection from eviction ends. After a failure, when the retry backoff ends. */
   untilMs: number
   failures: number
-  /** The error is reused, or a fetch of thousands of uncached partitions would capture a stack trace for each. */
+  /** The cache-miss error. It is reused, or a fetch of thousands of partitions would capture a stack trace for each. */
   miss: RemoteMiss | null
   /** The failure callback of a read-ahead download, which is not retried. Null for other downloads. */
   readonly onFailed: (() => void) | null
@@ -117,8 +117,9 @@ export class DownloadCache<T extends object> {
 
   /** Starts a read-ahead download. Returns false if the cache is busy, or would have to evict unread data. */
   readAhead(download: Download<T>, onFailed: () => void): boolean {
-    const isBusy = this.#queuedEntries.size > 0 || this.#loadingEntries.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
-    if (this.#isStopped || isBusy || !this.#fitsAhead(download.sizeBytes)) return false
+    const isBusy =
+      this.#queuedEntries.size > 0 || this.#loadingEntries.size >= READ_AHEAD_DOWNLOADS_MAX || this.#isThrottled
+    if (this.#isStopped || isBusy || !this.#fitsReadAhead(download.sizeBytes)) return false
     if (!this.#evictFor(download.sizeBytes)) return false
     void this.#load(this.#add(download, onFailed))
     return true
@@ -149,7 +150,7 @@ export class DownloadCache<T extends object> {
   }
 
   /** Whether a read-ahead download fits. If necessary, releases the read-ahead data of readers that have stopped. */
-  #fitsAhead(sizeBytes: number): boolean {
+  #fitsReadAhead(sizeBytes: number): boolean {
     const { bytesMax, clock } = this.#options
     const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * AHEAD_SHARE
     const nowMs = clock.monotonicMs()
@@ -174,7 +175,7 @@ export class DownloadCache<T extends object> {
     if (wasReleased || this.#unreadEntries.delete(entry) || this.#loadingEntries.delete(entry))
       this.sizeBytes -= sizeBytes
     for (const set of [this.#queuedEntries, this.#backoffEntries, this.#failedEntries]) set.delete(entry)
-    wake(entry)
+    wakeWatchers(entry)
   }
 
   #evictFor(sizeBytes: number): boolean {
@@ -209,13 +210,13 @@ export class DownloadCache<T extends object> {
     this.#queuedEntries.delete(entry)
     this.#loadingEntries.add(entry)
     this.sizeBytes += download.sizeBytes
-    // Up to a second of unused quota is kept.
+    // The rate limit allows a burst of up to one second of unused quota.
     const fromMs = Math.max(this.#throttledUntilMs, clock.monotonicMs() - 1000)
     this.#throttledUntilMs = fromMs + (download.sizeBytes / bytesPerSecond()) * 1000
     try {
       entry.value = await download.load()
     } catch (error) {
-      if (++entry.failures >= FAILURES_REPORTED) entry.miss = new RemoteMiss(error as Error, entry.watchers)
+      if (++entry.failures >= FAILURES_BEFORE_ERROR) entry.miss = new RemoteMiss(error as Error, entry.watchers)
     }
     if (!this.#loadingEntries.delete(entry)) return
     if (entry.value === null) this.#fail(entry)
@@ -224,14 +225,14 @@ export class DownloadCache<T extends object> {
       entry.untilMs = entry.isAwaited ? entry.usedMs + EVICTION_GRACE_MS : 0
       this.#unreadEntries.add(entry)
     }
-    wake(entry)
+    wakeWatchers(entry)
     this.#startQueued()
   }
 
   #fail(entry: Entry<T>): void {
     this.sizeBytes -= entry.download.sizeBytes
     if (entry.onFailed !== null) {
-      // Readers then request single chunks, so that one corrupt chunk does not make its neighbors unreadable.
+      // Do not retry a read-ahead: readers fall back to single chunks, so a corrupt chunk does not fail its neighbors.
       this.#remove(entry)
       return entry.onFailed()
     }
@@ -258,7 +259,7 @@ export class DownloadCache<T extends object> {
       if (entry.untilMs > nowMs) continue
       this.#backoffEntries.delete(entry)
       this.#failedEntries.add(entry)
-      wake(entry)
+      wakeWatchers(entry)
     }
     if (nowMs - this.#lastSweepMs >= QUEUED_MS_MAX) {
       this.#lastSweepMs = nowMs
@@ -270,7 +271,7 @@ export class DownloadCache<T extends object> {
 }
 
 /** Wakes the watchers in a microtask, because they call back into the cache. */
-function wake({ watchers }: Pick<Entry<unknown>, 'watchers'>): void {
+function wakeWatchers({ watchers }: Pick<Entry<unknown>, 'watchers'>): void {
   for (const watcher of watchers) void Promise.resolve().then(() => watcher.wake())
   watchers.clear()
 }

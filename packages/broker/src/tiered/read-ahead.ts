@@ -6,11 +6,11 @@ import { chunksOf, type OpenSegment, type SegmentCache, segmentsOf } from './seg
 
 /** The read-ahead window is this multiple of the bytes that the reader has read so far. */
 const WINDOW_GROWTH = 16
-/** Covers 50 ms of latency at about 1 GB/s. */
+/** The largest read-ahead window: enough to hide 50 ms of store latency at about 1 GB/s. */
 const WINDOW_BYTES_MAX = 64 * 1024 * 1024
 const REQUEST_BYTES_MAX = 8 * 1024 * 1024
 const REQUESTS_PER_WINDOW = 4
-/** Limits the requests for a partition with tiny segments. */
+/** The most segments to read ahead, which limits the store requests for a partition with tiny segments. */
 const SEGMENTS_MAX = 16
 /** A reader that does not continue within this time is forgotten. */
 const READER_IDLE_MS = 10_000
@@ -58,10 +58,10 @@ export class ReadAhead {
     const windowBytes = Math.min(reader.bytesRead * WINDOW_GROWTH, WINDOW_BYTES_MAX, bytesPerReader)
     reader.bytesRead += bytes
     reader.readMs = nowMs
-    if (nowMs >= reader.pausedUntilMs) this.#fill({ ...range, startOffset: nextOffset }, windowBytes, reader)
+    if (nowMs >= reader.pausedUntilMs) this.#fillWindow({ ...range, startOffset: nextOffset }, windowBytes, reader)
   }
 
-  #fill(range: RemoteRange, windowBytes: number, reader: Reader): void {
+  #fillWindow(range: RemoteRange, windowBytes: number, reader: Reader): void {
     const requestBytes = Math.min(windowBytes / REQUESTS_PER_WINDOW, REQUEST_BYTES_MAX)
     const pause = (): void => {
       reader.pausedUntilMs = this.#clock.monotonicMs() + PAUSE_AFTER_FAILURE_MS
@@ -70,7 +70,7 @@ export class ReadAhead {
     let segmentsLeft = SEGMENTS_MAX
     for (const segment of segmentsOf(range)) {
       if (segmentsLeft-- === 0) return
-      // The first index beyond the window is loaded too, so that it is there when the window reaches it.
+      // Also load the index of the first segment beyond the read-ahead window, so that it is cached in time.
       const openSegment = this.#cache.tryOpen(range, segment)
       if (remainingBytes <= 0) return
       if (openSegment instanceof RemoteMiss) {
@@ -78,11 +78,11 @@ export class ReadAhead {
         continue
       }
       const chunks = chunksOf(openSegment)
-      for (let at = 0; at < chunks.length && remainingBytes > 0; ) {
-        const missingChunks = this.#missingFrom(openSegment, chunks.slice(at), requestBytes)
+      for (let index = 0; index < chunks.length && remainingBytes > 0; ) {
+        const missingChunks = this.#missingFrom(openSegment, chunks.slice(index), requestBytes)
         if (missingChunks.length > 0 && !this.#cache.readAhead(openSegment, missingChunks, pause)) return
-        for (const end = at + Math.max(missingChunks.length, 1); at < end; at++)
-          remainingBytes -= (chunks[at] as SegmentChunk).sizeBytes
+        for (const end = index + Math.max(missingChunks.length, 1); index < end; index++)
+          remainingBytes -= (chunks[index] as SegmentChunk).sizeBytes
       }
     }
   }

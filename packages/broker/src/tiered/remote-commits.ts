@@ -9,10 +9,10 @@ import type { Leadership } from '../replica/leadership.ts'
 const CHANGES_PER_BATCH = 500
 const RETRY_MS = 1_000
 
-type Without<T, Key extends PropertyKey> = T extends unknown ? Omit<T, Key> : never
+type DistributiveOmit<T, Key extends PropertyKey> = T extends unknown ? Omit<T, Key> : never
 
-/** A change without the partition and epoch, which the leadership provides. */
-export type LeaderChange = Without<RemoteChange, 'topicId' | 'index' | 'leaderEpoch'>
+/** A remote log change without its partition and leader epoch, which are taken from the Leadership. */
+export type LeaderChange = DistributiveOmit<RemoteChange, 'topicId' | 'index' | 'leaderEpoch'>
 
 interface PendingChange {
   readonly leadership: Leadership
@@ -53,7 +53,7 @@ export class RemoteCommits {
       if (results === null) {
         this.#pendingChanges = [...batch, ...this.#pendingChanges]
         await this.#sleeper.sleep(RETRY_MS)
-      } else for (const [at, { resolve }] of batch.entries()) resolve(results[at] as ErrorName)
+      } else for (const [index, { resolve }] of batch.entries()) resolve(results[index] as ErrorName)
     }
     this.#isSending = false
   }

@@ -13,14 +13,14 @@ interface Counts {
 
 export class RemoteCounts {
   readonly #cache: SegmentCache
-  /** The counts of whole segments outlive their indexes, so that each index is downloaded once. */
+  /** The record counts of whole segments. They stay when an index is evicted, so each index is downloaded once. */
   readonly #segmentCounts = new WeakMap<RemoteSegment, Counts>()
 
   constructor(cache: SegmentCache) {
     this.#cache = cache
   }
 
-  /** Returns an upper bound: a partly covered chunk counts its offsets in the range, up to its record count. */
+  /** Counts the records in `range`. For a chunk that is only partly in the range, the count is an upper bound. */
   count(range: RemoteRange, withAborted: boolean): { readonly records: number; readonly isExact: boolean } {
     let records = 0
     let misses = 0

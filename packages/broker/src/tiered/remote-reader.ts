@@ -36,7 +36,7 @@ export class RemoteReader implements RemoteTier {
     this.#counts = new RemoteCounts(this.#cache)
   }
 
-  /** Includes indexes and downloads in flight. */
+  /** The size of the cache, including indexes and downloads in flight. */
   get cachedBytes(): number {
     return this.#cache.sizeBytes
   }
@@ -70,7 +70,7 @@ export class RemoteReader implements RemoteTier {
     const batches = bytes.subarray(start, end)
     if (batches.length > 0) this.#readAhead.served(range, nextOffset, batches.length)
     else if (!isFull) {
-      // The valid part of the segment ends with a gap.
+      // The segment's remaining offsets have no batches, so skip to its end.
       nextOffset = open.endOffset
       if (nextOffset < range.endOffset) return this.read({ ...range, startOffset: nextOffset }, limits)
     }
@@ -92,7 +92,7 @@ export class RemoteReader implements RemoteTier {
     return null
   }
 
-  /** The max timestamp of a segment or chunk is only an upper bound if the range covers just part of it. */
+  /** Reads the batches, because the max timestamp of a segment or chunk may belong to a record outside the range. */
   findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null {
     let max = timestampMin - 1
     const candidates = [...segmentsOf(range)].filter(segment => segment.maxTimestampMs > max)

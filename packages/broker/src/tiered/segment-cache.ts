@@ -15,9 +15,9 @@ import type { RemoteProbe } from './remote-probe.ts'
 import type { Stores } from './stores.ts'
 
 /** The fraction of the cache reserved for indexes, because a cached chunk cannot be found without its index. */
-const INDEX_SHARE = 1 / 8
+const INDEX_CACHE_FRACTION = 1 / 8
 /** The heap size of a parsed index is about twice its stored size, plus that of its cache entry. */
-const INDEX_GROWTH = 2
+const INDEX_HEAP_FACTOR = 2
 const ENTRY_BYTES = 1024
 
 export interface SegmentCacheOptions {
@@ -33,7 +33,7 @@ export interface OpenSegment extends SegmentIndex {
   readonly key: string
   readonly segment: RemoteSegment
   readonly range: RemoteRange
-  /** The end of the offsets that are valid in both the segment and the range. The object may have more. */
+  /** The lower of the segment's and the range's end offsets. The stored object may have later records. */
   readonly endOffset: number
 }
 
@@ -56,9 +56,9 @@ export class SegmentCache {
     const { clock, bytesMax } = options
     const unlimited = (): number => Number.POSITIVE_INFINITY
     this.#options = options
-    this.#indexes = new DownloadCache({ clock, bytesMax: bytesMax * INDEX_SHARE, bytesPerSecond: unlimited })
-    this.#runs = new DownloadCache({ ...options, bytesMax: bytesMax * (1 - INDEX_SHARE) })
-    this.aheadBytesMax = bytesMax * (1 - INDEX_SHARE) * AHEAD_SHARE
+    this.#indexes = new DownloadCache({ clock, bytesMax: bytesMax * INDEX_CACHE_FRACTION, bytesPerSecond: unlimited })
+    this.#runs = new DownloadCache({ ...options, bytesMax: bytesMax * (1 - INDEX_CACHE_FRACTION) })
+    this.aheadBytesMax = bytesMax * (1 - INDEX_CACHE_FRACTION) * AHEAD_SHARE
   }
 
   get sizeBytes(): number {
@@ -122,7 +122,7 @@ export class SegmentCache {
     const { topic, topicId, index } = range
     const source = { topic, index, key, origin: segment.origin, start, length }
     const load = () => this.#get(source, bytes => parseSegmentIndex(bytes, { topicId, index }, segment))
-    return { ids: [key], sizeBytes: length * INDEX_GROWTH + ENTRY_BYTES, load }
+    return { ids: [key], sizeBytes: length * INDEX_HEAP_FACTOR + ENTRY_BYTES, load }
   }
 
   #runDownload(openSegment: OpenSegment, chunks: readonly SegmentChunk[], countedPosition = -1): Download<ChunkRun> {
@@ -154,8 +154,8 @@ export class SegmentCache {
 
 /** The segments that have offsets in the range. */
 export function* segmentsOf({ segments, startOffset, endOffset }: RemoteRange): Generator<RemoteSegment> {
-  for (let at = segmentIndexAt(segments, startOffset); at < segments.length; at++) {
-    const segment = segments[at] as RemoteSegment
+  for (let index = segmentIndexAt(segments, startOffset); index < segments.length; index++) {
+    const segment = segments[index] as RemoteSegment
     if (segment.baseOffset >= endOffset) return
     yield segment
   }

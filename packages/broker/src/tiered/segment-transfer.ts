@@ -14,7 +14,7 @@ import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 /** The maximum size of a segment object. A batch that exceeds it gets its own object. */
 const OBJECT_BYTES_MAX = 32 * 1024 * 1024
 const SLICE_BYTES = 1024 * 1024
-/** The budget per turn of the event loop for reading and checking slices. */
+/** The time limit per event loop turn for reading and validating a segment's data. */
 const TURN_MS = 2
 
 export interface TransferHost {
@@ -34,22 +34,22 @@ export function objectBytesOf(replica: Replica, dueSegment: DueSegment): number 
 }
 
 /**
- * Uploads the next range of `due`, and resolves with the segment to commit. Null: the log changed while it was read.
- * Rejects with StoreError, or with the error of a local read.
+ * Uploads the next range of `dueSegment`. Resolves with the segment to commit, or with null if the log changed while it
+ * was read. Rejects with StoreError, or with the error of a local read.
  */
 export async function uploadSegment(
   { clock, prng, buffers, probe }: UploadHost,
   { store }: VerifiedStore,
   leadership: Leadership,
-  due: DueSegment
+  dueSegment: DueSegment
 ): Promise<RemoteSegment | null> {
   const { replica } = leadership
   const sequence = replica.remote?.sequence ?? 0
-  const buffer = buffers.take(objectBytesOf(replica, due))
-  const object = await slicedResult(clock, readObject(leadership, due, buffer), TURN_MS)
+  const buffer = buffers.take(objectBytesOf(replica, dueSegment))
+  const object = await slicedResult(clock, readObject(leadership, dueSegment, buffer), TURN_MS)
   if (object === null) return null
   const { parts, summary, corruptOffsets } = object
-  const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : due.segment.writtenMs
+  const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : dueSegment.segment.writtenMs
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
   const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
   await store.put(segmentKey(replica, segment), parts)
@@ -59,7 +59,7 @@ export async function uploadSegment(
   return segment
 }
 
-/** Uploads an empty batch for `remoteGap`, which keeps the remote log contiguous. Rejects with StoreError. */
+/** Uploads an empty batch for offsets lost locally, to keep the remote log contiguous. Rejects with StoreError. */
 export async function uploadGap(
   { prng }: TransferHost,
   { store }: VerifiedStore,
@@ -67,7 +67,7 @@ export async function uploadGap(
   { fromOffset, untilOffset }: LostRange
 ): Promise<RemoteSegment> {
   const { segments, sequence } = replica.remote as RemoteLog
-  // The gap expires with the segment before it.
+  // Reuse the previous segment's timestamp, so that retention deletes both together.
   const { lastEpoch, maxTimestampMs } = segments.at(-1) as RemoteSegment
   const builder = new SegmentObjectBuilder(replica, fromOffset)
   builder.add(fillerFor(fromOffset, untilOffset, Math.max(lastEpoch, replica.log.epochOf(untilOffset - 1))))
@@ -77,7 +77,7 @@ export async function uploadGap(
   return segment
 }
 
-/** Downloads and verifies a segment that has an `origin`, and stores it under the same key. Rejects with StoreError. */
+/** Verifies and copies a restored segment from its original store, under the same key. Rejects with StoreError. */
 export async function copySegment(
   { stores }: TransferHost,
   { store }: VerifiedStore,
@@ -103,7 +103,7 @@ function* readObject(
   const untilOffset = segment.endOffset
   const { remote, truncationCount, log } = replica
   const startOffset = uploadOffsetOf(replica)
-  // Segments are contiguous, also where a compaction gap lies between them.
+  // Start at the remote log's end, so that remote segments are contiguous even across a compaction gap.
   const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   const builder = new SegmentObjectBuilder(replica, baseOffset)
   const freeBytes = (): number => Math.max(0, buffer.length - builder.sizeBytes)

@@ -36,12 +36,14 @@ export async function requireNoStaleCopy(options: StaleCopyOptions, store: Objec
   await quorum.confirm().catch((cause: unknown) => {
     throw new StoreError('unavailable', `${store.url} was not checked: the active controller has changed`, { cause })
   })
-  const { storeId, lastCutMs: ownMs = Number.NEGATIVE_INFINITY } = controller.image.remote.store ?? {}
+  const { storeId, lastCutMs: localCutMs = Number.NEGATIVE_INFINITY } = controller.image.remote.store ?? {}
   if (storeRecord?.lastCutMs === undefined || storeRecord.storeId !== storeId) return
   const indexOfCut = (ms: number): number => cuts.findLastIndex(({ atMs }) => atMs === ms)
   // Compare by listing order, which does not depend on clocks, unless this cluster's last restore point has expired.
   const isBehind =
-    indexOfCut(ownMs) >= 0 ? indexOfCut(storeRecord.lastCutMs) > indexOfCut(ownMs) : storeRecord.lastCutMs > ownMs
+    indexOfCut(localCutMs) >= 0
+      ? indexOfCut(storeRecord.lastCutMs) > indexOfCut(localCutMs)
+      : storeRecord.lastCutMs > localCutMs
   if (isBehind) throw new StaleCopy(store.url)
 }
 

@@ -1,4 +1,4 @@
-// Checks the store at startup and then periodically: that it is the cluster's, and that it permits every request.
+// Checks at startup, and then periodically, that the object store belongs to this cluster and permits all operations.
 import type { Clock } from '@streambus/base'
 import { Sleeper } from '@streambus/base/scheduling'
 import { probeStore, type StoreError, type StoreRequest } from '@streambus/tiered-storage'
@@ -6,7 +6,7 @@ import { ConfigErrors } from '../config/errors.ts'
 import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
 
 /** The longest time that broker startup waits for the object store. */
-const STARTUP_MS = 2_000
+const STARTUP_TIMEOUT_MS = 2_000
 const INTERVAL_MS = 5_000
 /** A new cluster needs a moment to claim its prefix. Until then it is checked more often, and nothing is reported. */
 const CLAIM_GRACE_MS = 15_000
@@ -15,7 +15,7 @@ const PROBE_INTERVAL_MS = 10 * 60_000
 const FAILED_PROBE_INTERVAL_MS = 30_000
 /** The probe interval after a failed request. It limits the probes of a store with intermittent failures. */
 const SUSPECT_PROBE_INTERVAL_MS = 15_000
-const FAILURES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
+const FAILED_OUTCOMES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
 
 export interface StoreCheckOptions {
   readonly stores: Pick<Stores, 'open' | 'own'>
@@ -45,7 +45,7 @@ export class StoreCheck {
     }
     await stores.open().catch(fail)
     const ownerCheck = stores.own().catch((error: unknown) => error instanceof ForeignStore && fail(error))
-    await Promise.race([ownerCheck, this.#sleeper.sleep(STARTUP_MS)])
+    await Promise.race([ownerCheck, this.#sleeper.sleep(STARTUP_TIMEOUT_MS)])
   }
 
   start(): void {
@@ -56,9 +56,9 @@ export class StoreCheck {
     this.#sleeper.stop()
   }
 
-  /** A failed request advances the next probe, so that an outdated success is not reported. */
+  /** Called for each store request. A failure makes the next probe due earlier, so no stale success is reported. */
   requested({ outcome }: StoreRequest): void {
-    if (FAILURES.has(outcome))
+    if (FAILED_OUTCOMES.has(outcome))
       this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#lastSuccessMs + SUSPECT_PROBE_INTERVAL_MS)
   }
 

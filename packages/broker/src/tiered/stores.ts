@@ -15,7 +15,7 @@ import { randomUuid } from '../metadata/uuid.ts'
 import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
-const CHECK_MS = 60_000
+const OWNER_CHECK_INTERVAL_MS = 60_000
 /** A failed owner check is cached for this long, so that callers' retries do not multiply the requests. */
 const RETRY_MS = 1_000
 
@@ -47,7 +47,7 @@ export class ForeignStore extends StoreError {
   }
 }
 
-/** The claim of the prefix is not complete, or this broker has not seen it yet. */
+/** The active controller has not finished claiming the store's prefix, or this broker has not seen the claim yet. */
 export class UnclaimedStore extends StoreError {}
 
 interface OwnerCheck {
@@ -61,8 +61,8 @@ export class Stores {
   readonly #storesByUrl = new Map<string, Promise<ObjectStore>>()
   #check: OwnerCheck | null = null
   /** The check that the log directories are not a stale copy. Undefined until run as the active controller. */
-  #copyCheck: Promise<void> | undefined
-  /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
+  #staleCopyCheck: Promise<void> | undefined
+  /** The store id that this broker has committed to the metadata, but not yet seen in the store. Retries reuse it. */
   #unwrittenId: string | undefined
   /** True once the file store's owner file has been seen. This process then never claims the store again. */
   #wasMounted = false
@@ -72,16 +72,16 @@ export class Stores {
     this.#options = options
   }
 
-  /** The cluster's verified store. Call it for each task: it is cached, and can change. Rejects with StoreError. */
+  /** Returns this cluster's verified store. Call it per task, as the result can change. Rejects with StoreError. */
   async own(): Promise<VerifiedStore> {
     const verifiedStore = await this.#checkOwner()
     if (this.#options.isActiveController()) {
-      this.#copyCheck ??= requireNoStaleCopy(this.#options, verifiedStore.store).catch((error: unknown) => {
-        if (!(error instanceof StaleCopy)) this.#copyCheck = undefined
+      this.#staleCopyCheck ??= requireNoStaleCopy(this.#options, verifiedStore.store).catch((error: unknown) => {
+        if (!(error instanceof StaleCopy)) this.#staleCopyCheck = undefined
         throw error
       })
     }
-    await this.#copyCheck
+    await this.#staleCopyCheck
     return verifiedStore
   }
 
@@ -96,20 +96,20 @@ export class Stores {
       (isRunning || (lastCheck.storeId === storeId() && clock.monotonicMs() < lastCheck.untilMs))
     )
       return lastCheck.result
-    const check: OwnerCheck = { result: this.#verify(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
+    const check: OwnerCheck = { result: this.#verifyOwner(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
     const settle = (validMs: number): void => {
       check.storeId = storeId()
       check.untilMs = clock.monotonicMs() + validMs
     }
     check.result.then(
-      () => settle(CHECK_MS),
+      () => settle(OWNER_CHECK_INTERVAL_MS),
       () => settle(RETRY_MS)
     )
     this.#check = check
     return check.result
   }
 
-  /** Runs `read` on the stores that may hold a segment of `origin`, until it succeeds. Rejects with StoreError. */
+  /** Tries `read` on each store that `origin` names, or else on this cluster's store. Rejects with StoreError. */
   async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
     if (origin === undefined) return read((await this.#checkOwner()).store)
     const errors: StoreError[] = []
@@ -120,7 +120,7 @@ export class Stores {
         errors.push(error as StoreError)
       }
     }
-    // Only one of the stores needs to have the segment.
+    // Prefer any other error to not-found, because only one of the stores needs to have the segment.
     throw errors.find(({ kind }) => kind !== 'not-found') ?? errors[0]
   }
 
@@ -129,7 +129,7 @@ export class Stores {
     for (const opening of this.#storesByUrl.values()) void opening.then(store => store.close()).catch(() => {})
   }
 
-  /** Sends no request, and does not check the owner. */
+  /** Opens a store, without sending a request or checking the owner. */
   open(url = this.#options.url): Promise<ObjectStore> {
     if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
     const storePromise = this.#storesByUrl.get(url) ?? this.#options.openStore(url)
@@ -137,7 +137,7 @@ export class Stores {
     return storePromise
   }
 
-  async #verify(): Promise<VerifiedStore> {
+  async #verifyOwner(): Promise<VerifiedStore> {
     const { controller, clusterId, isActiveController } = this.#options
     const store = await this.open()
     const owner = (await readOwner(store)) ?? (await this.#claim(store))
@@ -148,32 +148,31 @@ export class Stores {
     const isForeign = currentId === undefined ? isActiveController() : lineageOf(currentId) !== lineageOf(storeId)
     if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
     // The id belongs to an earlier store of this cluster, or comes from the delayed write of an earlier claim.
-    if (storeId !== currentId) await this.#commit(store, storeId)
+    if (storeId !== currentId) await this.#commitStoreId(store, storeId)
     if (!store.url.startsWith('file:')) return { store, storeId }
     this.#wasMounted = true
-    return { store: mountedStore(store, storeId, () => this.#expire()), storeId }
+    return { store: mountedStore(store, storeId, () => this.#expireOwnerCheck()), storeId }
   }
 
-  /** Expires the cached owner check, so that the next use repeats it. */
-  #expire(): void {
+  #expireOwnerCheck(): void {
     if (this.#check !== null && Number.isFinite(this.#check.untilMs)) this.#check.untilMs = 0
   }
 
-  /** The id is committed before it is written, so that no two stores get the same one. */
+  /** Claims an unowned store. Its id is committed to the metadata first, so that no two stores get the same id. */
   async #claim(store: ObjectStore): Promise<Owner> {
     const { controller, prng, clusterId } = this.#options
     if (this.#wasMounted) throw notMountedError(store)
     let storeId = controller.image.remote.store?.storeId
     if (storeId === undefined || storeId !== this.#unwrittenId) {
       storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
-      await this.#commit(store, storeId)
+      await this.#commitStoreId(store, storeId)
       this.#unwrittenId = storeId
     }
     return writeOwner(store, { clusterId, storeId })
   }
 
-  /** Makes `store` the cluster's store, unless the present one has segments. */
-  async #commit({ url }: ObjectStore, storeId: string): Promise<void> {
+  /** Records `storeId` in the metadata as the cluster's store. Rejects if the current store has segments. */
+  async #commitStoreId({ url }: ObjectStore, storeId: string): Promise<void> {
     const { controller, isActiveController, versionProblem } = this.#options
     const { image } = controller
     if (hasOwnSegments(image))
@@ -214,7 +213,7 @@ function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): 
       await requireOwner()
       await store.put(key, parts, options)
       await requireOwner()
-      // The file system may have been mounted again over the object.
+      // Read the object back: if it was written while the file system was unmounted, a remount has hidden it.
       await store.get(key, { start: 0, length: 1 }).catch((cause: StoreError) => {
         const message = `${key} is not in ${store.url} after it was written. Check the mount`
         throw cause.kind === 'not-found' ? new StoreError('unavailable', message, { cause }) : cause

@@ -8,7 +8,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
 
-const ENABLE = 'remote.storage.enable'
+const ENABLE_SETTING = 'remote.storage.enable'
 const NO_STORE = 'there is no object store: set remote.storage.url on all brokers'
 
 type Configs = ReadonlyMap<string, string>
@@ -25,14 +25,14 @@ export class TieringPolicy {
   /** Returns why the new or existing topic `name` cannot have these config overrides, or null if it can. */
   topicProblem(name: string, configs: Configs): string | null {
     const currentConfigs = this.#image.topicByName(name)?.configs
-    if (!configs.has(ENABLE) && currentConfigs?.has(ENABLE) !== true) return null
+    if (!configs.has(ENABLE_SETTING) && currentConfigs?.has(ENABLE_SETTING) !== true) return null
     const values = topicValues(configs, this.#settings())
     const previousValues = currentConfigs === undefined ? null : topicValues(currentConfigs, this.#settings())
-    const isEnabling = values[ENABLE] && previousValues?.[ENABLE] !== true
+    const isEnabling = values[ENABLE_SETTING] && previousValues?.[ENABLE_SETTING] !== true
     return (isEnabling ? this.#enableProblem(name) : null) ?? tieringProblem(values, previousValues)
   }
 
-  /** `changes`: the values that the alteration sets or, if null, deletes. */
+  /** Returns why a config change is invalid, or null. `changes` has the new values, with null for a deletion. */
   alterationProblem({ resource, name }: ConfigAlteration, changes: ReadonlyMap<string, string | null>): string | null {
     if (resource === 'broker') return this.#brokerProblem(changes)
     if (resource !== 'topic') return null
@@ -46,10 +46,10 @@ export class TieringPolicy {
 
   #enableProblem(name: string): string | null {
     if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) return `${name} is internal and cannot be tiered`
-    if (this.#settings()['remote.storage.url'] === '') return `${ENABLE} is true, but ${NO_STORE}`
+    if (this.#settings()['remote.storage.url'] === '') return `${ENABLE_SETTING} is true, but ${NO_STORE}`
     if (this.#image.protocolVersion >= REMOTE_STORAGE_VERSION) return null
     const level = metadataLevelOf(REMOTE_STORAGE_VERSION)
-    return `${ENABLE} requires metadata.version ${level}: upgrade all brokers, then raise the version`
+    return `${ENABLE_SETTING} requires metadata.version ${level}: upgrade all brokers, then raise the version`
   }
 
   #brokerProblem(changes: ReadonlyMap<string, string | null>): string | null {
@@ -58,7 +58,11 @@ export class TieringPolicy {
       return `${settingName} is true, but ${NO_STORE}`
     if (changes.get('log.cleanup.policy')?.includes('compact') !== true) return null
     for (const { name, configs } of this.#image.topics()) {
-      if (configs.has(ENABLE) && !configs.has('cleanup.policy') && topicValues(configs, this.#settings())[ENABLE])
+      if (
+        configs.has(ENABLE_SETTING) &&
+        !configs.has('cleanup.policy') &&
+        topicValues(configs, this.#settings())[ENABLE_SETTING]
+      )
         return `the tiered topic ${name} would inherit compaction: first set cleanup.policy=delete on it`
     }
     return null

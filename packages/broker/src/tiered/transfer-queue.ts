@@ -11,7 +11,7 @@ export interface TransferQueueOptions {
   readonly slots: number
   /** Returns false if the rate limit postpones the next transfer. */
   readonly isAdmitted: () => boolean
-  /** Transfers one object, and resolves with true if more may follow. `onStored` frees the slot before the commit. */
+  /** Transfers one object; resolves with true if more may follow. `onStored` lets the next start before the commit. */
   readonly transfer: (leadership: Leadership, onStored: () => void) => Promise<boolean>
   readonly onFailed: (leadership: Leadership, error: Error) => void
 }
@@ -24,7 +24,7 @@ interface Backoff {
 /** The queue has no timer: the caller must call `add` and `pump` periodically. */
 export class TransferQueue {
   readonly #options: TransferQueueOptions
-  /** The partitions that wait for a slot, in FIFO order. */
+  /** The partitions that wait to start a transfer, in FIFO order. */
   readonly #waitingPartitions = new Set<Leadership>()
   readonly #runningTransfers = new Map<Leadership, Promise<void>>()
   readonly #backoffs = new WeakMap<Leadership, Backoff>()

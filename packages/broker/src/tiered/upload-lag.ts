@@ -5,7 +5,7 @@ import type { Replica } from '../replica/replica.ts'
 
 export interface UploadLag {
   readonly bytes: number
-  /** How long the oldest of these bytes have been due. */
+  /** How long the oldest of these bytes have been due for upload. */
   readonly ms: number
 }
 
@@ -29,15 +29,16 @@ export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegm
   const { copyLagMs, copyLagBytes } = settings.tiering
   const segments = log.lookUp(({ all }) => all)
   let followingBytes = log.sizeBytes
-  for (const [at, segment] of segments.entries()) {
-    const next = segments[at + 1]
+  for (const [index, segment] of segments.entries()) {
+    const next = segments[index + 1]
     followingBytes -= segment.sizeBytes
     if (next === undefined || segment.endOffset > lastStableOffset) return
     // A segment that was compacted earlier may end with a gap.
     if (segment.endOffset <= fromOffset || bytesToUpload(replica, segment) === 0) continue
-    const dueMs = copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestMs(replica, segment, next) + copyLagMs
+    const dueMs =
+      copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestTimestampMs(replica, segment, next) + copyLagMs
     if (dueMs > nowMs) return
-    yield { segment, sinceMs: Math.max(dueMs, closedMs(replica, segment, next)) }
+    yield { segment, sinceMs: Math.max(dueMs, rollTimeMs(replica, segment, next)) }
   }
 }
 
@@ -60,14 +61,14 @@ export function bytesToUpload(replica: Replica, { baseOffset, endOffset, sizeByt
   return orElse(() => replica.log.bytesBetween(fromOffset, endOffset), sizeBytes)
 }
 
-/** When the segment was rolled. A restart resets `createdMs`, so the newest record's timestamp is used after one. */
-function closedMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
+/** When the segment was rolled. After a restart, which resets `createdMs`, its newest timestamp is used instead. */
+function rollTimeMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
   const wasReopened = segment.createdMs === next.createdMs && (segment.lastAppendMs ?? -1) < 0
-  return wasReopened ? newestMs(replica, segment, next) : next.createdMs
+  return wasReopened ? newestTimestampMs(replica, segment, next) : next.createdMs
 }
 
-/** Records with future timestamps do not postpone the upload beyond the lag since the segment was closed. */
-function newestMs({ clock }: Replica, segment: RetainedSegment, next: RetainedSegment): number {
+/** The segment's newest timestamp, capped at its roll time so that future timestamps cannot postpone the upload. */
+function newestTimestampMs({ clock }: Replica, segment: RetainedSegment, next: RetainedSegment): number {
   const timestampMs = orElse(() => segment.maxTimestampMs, -1)
   const atMs = timestampMs < 0 ? next.createdMs : Math.min(timestampMs, next.createdMs)
   return atMs - skippedMs(clock.skips, atMs)

@@ -17,7 +17,7 @@ import { dueSegments } from './upload-lag.ts'
 
 const SCAN_MS = 1_000
 const TURN_MS = 5
-/** Each transfer holds one object in memory. */
+/** The limit on concurrent uploads, each of which holds one object in memory. */
 const UPLOADS_MAX = 4
 const COPIES_MAX = 2
 const IDLE_BYTES_MAX = 128 * 1024 * 1024
@@ -34,17 +34,17 @@ export class Uploader {
   readonly #options: UploaderOptions
   readonly #sleeper: Sleeper
   readonly #commits: RemoteCommits
-  /** Separate queues, so that an unreachable origin does not delay the uploads. */
-  readonly #uploads: TransferQueue
-  readonly #copies: TransferQueue
+  /** Copies of restored segments have their own queue, so that an unreachable old store does not delay uploads. */
+  readonly #uploadQueue: TransferQueue
+  readonly #copyQueue: TransferQueue
   /** The deletion that is being committed for each partition. */
   readonly #pendingDeletions = new Map<Leadership, Promise<unknown>>()
   /** Partitions with no restored segments left to copy, so that a scan need not search their segments. */
-  readonly #withoutOrigins = new WeakSet<Leadership>()
-  /** Replaced with each retention check, so that an idle uploader holds no memory. */
+  readonly #fullyCopiedPartitions = new WeakSet<Leadership>()
+  /** The pool is replaced at each retention check, so that an idle uploader holds no memory. */
   #buffers = new BufferPool(IDLE_BYTES_MAX)
   #lastRetentionCheckMs = Number.NEGATIVE_INFINITY
-  /** The monotonic time by which the rate limit will have admitted all earlier transfers, at `#rate`. */
+  /** The monotonic time until which the rate limit blocks new transfers. */
   #throttledUntilMs = 0
   #rate = 0
 
@@ -55,15 +55,19 @@ export class Uploader {
     this.#commits = new RemoteCommits(options.controller, this.#sleeper)
     const queueOptions = {
       clock,
-      isAdmitted: () => this.#isAdmitted(),
+      isAdmitted: () => this.#isWithinRateLimit(),
       onFailed: ({ replica }: Leadership, error: Error) => probe.uploadFailed(replica, error)
     }
-    this.#uploads = new TransferQueue({
+    this.#uploadQueue = new TransferQueue({
       ...queueOptions,
       slots: UPLOADS_MAX,
       transfer: (...args) => this.#upload(...args)
     })
-    this.#copies = new TransferQueue({ ...queueOptions, slots: COPIES_MAX, transfer: (...args) => this.#copy(...args) })
+    this.#copyQueue = new TransferQueue({
+      ...queueOptions,
+      slots: COPIES_MAX,
+      transfer: (...args) => this.#copy(...args)
+    })
   }
 
   start(): void {
@@ -72,15 +76,15 @@ export class Uploader {
 
   stop(): void {
     this.#sleeper.stop()
-    this.#uploads.stop()
-    this.#copies.stop()
+    this.#uploadQueue.stop()
+    this.#copyQueue.stop()
   }
 
   /** Uploads the due segments, then applies remote retention. Called after a test has advanced broker time. */
   async catchUp(): Promise<void> {
     for (const isRetentionDue of [false, true]) {
       await runSliced(this.#options.clock, this.#scan(isRetentionDue), TURN_MS)
-      await Promise.all([this.#uploads.settled(), ...this.#pendingDeletions.values()])
+      await Promise.all([this.#uploadQueue.settled(), ...this.#pendingDeletions.values()])
     }
   }
 
@@ -106,17 +110,18 @@ export class Uploader {
       if (replica.remote === null && replica.settings.tiering === null) continue
       if (this.#sleeper.isStopped) return
       if (deletionOnDisable(replica) !== null || (isRetentionDue && deletionByRetention(replica, nowMs) !== null))
-        this.#drop(leadership)
-      if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
-      if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copies.add(leadership)
+        this.#commitDeletion(leadership)
+      if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true)
+        this.#uploadQueue.add(leadership)
+      if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copyQueue.add(leadership)
       yield
     }
-    this.#uploads.pump()
-    this.#copies.pump()
+    this.#uploadQueue.pump()
+    this.#copyQueue.pump()
   }
 
   /** Commits the deletion of remote segments, without a store request. The range is computed again for each attempt. */
-  #drop(leadership: Leadership): void {
+  #commitDeletion(leadership: Leadership): void {
     if (this.#pendingDeletions.has(leadership)) return
     const { retentionNowMs } = this.#options
     const { replica } = leadership
@@ -146,7 +151,7 @@ export class Uploader {
     const shouldCommit = (): boolean =>
       gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote
     await this.#commits.commit(leadership, () => (shouldCommit() ? append : null))
-    // Only the remote log tells whether an attempt with an unknown outcome was committed.
+    // Check the remote log, because a commit may have succeeded even though it reported an error.
     const lastSegment = replica.remote?.segments.at(-1)
     if (lastSegment?.sequence !== segment.sequence || lastSegment.nonce !== segment.nonce) return false
     probe.uploaded(replica, segment.sizeBytes)
@@ -157,7 +162,7 @@ export class Uploader {
   async #uploadDue(store: VerifiedStore, leadership: Leadership): Promise<RemoteSegment | null> {
     const [dueSegment] = dueSegments(leadership.replica, this.#options.retentionNowMs())
     if (dueSegment === undefined) return null
-    this.#charge(objectBytesOf(leadership.replica, dueSegment))
+    this.#chargeRateLimit(objectBytesOf(leadership.replica, dueSegment))
     return uploadSegment({ ...this.#options, buffers: this.#buffers }, store, leadership, dueSegment)
   }
 
@@ -167,7 +172,7 @@ export class Uploader {
     const store = await stores.own()
     const segment = this.#firstWithOrigin(leadership, replica.remote)
     if (segment === undefined || leadership.endedBy !== null) return false
-    this.#charge(segment.sizeBytes)
+    this.#chargeRateLimit(segment.sizeBytes)
     await copySegment(this.#options, store, replica, segment)
     onStored()
     const change = { kind: 'copied', storeId: store.storeId, offset: segment.baseOffset + 1 } as const
@@ -178,13 +183,13 @@ export class Uploader {
 
   /** The first restored segment still in the old store. Only a restore adds those, so a negative result is cached. */
   #firstWithOrigin(leadership: Leadership, remote: RemoteLog | null): RemoteSegment | undefined {
-    if (this.#withoutOrigins.has(leadership)) return undefined
+    if (this.#fullyCopiedPartitions.has(leadership)) return undefined
     const segment = remote?.segments.find(({ origin }) => origin !== undefined)
-    if (segment === undefined) this.#withoutOrigins.add(leadership)
+    if (segment === undefined) this.#fullyCopiedPartitions.add(leadership)
     return segment
   }
 
-  #isAdmitted(): boolean {
+  #isWithinRateLimit(): boolean {
     const rate = this.#options.settings()['remote.log.manager.copy.max.bytes.per.second']
     // A new limit applies at once.
     if (rate !== this.#rate) this.#throttledUntilMs = 0
@@ -192,14 +197,14 @@ export class Uploader {
     return this.#throttledUntilMs <= this.#options.clock.monotonicMs()
   }
 
-  /** Charges the rate limit, with up to one scan interval of credit, as throttled transfers start only on a scan. */
-  #charge(bytes: number): void {
+  /** Allows a burst of up to one scan interval of unused quota, because throttled transfers start only on a scan. */
+  #chargeRateLimit(bytes: number): void {
     const fromMs = Math.max(this.#throttledUntilMs, this.#options.clock.monotonicMs() - SCAN_MS)
     this.#throttledUntilMs = fromMs + (bytes * 1_000) / this.#rate
   }
 }
 
-/** Drops all segments of a topic that has disabled tiering; null otherwise. */
+/** The change that deletes all remote segments if the topic has disabled tiering; otherwise null. */
 function deletionOnDisable({ remote, settings }: Replica): LeaderChange | null {
   return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
 }

@@ -6,7 +6,7 @@ import { startConfig } from '@streambus/broker/config'
 import type { Call } from '../io.ts'
 import { beforeSecure } from '../secure/before-secure.ts'
 
-/** Throws SpecError and ConfigErrors. */
+/** Loads the resource file, and returns the hook that applies it after startup. Throws SpecError and ConfigErrors. */
 export async function applyHook(
   file: string,
   runOptions: RunOptions,

@@ -22,7 +22,7 @@ import type { RestoreOptions } from './restore-options.ts'
 
 const CORRUPTION_LINES_MAX = 20
 const PARTITION_NAMES_MAX = 10
-const OWN_STORE_FLAG = '--set remote.storage.url=NEW_URL'
+const NEW_STORE_FLAG = '--set remote.storage.url=NEW_URL'
 
 interface RemoteSummary {
   readonly remoteSegments: number
@@ -46,11 +46,11 @@ function summaryOf({ location, createdAt, logs, cut }: SavedCluster, plan: Resto
   return { backup: location, createdAt, partitions: logs.length, ...cutFields }
 }
 
-export function printCorruption({ stdout }: Io, damage: readonly string[]): void {
-  for (const each of damage) stdout.line(`DAMAGED: ${printable(each)}`)
+export function printCorruption({ stdout }: Io, corruptions: readonly string[]): void {
+  for (const each of corruptions) stdout.line(`DAMAGED: ${printable(each)}`)
 }
 
-/** Explains OWN_STORE_FLAG. */
+/** Explains to the user that the restored cluster needs a new object store prefix. */
 function printStoreNotes({ stdout }: Io, { remoteSegments, origins }: RemoteSummary): void {
   stdout.line('NEW_URL must be an unused prefix: a restored cluster never writes to the old one')
   if (remoteSegments === 0) return
@@ -60,7 +60,7 @@ function printStoreNotes({ stdout }: Io, { remoteSegments, origins }: RemoteSumm
   )
 }
 
-/** Without --secure the data of a secured broker would be served without TLS and authentication. */
+/** The command that starts the restored broker. A secured broker needs --secure to keep TLS and authentication. */
 function startHint(
   directories: readonly string[],
   isSecured = fs.existsSync(path.join(directories[0] as string, SECURE_DIRECTORY))
@@ -151,7 +151,7 @@ function printStart({ stdout }: Io, { saved, plan, layout }: RestoredCluster<Clu
   const hintFor = (directories: readonly string[]): string =>
     saved.cut === undefined
       ? startHint(directories)
-      : `${startHint(directories, plan.users.has(ADMIN))} ${OWN_STORE_FLAG}`
+      : `${startHint(directories, plan.users.has(ADMIN))} ${NEW_STORE_FLAG}`
   if (brokerIds.length === 1) return stdout.line(hintFor(roots))
   if (startsTogether(layout)) return stdout.line(`${hintFor(roots)} --brokers ${brokerIds.length}`)
   for (const directories of logDirs.values()) stdout.line(`${hintFor(directories)} --join HOST:PORT,…`)
@@ -200,7 +200,7 @@ export function printBrokerRestore(
         `${partition}: the object store no longer has all records below offset ${startOffset}, so they are dropped`
       )
     const needsStore = remote?.hadStore === true || summary.remoteSegments > 0
-    io.stdout.line(needsStore ? `${startHint(targets)} ${OWN_STORE_FLAG}` : startHint(targets))
+    io.stdout.line(needsStore ? `${startHint(targets)} ${NEW_STORE_FLAG}` : startHint(targets))
     if (needsStore) printStoreNotes(io, summary)
   }
 }

@@ -35,8 +35,8 @@ async function withProgress<T>(
   }
 }
 
-export function exitCodeFor(damage: readonly string[]): number {
-  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
+export function exitCodeFor(corruptions: readonly string[]): number {
+  return corruptions.length > 0 ? ExitCode.damaged : ExitCode.ok
 }
 
 /** Converts an error of the backup package to the CLI error that has its exit code. */

@@ -61,12 +61,12 @@ export async function aclAdd(call: Call<AclAddOptions>): Promise<number> {
 }
 
 function rulesOf({ args, options }: Call<AclAddOptions>): AclRule[] {
-  const [name = '', ...words] = args
+  const [name = '', ...operationArgs] = args
   const resources = resourcesOf(options)
   if (resources.length === 0) {
     throw new UsageError('specify a resource: --topic, --group, --transactional-id, --subject or --cluster')
   }
-  const operations = words.flatMap(word => word.split(',')).map(operationOf)
+  const operations = operationArgs.flatMap(word => word.split(',')).map(operationOf)
   return resources.flatMap(({ type, name: resourceName }) =>
     operations.map((operation): AclRule => {
       const rule: AclRule = {
@@ -115,9 +115,9 @@ export async function aclRemove(call: Call<AclRemoveOptions>): Promise<number> {
 }
 
 function removalFilter({ args, options }: Call<AclRemoveOptions>): (rule: AclRule) => boolean {
-  const [name = '', ...words] = args
+  const [name = '', ...operationArgs] = args
   const principal = principalOf(name)
-  const operations = new Set(words.flatMap(word => word.split(',')).map(operationOf))
+  const operations = new Set(operationArgs.flatMap(word => word.split(',')).map(operationOf))
   const resources = resourcesOf(options)
   const { exact = false, prefix = false, deny = false, host } = options
   return rule =>
@@ -137,10 +137,10 @@ interface AclTestOptions extends ResourceOptions {
 /** Runs the broker's authorizer locally, on the ACLs and settings that the broker returns. */
 export async function aclTest(call: Call<AclTestOptions>): Promise<number> {
   const { io, args, options } = call
-  const [name = '', word = ''] = args
-  const operation = operationOf(word)
-  const [resource, ...others] = resourcesOf(options)
-  if (resource === undefined || others.length > 0 || operation === 'ALL') {
+  const [name = '', operationArg = ''] = args
+  const operation = operationOf(operationArg)
+  const [resource, ...extraResources] = resourcesOf(options)
+  if (resource === undefined || extraResources.length > 0 || operation === 'ALL') {
     throw new UsageError(
       'specify exactly one operation and one resource: --topic, --group, --transactional-id, --subject or --cluster'
     )
@@ -185,8 +185,8 @@ function resourcesOf(options: ResourceOptions): Resource[] {
 
 /** Parses an operation name, such as `describe-configs` for DESCRIBE_CONFIGS. Throws UsageError. */
 function operationOf(text: string): AnyOperation {
-  const word = text.toUpperCase().replaceAll('-', '_')
-  if (Object.hasOwn(OPERATION_CODES, word)) return word as AnyOperation
+  const operationName = text.toUpperCase().replaceAll('-', '_')
+  if (Object.hasOwn(OPERATION_CODES, operationName)) return operationName as AnyOperation
   const operationNames = Object.keys(OPERATION_CODES).map(lower).join(', ')
   throw new UsageError(`'${text}' is not an operation; expected one of ${operationNames}`)
 }

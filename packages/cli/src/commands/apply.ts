@@ -41,7 +41,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<number> {
       io.stderr.line('nothing was changed')
       return finish(false, ExitCode.failure)
     }
-    await applyPlan(plan, progressTo(io))
+    await applyPlan(plan, progressPrinter(io))
     return finish(true, ExitCode.ok)
   })
 }
@@ -57,11 +57,11 @@ function printPlan({ stdout, stderr }: Io, { changes, notes, unlistedCount, erro
 }
 
 /** Prints the first and the last step, and at most two lines per second between them. */
-function progressTo({ stderr, clock }: Io): (done: number, total: number) => void {
+function progressPrinter({ stderr, clock }: Io): (done: number, total: number) => void {
   let printedMs = -Infinity
-  return (done, total) => {
-    if (done < total && clock.monotonicMs() - printedMs < PROGRESS_INTERVAL_MS) return
+  return (doneCount, total) => {
+    if (doneCount < total && clock.monotonicMs() - printedMs < PROGRESS_INTERVAL_MS) return
     printedMs = clock.monotonicMs()
-    stderr.line(`applied ${done} of ${total} changes`)
+    stderr.line(`applied ${doneCount} of ${total} changes`)
   }
 }

@@ -25,7 +25,7 @@ export interface BackupOptions {
   readonly logDirs?: string
   readonly cluster?: boolean
   readonly progress?: boolean
-  /** `--no-verify` */
+  /** False with --no-verify, which skips the check of the copy. */
   readonly verify?: boolean
 }
 
@@ -97,10 +97,10 @@ function printBrokerBackup({ io, options }: Call<BackupOptions>, target: string,
   if (damage.length > 0) {
     io.stdout.line('the source was already corrupt; run `streambus verify-log` on its log directories for details')
   }
-  const restore = `to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`
-  if (tieredPartitions === undefined) return io.stdout.line(restore)
+  const restoreHint = `to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY`
+  if (tieredPartitions === undefined) return io.stdout.line(restoreHint)
   io.stdout.line(
     `INCOMPLETE: the older records of ${tieredPartitions.length} tiered partitions are only in the object store; backup --cluster copies them too`
   )
-  io.stdout.line(`${restore} --remote-storage-url URL`)
+  io.stdout.line(`${restoreHint} --remote-storage-url URL`)
 }

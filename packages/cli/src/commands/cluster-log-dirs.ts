@@ -21,7 +21,7 @@ export async function clusterLogDirs(call: Call<InternalOption>): Promise<number
     return logDirs
   })
   if (options.json) printJson(io.stdout, directories)
-  else for (const directory of directories) print(io.stdout, directory, options)
+  else for (const directory of directories) printDirectory(io.stdout, directory, options)
   return ExitCode.ok
 }
 
@@ -52,7 +52,7 @@ async function describeBroker(cluster: ClusterClient, broker: number) {
   })
 }
 
-function print(sink: Sink, directory: Directory, { internal }: InternalOption): void {
+function printDirectory(sink: Sink, directory: Directory, { internal }: InternalOption): void {
   const { broker, directory: path, bytes, usableBytes, diskBytes, partitions } = directory
   sink.line(bold(sink, `Broker ${broker}, ${path}`))
   sink.line(

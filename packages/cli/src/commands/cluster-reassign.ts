@@ -90,8 +90,8 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
 /** Throws UsageError or BrokerError if the reassignment is not possible. */
 function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: ClusterState): readonly PlannedMove[] {
   const ids = options.brokers?.split(',').map(id => id.trim())
-  const duplicate = ids?.find((id, i) => ids.indexOf(id) !== i)
-  if (duplicate !== undefined) throw new UsageError(`--brokers lists ${duplicate} twice`)
+  const duplicateId = ids?.find((id, i) => ids.indexOf(id) !== i)
+  if (duplicateId !== undefined) throw new UsageError(`--brokers lists ${duplicateId} twice`)
   const brokers = ids?.map(id => (String(Number(id)) === id ? Number(id) : Number.NaN)) ?? null
   const outcome = planAssignment(state, { topics, brokers, replicationFactor: options.replicas ?? null })
   switch (outcome.kind) {
@@ -151,7 +151,7 @@ async function cancelReassignments(
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1e3, m: 1e6, g: 1e9 }
 
-/** Null means that there is no limit. */
+/** Parses --throttle into bytes per second. Returns null for `none`, which means no limit. */
 export function parseRate(text: string): number | null {
   if (text === 'none') return null
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmg]?)b?(?:\/s)?$/i.exec(text.trim()) ?? []

@@ -38,7 +38,7 @@ interface Status {
   readonly findings: readonly ClusterFinding[]
   /** Replica sizes of the partitions being reassigned. */
   readonly sizes: ReplicaSizes
-  /** Not reported as a problem, because operators delay finalizing an upgrade to keep the option of a rollback. */
+  /** An upgrade that is not finalized. This is not a problem: operators delay that step to allow a rollback. */
   readonly pendingUpgrade: PendingUpgrade | null
   /** Null if the cluster has no object store. */
   readonly remoteStorage: RemoteStatus | null
@@ -54,12 +54,12 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
   if (isWatching(call)) {
     return watchCluster(call, 'the cluster', async cluster => {
       const status = await readStatus(cluster, readRemote)
-      return printedLines(io.stdout, sink => print(sink, status))
+      return printedLines(io.stdout, sink => printStatus(sink, status))
     })
   }
   const status = await withCluster(call, cluster => readStatus(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
-  else print(io.stdout, status)
+  else printStatus(io.stdout, status)
   return ExitCode.ok
 }
 
@@ -107,7 +107,7 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Statu
   }
 }
 
-function print(sink: Sink, status: Status): void {
+function printStatus(sink: Sink, status: Status): void {
   const { state, findings } = status
   const { clusterId, brokers, partitions } = state
   // Without an active controller, broker liveness is stale.

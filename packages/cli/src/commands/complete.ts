@@ -19,7 +19,7 @@ const NAMES_TIMEOUT_MS = 500
 export async function complete(call: Call, program: Command): Promise<number> {
   const words = [...call.args]
   const prefix = words.pop() ?? ''
-  const { command, position, pendingOption } = locate(program, words)
+  const { command, position, pendingOption } = parseTypedWords(program, words)
   const candidates =
     pendingOption !== null
       ? optionValues(pendingOption)
@@ -35,7 +35,7 @@ export async function complete(call: Call, program: Command): Promise<number> {
 }
 
 /** The selected command, its argument count so far, and the option that awaits a value. */
-function locate(program: Command, words: readonly string[]) {
+function parseTypedWords(program: Command, words: readonly string[]) {
   let command = program
   let position = 0
   let pendingOption: Option | null = null

@@ -84,7 +84,7 @@ async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, sta
   const removeInterruptHandler = io.onInterrupt(() => {
     state.isInterrupted = true
     interrupt.resolve()
-    // A group member must still commit and leave.
+    // Keep the connections of a group member open, because it must still commit its offsets and leave the group.
     if (options.group === undefined) void cluster.destroy()
   })
   try {
@@ -119,7 +119,7 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control:
   const consumerOptions = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: outageReporter(call) }
   const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
-    const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
+    const deliver = createDeliverCallback(call, { ranges, stopsAtEnd, state, schemas })
     return schemas === null
       ? deliver
       : (part: Fetched) => schemas.loadSchemas(part.batches).then(() => deliver(part) ?? undefined)
@@ -173,7 +173,7 @@ function outageReporter(call: Call<ConsumeOptions>): (error: unknown, failures: 
   }
 }
 
-interface Delivery {
+interface DeliveryContext {
   readonly ranges: ReadonlyMap<number, Range>
   readonly stopsAtEnd: boolean
   readonly state: ConsumeState
@@ -181,7 +181,10 @@ interface Delivery {
   readonly schemas: ReadSchemas | null
 }
 
-function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsAtEnd, state, schemas }: Delivery) {
+function createDeliverCallback(
+  { io, args, options }: Call<ConsumeOptions>,
+  { ranges, stopsAtEnd, state, schemas }: DeliveryContext
+) {
   const countMax = countMaxOf(options)
   const output = new OutputBuffer(io.stdout)
   const print: Printer =

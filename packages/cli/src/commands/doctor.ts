@@ -37,10 +37,10 @@ const CHECK_TIMEOUT_MS = 5_000
 export async function doctor(call: Call<DoctorOptions>): Promise<number> {
   const { io, options } = call
   // Read the file before connecting, so that invalid arguments fail fast.
-  const file = options.config === undefined ? null : await fileOf(options.config)
+  const file = options.config === undefined ? null : await readConfigFile(options.config)
   const bootstrap = bootstrapAddresses(options.bootstrap)
   const { address, missing } = await findAdminPort(call)
-  const facts = await gather({
+  const probeResults = await gather({
     bootstrap,
     admin: address,
     file,
@@ -49,13 +49,13 @@ export async function doctor(call: Call<DoctorOptions>): Promise<number> {
     security: options.security ?? null,
     intervalMs: options.interval
   })
-  const findings = runChecks({ ...facts, adminMissing: missing })
+  const findings = runChecks({ ...probeResults, adminMissing: missing })
   if (options.json) printJsonReport(io.stdout, findings)
   else printReport(io.stdout, findings)
   return tally(findings).failed > 0 ? ExitCode.failure : ExitCode.ok
 }
 
-async function fileOf(path: string): Promise<{ readonly path: string; readonly bytes: Buffer }> {
+async function readConfigFile(path: string): Promise<{ readonly path: string; readonly bytes: Buffer }> {
   try {
     return { path, bytes: await readFile(path) }
   } catch (error) {
@@ -104,7 +104,7 @@ function capitalized(text: string): string {
 }
 
 export interface GatherOptions extends KafkaOptions, Pick<AdminOptions, 'intervalMs'> {
-  /** Null if there is no admin port. */
+  /** The admin port's address, or null if there is none. */
   readonly admin: AdminOptions['address'] | null
   /** A configuration file, already read. */
   readonly file: { readonly path: string; readonly bytes: Uint8Array } | null

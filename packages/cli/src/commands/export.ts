@@ -13,7 +13,7 @@ export async function exportCommand(call: Call<TargetOptions & { readonly allowP
   const { io, args, options } = call
   const [file = '-'] = args
   const { yaml, gaps, notes } = await withCluster(call, async cluster => exportCluster(await targetOf(call, cluster)))
-  for (const gap of gaps) io.stderr.line(`incomplete: ${printable(gap)}`)
+  for (const omission of gaps) io.stderr.line(`incomplete: ${printable(omission)}`)
   if (gaps.length > 0 && options.allowPartial !== true) {
     throw new Error('the export would be incomplete, so nothing was written; --allow-partial writes the rest')
   }

@@ -28,7 +28,7 @@ export async function deleteConfirmed(
 ): Promise<number> {
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
-  if (!(await confirmChange(call, questionFor(groupIds, contents), 'deleted'))) return ExitCode.failure
+  if (!(await confirmChange(call, confirmationPrompt(groupIds, contents), 'deleted'))) return ExitCode.failure
   const rejections = await withCluster(call, cluster => remove(cluster, groupIds))
   const unknownGroups = rejections.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
   const toleratedIds = new Set(options.ifExists ? unknownGroups.map(({ groupId }) => groupId) : [])
@@ -46,7 +46,7 @@ export async function deleteConfirmed(
   return ExitCode.ok
 }
 
-function questionFor(groupIds: readonly string[], contents: string): string {
+function confirmationPrompt(groupIds: readonly string[], contents: string): string {
   const subject = groupIds.length === 1 ? 'group' : `${groupIds.length} groups`
   return `delete ${subject} ${printable(groupIds.join(', '))} with ${contents}? This cannot be undone`
 }

@@ -44,7 +44,7 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
     return lagOfGroups(cluster, groups, missingBrokers)
   }
   const printAll = (sink: Sink, lags: readonly GroupLag[]): void => {
-    for (const each of lags) print(sink, each, options)
+    for (const each of lags) printGroup(sink, each, options)
   }
   if (isWatching(call)) {
     return watchCluster(call, groupIds.join(', '), async cluster => {
@@ -79,15 +79,18 @@ function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
   }
 }
 
-function print(sink: Sink, groupLag: GroupLag, { members, state }: GroupDescribeOptions): void {
+function printGroup(sink: Sink, groupLag: GroupLag, { members, state }: GroupDescribeOptions): void {
   const { group } = groupLag
   sink.line(bold(sink, `Group ${group.groupId}`))
-  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', groupLag.totalLag ?? 'unknown'] as const])])
+  printFacts(sink, [
+    ...summaryFields(group),
+    ...(members || state ? [] : [['lag', groupLag.totalLag ?? 'unknown'] as const])
+  ])
   if (members) printMembers(sink, group)
   else if (!state) printPartitions(sink, groupLag)
 }
 
-function facts(group: GroupDescription): (readonly [string, string | number])[] {
+function summaryFields(group: GroupDescription): (readonly [string, string | number])[] {
   const { state, type, protocolType, assignor, coordinator, epoch, assignmentEpoch, members } = group
   return [
     ['state', state],

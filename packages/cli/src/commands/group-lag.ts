@@ -28,12 +28,12 @@ import { isWatching, type WatchOptions, watchCluster } from '../output/watch.ts'
 
 export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const { io, options } = call
-  const measure = measurer(call)
+  const measureLag = createLagReader(call)
   if (isWatching(call)) {
     const title = call.args.length === 0 ? 'all groups' : call.args.join(', ')
-    return watchCluster(call, title, async cluster => frameLines(await measure(cluster), io.stdout.size.columns))
+    return watchCluster(call, title, async cluster => frameLines(await measureLag(cluster), io.stdout.size.columns))
   }
-  const { groups, missingBrokers } = await withCluster(call, measure)
+  const { groups, missingBrokers } = await withCluster(call, measureLag)
   for (const notice of partialNotice(missingBrokers)) io.stderr.line(`streambus: ${notice}`)
   if (options.json)
     printJson(
@@ -41,7 +41,7 @@ export async function groupLag(call: Call<LagOptions>): Promise<number> {
       groups.map(group => toJson(group, missingBrokers))
     )
   else if (groups.length > 0) {
-    for (const [index, table] of tables(groups, io.stdout.size.columns).entries()) {
+    for (const [index, table] of renderLagTables(groups, io.stdout.size.columns).entries()) {
       const [title = '', ...lines] = table
       if (index > 0) io.stdout.line('')
       io.stdout.line(bold(io.stdout, title))
@@ -56,10 +56,13 @@ const ADMIN_TIMEOUT_MS = 5_000
 
 const NO_GROUPS = 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 
-function frameLines({ groups, missingBrokers }: Measurement, columns: number): readonly string[] {
+function frameLines({ groups, missingBrokers }: LagMeasurement, columns: number): readonly string[] {
   const notice = partialNotice(missingBrokers)
   if (groups.length === 0) return notice.length > 0 ? notice : [NO_GROUPS]
-  return [...notice, ...tables(groups, columns).flatMap((table, index) => (index === 0 ? table : ['', ...table]))]
+  return [
+    ...notice,
+    ...renderLagTables(groups, columns).flatMap((table, index) => (index === 0 ? table : ['', ...table]))
+  ]
 }
 
 interface LagOptions extends WatchOptions, AdminOption {}
@@ -70,14 +73,14 @@ interface EvaluatedGroup extends GroupLag {
   readonly summary: LagSummary
 }
 
-interface Measurement {
-  /** The largest lag first, after the groups whose lag is unknown. */
+interface LagMeasurement {
+  /** Sorted with the groups of unknown lag first, and then by descending lag. */
   readonly groups: readonly EvaluatedGroup[]
   readonly missingBrokers: readonly number[]
 }
 
 /** Reads lag through the Kafka protocol, and adds the admin API's evaluation if there is an admin port. */
-function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<Measurement> {
+function createLagReader(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<LagMeasurement> {
   const { io, options } = call
   let port: Promise<AdminPort> | null = null
   const evaluate = async (
@@ -92,8 +95,8 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
     return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_TIMEOUT_MS) }, { groupIds, clusterId })
   }
   return async cluster => {
-    const missing = new MissingBrokers()
-    const lags = await readLag(call, cluster, missing)
+    const missingBrokers = new MissingBrokers()
+    const lags = await readLag(call, cluster, missingBrokers)
     const evaluations = await evaluate(cluster, lags).catch((error: Error): ReadonlyMap<string, LagEvaluation> => {
       if (options.verbose) io.stderr.line(`continuing without the admin port: ${error.message}`)
       return new Map()
@@ -108,7 +111,7 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
       const status = statusOf({ unread, members: group.members.length, state: group.state }, evaluation)
       groups.push({ ...each, unread, summary: { lagSeconds, status } })
     }
-    return { groups, missingBrokers: missing.ids }
+    return { groups, missingBrokers: missingBrokers.ids }
   }
 }
 
@@ -160,11 +163,15 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? -1) - (a.lag ?? -1)
 }
 
-/** The UNREAD column, which is shown only if it differs from the total lag. */
-const UNREAD = { title: 'UNREAD', value: (row: EvaluatedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
+/** This column is shown only if it differs from the total lag. */
+const UNREAD_COLUMN = {
+  title: 'UNREAD',
+  value: (row: EvaluatedGroup) => row.unread ?? UNKNOWN,
+  align: 'right'
+} as const
 
 /** A table of group totals and a table of partitions. Names are truncated so that the numbers fit `columns`. */
-function tables(groups: readonly EvaluatedGroup[], columns?: number): string[][] {
+function renderLagTables(groups: readonly EvaluatedGroup[], columns?: number): string[][] {
   const rows = groups.flatMap(({ group, partitions }) =>
     partitions.map(partition => ({ ...partition, group: group.groupId }))
   )
@@ -175,11 +182,11 @@ function tables(groups: readonly EvaluatedGroup[], columns?: number): string[][]
       { title: 'MEMBERS', value: row => row.group.members.length, align: 'right' },
       { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', canOmit: true },
       { title: 'TOTAL LAG', value: row => row.totalLag ?? UNKNOWN, align: 'right' },
-      ...(groups.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
+      ...(groups.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD_COLUMN] : []),
       {
         title: 'LARGEST',
         value: row =>
-          row.totalLag === null ? UNKNOWN : row.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 0),
+          row.totalLag === null ? UNKNOWN : row.partitions.reduce((maxLag, { lag }) => Math.max(maxLag, lag ?? 0), 0),
         align: 'right',
         canOmit: true
       },

@@ -37,12 +37,12 @@ interface Row {
 
 export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const { io, options } = call
-  const isState = filterOf(options.state, '--state', STATES)
-  const isType = filterOf(options.type, '--type', TYPES)
+  const matchesState = filterOf(options.state, '--state', STATES)
+  const matchesType = filterOf(options.type, '--type', TYPES)
   let missingBrokers = new MissingBrokers()
   const readRows = async (cluster: ClusterClient): Promise<Row[]> => {
     missingBrokers = new MissingBrokers()
-    const listedGroups = (await listGroups(cluster, missingBrokers)).filter(({ type }) => isType(type))
+    const listedGroups = (await listGroups(cluster, missingBrokers)).filter(({ type }) => matchesType(type))
     const ids = listedGroups.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
     const shareIds = listedGroups.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
     // The ACLs may deny a description; the number of members is then unknown.
@@ -61,7 +61,7 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
         members: group?.members.length ?? workerCounts.get(groupId) ?? null
       }
     })
-    return rows.filter(({ state }) => isState(state))
+    return rows.filter(({ state }) => matchesState(state))
   }
   const lines = (rows: readonly Row[]) =>
     rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, rows, COLUMNS))

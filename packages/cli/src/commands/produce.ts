@@ -39,7 +39,7 @@ export interface ProduceOptions extends AdminOption {
   readonly keyMessage?: string
 }
 
-/** An auto-created topic is briefly unknown; without auto-creation it stays unknown. */
+/** Retries while a topic is being auto-created. The limit is short because auto-creation may be disabled. */
 const CREATION_RETRY = { totalMs: 5000, pauseMs: 50, pauseMsMax: 500 }
 
 /** Default retry timeout, like the Java client's delivery.timeout.ms. */

@@ -31,8 +31,8 @@ export function queuesDescribe(call: QueuesCall): Promise<number> {
     call,
     reader => reader.describe([...new Set(call.args)]),
     (sink, queues) => {
-      for (const [at, queue] of queues.entries()) {
-        if (at > 0) sink.line('')
+      for (const [index, queue] of queues.entries()) {
+        if (index > 0) sink.line('')
         printQueue(sink, queue)
       }
     }
@@ -54,7 +54,7 @@ type QueuesCall = Call<WatchOptions & AdminOption>
 const ADMIN_TIMEOUT_MS = 10_000
 const NO_QUEUES = 'no queues; a queue is a share group, which is created by its setup or its first worker'
 
-interface Source {
+interface QueueSource {
   readonly reader: QueueReader
   readonly notices: readonly string[]
 }
@@ -65,7 +65,7 @@ async function showQueues<Each extends Queue>(
   print: (sink: Sink, queues: readonly Each[]) => void
 ): Promise<number> {
   const { io, options } = call
-  let source: Source | null = null
+  let source: QueueSource | null = null
   const readQueues = async (cluster: ClusterClient) => {
     source ??= await sourceOf(call, cluster)
     const { queues, missingBrokers } = await read(source.reader)
@@ -90,8 +90,8 @@ async function showQueues<Each extends Queue>(
 }
 
 /** The admin API if it is usable, otherwise the Kafka protocol. */
-async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Source> {
-  const fallback = (reason: string): Source => ({
+async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<QueueSource> {
+  const fallback = (reason: string): QueueSource => ({
     reader: kafkaQueues(cluster),
     notices: [`job states, ages and retries are unknown: ${reason}`]
   })
@@ -133,7 +133,7 @@ function printQueues(sink: Sink, queues: readonly Queue[]): void {
 function printQueue(sink: Sink, queue: QueueDetails): void {
   const { group, partitions, members } = queue
   sink.line(bold(sink, `Queue ${printable(group)}`))
-  printFacts(sink, facts(queue))
+  printFacts(sink, summaryFields(queue))
   const columns: readonly Column<QueuePartition>[] = [
     { title: 'TOPIC', value: row => row.topic, canTruncate: true },
     countColumn('PARTITION', row => row.partition),
@@ -154,7 +154,7 @@ function printQueue(sink: Sink, queue: QueueDetails): void {
   ])
 }
 
-function facts(queue: QueueDetails): (readonly [string, string | number])[] {
+function summaryFields(queue: QueueDetails): (readonly [string, string | number])[] {
   const { workers, backlog, knownBacklog, jobs, totals, settings, retentionHeadroomSeconds: headroom } = queue
   const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_TOPIC)?.value
   const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []

@@ -45,7 +45,7 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
   const request = requestOf(call)
   return withCluster(call, async cluster => {
     if (options.dryRun || options.yes) return run(call, cluster, request)
-    const preview = await lastReport(call, cluster, { ...request, isDryRun: true })
+    const preview = await runRedrive(call, cluster, { ...request, isDryRun: true })
     if (!preview.isAll || countOf(preview, 'sent') === 0) return printReport(call, preview, true)
     printLetters(io.stderr, preview, true)
     if (await confirm(io, `send ${jobsText(preview)}? Every group of a source topic receives them`))
@@ -91,11 +91,11 @@ function offsetRange(options: RedriveOptions): Record<'start' | 'until', DeadLet
 }
 
 async function run(call: Call<RedriveOptions>, cluster: ClusterClient, request: DeadLetterRedrive): Promise<number> {
-  return printReport(call, await lastReport(call, cluster, request), request.isDryRun)
+  return printReport(call, await runRedrive(call, cluster, request), request.isDryRun)
 }
 
-/** The report is incomplete after Ctrl-C. An error is thrown after the counts so far have been printed. */
-async function lastReport(call: Call, cluster: ClusterClient, request: DeadLetterRedrive): Promise<DeadLetterReport> {
+/** Resolves with the final report, which is partial after Ctrl-C. On an error, prints the counts so far and throws. */
+async function runRedrive(call: Call, cluster: ClusterClient, request: DeadLetterRedrive): Promise<DeadLetterReport> {
   const { clock, stderr: sink } = call.io
   const store = new KafkaStore(cluster)
   const progress = new Progress({ clock, sink, isShown: sink.canRedraw, amount: () => ({ bytes: store.bytesRead }) })

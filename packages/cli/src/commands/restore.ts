@@ -46,7 +46,7 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
   return bucket.withStore(url, async store => {
     if (list === true) {
       const cuts = (await bucket.requireCuts(store)).map(cut => ({ name: bucket.cutName(cut), atMs: cut.atMs }))
-      return printCuts(call, cuts)
+      return printRestorePoints(call, cuts)
     }
     const backup = await bucket.savedCut({
       store,
@@ -54,7 +54,7 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
       at,
       parseTime: text => parseTime(text, '--at', clock.wallMs())
     })
-    // The latest restore point, or the last before a given time, can change between the restores of two machines.
+    // Require a named restore point: a choice by time could differ between the machines that restore one cluster.
     if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
       throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`)
     return restoreOrVerifyCluster(call, backup)
@@ -104,7 +104,10 @@ async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest
   return exitCodeFor(damage)
 }
 
-function printCuts({ io, options }: Call<RestoreOptions>, cuts: readonly { name: string; atMs: number }[]): number {
+function printRestorePoints(
+  { io, options }: Call<RestoreOptions>,
+  cuts: readonly { name: string; atMs: number }[]
+): number {
   const nowMs = io.clock.wallMs()
   if (options.json) {
     const rows = cuts.map(cut => ({ cut: cut.name, createdAt: formatTimestamp(cut.atMs) }))

@@ -35,7 +35,7 @@ export async function schemaShow(call: Call<AdminOption & { readonly number?: nu
   return ExitCode.ok
 }
 
-const TYPES: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const TYPE_BY_EXTENSION: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
 const STDIN = '-'
 
 interface RegisterOptions extends AdminOption {
@@ -48,9 +48,11 @@ export async function schemaRegister(call: Call<RegisterOptions>): Promise<numbe
   const { io, args, options } = call
   const [subject = '', source = ''] = args
   const file = source === STDIN ? 'standard input' : source
-  const schemaType = options.type?.toUpperCase() ?? TYPES[path.extname(source).toLowerCase()]
+  const schemaType = options.type?.toUpperCase() ?? TYPE_BY_EXTENSION[path.extname(source).toLowerCase()]
   if (schemaType === undefined) {
-    throw new UsageError(`${file} must have one of the extensions ${Object.keys(TYPES).join(', ')}, or pass --type`)
+    throw new UsageError(
+      `${file} must have one of the extensions ${Object.keys(TYPE_BY_EXTENSION).join(', ')}, or pass --type`
+    )
   }
   const schema = await readText(io, source)
   if (schema.trim() === '') throw new Error(`${file} is empty`)
@@ -103,7 +105,7 @@ interface CompatibilityOptions extends AdminOption {
 export async function schemaCompatibility(call: Call<CompatibilityOptions>): Promise<number> {
   const { args, options } = call
   const [subject = null] = args
-  // An unset shell variable must not change the default of all subjects.
+  // An empty argument, as from an unset shell variable, must not change the default level of all subjects.
   if (subject === '') throw new UsageError("the subject is empty; leave it out for the registry's default")
   const registry = await SchemaRegistry.of(call)
   const route = registryPath('config', subject ?? '')

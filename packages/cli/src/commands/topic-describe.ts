@@ -22,7 +22,7 @@ export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
     return results
   })
   if (options.json) printJson(io.stdout, descriptions)
-  else for (const description of descriptions) print(io.stdout, description)
+  else for (const description of descriptions) printTopic(io.stdout, description)
   return ExitCode.ok
 }
 
@@ -72,7 +72,7 @@ function remoteLogsOf(
   })
 }
 
-function print(sink: Sink, { name, id, configs, keeps, partitions }: Description): void {
+function printTopic(sink: Sink, { name, id, configs, keeps, partitions }: Description): void {
   const settings = Object.entries(configs).map(([setting, value]) => `${setting}=${value ?? ''}`)
   sink.line(bold(sink, `Topic ${name}`))
   printFacts(sink, [

@@ -64,7 +64,7 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
       const retention = await readEffectiveRetention(cluster, name).catch(() => null)
       if (retention !== null) retentionByTopic.set(name, retention)
     }
-    // Without DESCRIBE_CONFIGS the response has −1 for both counts.
+    // Without the DESCRIBE_CONFIGS permission, the response has −1 as the partition count and replication factor.
     const outcomes = results.map(topic =>
       topic.errorCode !== 0 || topic.numPartitions >= 0
         ? topic

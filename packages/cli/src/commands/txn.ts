@@ -115,11 +115,11 @@ export async function txnDescribe(call: Call): Promise<number> {
     return transaction
   })
   if (options.json) printJson(io.stdout, transactions)
-  else for (const each of transactions) print(io.stdout, each, io.clock.wallMs())
+  else for (const each of transactions) printTransaction(io.stdout, each, io.clock.wallMs())
   return ExitCode.ok
 }
 
-function print(sink: Sink, transaction: TransactionDescription, nowMs: number): void {
+function printTransaction(sink: Sink, transaction: TransactionDescription, nowMs: number): void {
   const { transactionalId, state, producerId, producerEpoch, coordinator, timeoutMs, startedMs, topics } = transaction
   const startTime = startedMs === null ? 'never' : formatTimestamp(startedMs)
   const age = startedMs !== null && isOpen(transaction) ? `, ${formatDuration(Math.max(0, nowMs - startedMs))} ago` : ''
@@ -141,7 +141,7 @@ interface HangingOptions {
 /** Finds open transactions that no coordinator knows. */
 export async function txnFindHanging(call: Call<HangingOptions>): Promise<number> {
   const { io, options } = call
-  const { hanging, offline } = await withCluster(call, cluster => hangingOf(call, cluster))
+  const { hanging, offline } = await withCluster(call, cluster => searchHanging(call, cluster))
   if (options.json) printJson(io.stdout, hanging)
   else if (hanging.length > 0) printTable(io.stdout, hanging, HANGING_COLUMNS)
   else if (offline.length === 0) io.stderr.line('no hanging transactions')
@@ -149,7 +149,10 @@ export async function txnFindHanging(call: Call<HangingOptions>): Promise<number
 }
 
 /** Finds hanging transactions, and lists offline partitions on stderr. Throws UsageError or BrokerError. */
-async function hangingOf({ io, options }: Call<HangingOptions>, cluster: ClusterClient): Promise<HangingSearchResult> {
+async function searchHanging(
+  { io, options }: Call<HangingOptions>,
+  cluster: ClusterClient
+): Promise<HangingSearchResult> {
   const { topic } = options
   const partitions = topic === undefined ? everyPartition(cluster) : resolveTopics(cluster, parseTopics(topic))
   const result = await findHanging(cluster, await partitions)
@@ -198,7 +201,7 @@ async function abortNamed(call: Call<TxnAbortOptions>, cluster: ClusterClient): 
 
 async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
   const { io, options } = call
-  const { hanging, offline } = await hangingOf(call, cluster)
+  const { hanging, offline } = await searchHanging(call, cluster)
   if (hanging.length > 0 && !options.yes) {
     printTable(io.stderr, hanging, HANGING_COLUMNS)
     const subject = hanging.length === 1 ? 'this transaction' : `these ${hanging.length} transactions`

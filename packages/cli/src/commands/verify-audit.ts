@@ -21,11 +21,11 @@ export async function verifyAuditCommand({ io, args, options }: Call): Promise<n
 function* filesOf(path: string): Generator<AuditFile, void> {
   const [folder, baseName] = [dirname(path), basename(path)]
   // Include files after a gap in the numbering, so that a deleted file shows as a break in the chain.
-  const numbers = readdirSync(folder).flatMap(name => {
+  const fileNumbers = readdirSync(folder).flatMap(name => {
     const number = name.startsWith(`${baseName}.`) ? name.slice(baseName.length + 1) : ''
     return /^[1-9]\d*$/.test(number) ? [Number(number)] : []
   })
-  for (const number of [...numbers.toSorted((a, b) => b - a), 0]) {
+  for (const number of [...fileNumbers.toSorted((a, b) => b - a), 0]) {
     const name = number === 0 ? path : `${path}.${number}`
     const lines = readFileSync(name, 'utf8').split('\n')
     // The last line may be incomplete, because it is being written or was torn by a crash.

@@ -16,7 +16,7 @@ import type { Call, Io } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 
 export interface VerifyLogOptions {
-  /** False with --no-gaps. */
+  /** False with --no-gaps, which reports offset gaps as corruption. */
   readonly gaps?: boolean
   readonly quiet?: boolean
   readonly progress?: boolean

@@ -36,7 +36,7 @@ interface Report {
 /** Matches the internal topics of the brokers, the schema registry and MirrorMaker 2. */
 const NOT_MIRRORED = /^(__.*|_schemas|mm2-.*\.internal|.*\.checkpoints\.internal|heartbeats)$/
 
-/** The cluster of --bootstrap is the target. */
+/** Compares the source cluster with its mirror, which is the cluster that --bootstrap names. */
 export async function verifyMirror(call: Call<VerifyMirrorOptions>): Promise<number> {
   const { io, options } = call
   const sinceMs = options.since === undefined ? null : parseTime(options.since, '--since', io.clock.wallMs())
@@ -61,7 +61,7 @@ export async function verifyMirror(call: Call<VerifyMirrorOptions>): Promise<num
     withCluster(call, target => verify({ source, target, isFinal, sinceMs, onFetch, problems: [] }, call.args))
   ).finally(() => progress.stop())
   if (options.json) printJson(io.stdout, report)
-  else print(call, report)
+  else printReport(call, report)
   return report.problems.length === 0 ? ExitCode.ok : ExitCode.failure
 }
 
@@ -99,7 +99,10 @@ async function brokersOf(cluster: ClusterClient): Promise<string> {
   return String(brokers.map(({ host, port }) => `${host}:${port}`).sort())
 }
 
-function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups, warnings, problems }: Report): void {
+function printReport(
+  { io, options }: Call<VerifyMirrorOptions>,
+  { partitions, groups, warnings, problems }: Report
+): void {
   printTable(io.stdout, partitions, [
     { title: 'TOPIC', value: row => row.topic, canTruncate: true },
     { title: 'PARTITION', value: row => row.partition, align: 'right' },

@@ -5,7 +5,7 @@ import type { Body, Call, GlobalOptions, Io } from '../io.ts'
 const INTERVAL_MS_MIN = 100
 const INTERVAL_MS_MAX = 3_600_000
 
-/** The argument of every `defineX` function: the command tree, and a slot for the selected command's handler. */
+/** The argument of every `defineX` function: the command tree, and `run`, which receives the selected handler. */
 export interface Definition {
   readonly io: Io
   readonly program: Command
@@ -28,7 +28,7 @@ export function lazy<Options>(definition: Definition, load: () => Promise<Body<O
       const body = await load()
       const isTimeoutGiven = definition.program.getOptionValueSource('timeout') === 'cli'
       const options = command.optsWithGlobals<GlobalOptions & Options>()
-      // A broker is not a client: STREAMBUS_COMMAND_CONFIG may be set for other commands in the same container.
+      // `start` ignores STREAMBUS_COMMAND_CONFIG, which may be set for client commands in the same container.
       const isBroker = command.name() === 'start' && definition.program.getOptionValueSource('commandConfig') !== 'cli'
       const call: Call<Options> = {
         io: definition.io,

@@ -3,7 +3,7 @@ import { type Definition, examples, INTERNAL_OPTION, lazy, milliseconds } from '
 
 const INTERVAL_MS = 1000
 
-const CHECKS = `
+const CHECKS_HELP = `
 Checks:
   kafka port, admin port   both are reachable and belong to the same broker
   health                   the broker's own health checks
@@ -32,7 +32,7 @@ export function defineDoctor(definition: Definition): void {
     .action(lazy(definition, async () => (await import('../commands/doctor.ts')).doctor))
     .addHelpText(
       'after',
-      `${CHECKS}\n${examples([
+      `${CHECKS_HELP}\n${examples([
         ['streambus doctor', ''],
         ['streambus doctor -b broker1:9092 --admin broker1:8080', 'run this on a client machine'],
         ['streambus doctor --config broker.yaml', ''],

@@ -2,11 +2,11 @@
 import { type Command, Option } from 'commander'
 import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
-const SUBJECTS = "A topic's subjects are TOPIC-value for its values and TOPIC-key for its keys."
+const SUBJECTS_HELP = "A topic's subjects are TOPIC-value for its values and TOPIC-key for its keys."
 
 export function defineSchema(definition: Definition): void {
   const schema = definition.program.command('schema').description('manage schemas in the schema registry')
-  schema.addHelpText('after', `${examples([['streambus schema types orders > orders.ts', '']])}\n\n${SUBJECTS}`)
+  schema.addHelpText('after', `${examples([['streambus schema types orders > orders.ts', '']])}\n\n${SUBJECTS_HELP}`)
 
   schema
     .command('list')
@@ -19,7 +19,7 @@ export function defineSchema(definition: Definition): void {
     .description('print a schema')
     .option('--number <n>', 'the version to print (default: the latest)', integerOption('--number', 1))
     .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaShow))
-    .addHelpText('after', `${examples([['streambus schema show orders-value > order.avsc', '']])}\n\n${SUBJECTS}`)
+    .addHelpText('after', `${examples([['streambus schema show orders-value > order.avsc', '']])}\n\n${SUBJECTS_HELP}`)
 
   schema
     .command('register <subject> <file>')
@@ -43,11 +43,11 @@ export function defineSchema(definition: Definition): void {
       `${examples([
         ['streambus schema register orders-value order.avsc', ''],
         ['streambus schema register orders-value order.proto --reference money.proto=money', '']
-      ])}\n\n${SUBJECTS}\n` +
+      ])}\n\n${SUBJECTS_HELP}\n` +
         'If the admin port requires a token, set STREAMBUS_ADMIN_TOKEN; if it requires a user, pass --command-config.'
     )
 
-  defineChanges(definition, schema)
+  defineCompatibilityAndDelete(definition, schema)
 
   schema
     .command('types <topic>')
@@ -57,7 +57,7 @@ export function defineSchema(definition: Definition): void {
     .addHelpText('after', examples([['streambus schema types orders > orders.ts', '']]))
 }
 
-function defineChanges(definition: Definition, schema: Command): void {
+function defineCompatibilityAndDelete(definition: Definition, schema: Command): void {
   schema
     .command('compatibility [subject]')
     .description("show or change the compatibility level of a subject, or the registry's default")

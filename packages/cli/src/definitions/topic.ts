@@ -7,13 +7,13 @@ const PARTITIONS_MAX = 100_000
 export function defineTopic(definition: Definition): void {
   const topic = definition.program.command('topic').description('list, create, describe, delete and alter topics')
   topic.addHelpText('after', examples([['streambus topic create orders --partitions 3', '']]))
-  defineReaders(definition, topic)
+  defineListAndDescribe(definition, topic)
   defineCreate(definition, topic)
   defineDelete(definition, topic)
   defineAlter(definition, topic)
 }
 
-function defineReaders(definition: Definition, topic: Command): void {
+function defineListAndDescribe(definition: Definition, topic: Command): void {
   topic
     .command('list')
     .description('list all topics')

@@ -4,14 +4,14 @@ import { markerProblem, readCheckpointText, snapshotProblem } from '@streambus/s
 import type { DumpFile } from './find-files.ts'
 import type { Fact, Report } from './report.ts'
 
-interface CheckpointShape {
+interface CheckpointLayout {
   readonly item: string
   /** The label of the text column that precedes the numbers of a row; null if there is none. */
   readonly name: string | null
   readonly numbers: readonly string[]
 }
 
-const SHAPES: Partial<Record<DumpFile['kind'], CheckpointShape>> = {
+const LAYOUTS: Partial<Record<DumpFile['kind'], CheckpointLayout>> = {
   epochs: { item: 'epoch', name: null, numbers: ['epoch', 'startOffset'] },
   'log-start': { item: 'log start', name: null, numbers: ['offset'] },
   'offset-checkpoint': { item: 'partition', name: 'topic', numbers: ['partition', 'offset'] },
@@ -20,16 +20,16 @@ const SHAPES: Partial<Record<DumpFile['kind'], CheckpointShape>> = {
 
 /** Prints a file in Kafka's checkpoint format: version, row count, rows. StreamBus appends a checksum line. */
 export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
-  const shape = SHAPES[kind]
-  if (shape === undefined) return
+  const layout = LAYOUTS[kind]
+  if (layout === undefined) return
   const bytes = readFileSync(path)
   report.begin(path)
-  const row = { numbers: shape.numbers.length, isNamed: shape.name !== null, needsChecksum: false }
+  const row = { numbers: layout.numbers.length, isNamed: layout.name !== null, needsChecksum: false }
   const text = readCheckpointText(bytes, row)
   for (const [i, fields] of text.rows.entries()) {
-    const facts: Record<string, Fact> = shape.name === null ? {} : { [shape.name]: text.names[i] ?? '' }
-    for (const [column, name] of shape.numbers.entries()) facts[name] = fields[column] ?? 0
-    report.item(shape.item, facts)
+    const rowFields: Record<string, Fact> = layout.name === null ? {} : { [layout.name]: text.names[i] ?? '' }
+    for (const [column, name] of layout.numbers.entries()) rowFields[name] = fields[column] ?? 0
+    report.item(layout.item, rowFields)
   }
   if (text.problem !== null) report.problem(text.problem.at, text.problem.message)
   report.end({ file: path, bytes: bytes.length, counts: { rows: text.rows.length } })

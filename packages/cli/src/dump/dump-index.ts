@@ -62,14 +62,14 @@ function dumpEntries(
  */
 export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
   const bytes = readFileSync(path)
-  const seal = readTransactionSeal(nodeDisk, path)
-  const endAt = bytes.length - (seal === null ? 0 : TRANSACTION_SEAL_BYTES)
+  const trailer = readTransactionSeal(nodeDisk, path)
+  const endPosition = bytes.length - (trailer === null ? 0 : TRANSACTION_SEAL_BYTES)
   report.begin(path)
   let entries = 0
   let lastMarker = -1
-  for (let at = 0; at < endAt; at += TRANSACTION_ENTRY_BYTES) {
-    if (at + TRANSACTION_ENTRY_BYTES > endAt) {
-      report.problem(at, `the last entry has ${endAt - at} of ${TRANSACTION_ENTRY_BYTES} bytes`)
+  for (let at = 0; at < endPosition; at += TRANSACTION_ENTRY_BYTES) {
+    if (at + TRANSACTION_ENTRY_BYTES > endPosition) {
+      report.problem(at, `the last entry has ${endPosition - at} of ${TRANSACTION_ENTRY_BYTES} bytes`)
       break
     }
     const version = bytes.readInt16BE(at)
@@ -86,8 +86,8 @@ export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
     lastMarker = lastOffset
     entries++
   }
-  if (seal !== null) {
-    const { endOffset, maxTimestampMs, maxTimestampOffset, logBytes, crc, computedCrc } = seal
+  if (trailer !== null) {
+    const { endOffset, maxTimestampMs, maxTimestampOffset, logBytes, crc, computedCrc } = trailer
     const maxTime = formatTimestamp(maxTimestampMs)
     report.item('seal', { endOffset, maxTime, maxTimestampOffset, logBytes, isValid: crc === computedCrc })
     if (crc !== computedCrc) report.problem(bytes.length - 4, `stored CRC is ${crc}, computed CRC is ${computedCrc}`)

@@ -148,7 +148,7 @@ export class SegmentDump {
   #dumpBatch(position: number, sizeBytes: number): void {
     const batch = this.#buffer.subarray(0, sizeBytes)
     const isCrcValid = computeCrc(batch, 0, sizeBytes) === readCrc(batch, 0)
-    this.#report.item('batch', batchFacts(batch, position, isCrcValid))
+    this.#report.item('batch', batchFields(batch, position, isCrcValid))
     this.#batches++
     this.#records += readRecordCount(batch, 0)
     this.#check(batch, position, isCrcValid)
@@ -187,7 +187,7 @@ export class SegmentDump {
           keyBytes: record.keyBytes,
           valueBytes: record.valueBytes,
           headerCount: record.headerCount,
-          ...(isControl(batch, 0) ? controlFacts(record.key, record.value) : {}),
+          ...(isControl(batch, 0) ? controlRecordFields(record.key, record.value) : {}),
           ...(this.#options.values ? jsonContents(record) : {})
         })
         return !this.#report.isBroken
@@ -202,7 +202,7 @@ export class SegmentDump {
   }
 }
 
-function batchFacts(
+function batchFields(
   batch: Buffer,
   position: number,
   isCrcValid: boolean
@@ -234,7 +234,7 @@ function batchFacts(
 }
 
 /** Key: int16 version, int16 type; value of an end-of-transaction marker: int16 version, int32 coordinator epoch. */
-function controlFacts(key: Buffer | null, value: Buffer | null): Record<string, string | number> {
+function controlRecordFields(key: Buffer | null, value: Buffer | null): Record<string, string | number> {
   if (key === null || key.length < 4) return { control: 'unknown' }
   const type = key.readInt16BE(2)
   const isMarker = type === 0 || type === 1

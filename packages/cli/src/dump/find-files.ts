@@ -10,7 +10,7 @@ export interface DumpFile {
   readonly kind: StoredFileKind
   /** The segment's base offset, from the file name. */
   readonly baseOffset: number
-  /** For a tail that recovery truncated: its position in the segment. Null for any other file. */
+  /** If the file holds the bytes that recovery truncated from a segment, their position in it; otherwise null. */
   readonly tornPosition: number | null
 }
 
@@ -66,7 +66,7 @@ export interface VerifyTarget {
 /** Classifies a path from the command line. Throws UsageError if it is unreadable or has no log files. */
 export function findTarget(path: string): VerifyTarget {
   const trimmedPath = path.length > 1 ? path.replace(/\/+$/, '') : path
-  // Resolve a bare or dotted path, because the partition's name is taken from its directory name.
+  // Resolve a path such as `.`, because the partition's name is taken from its directory name.
   const resolvedPath =
     /^\.{1,2}$/.test(basename(trimmedPath)) || basename(trimmedPath) === trimmedPath
       ? resolve(trimmedPath)

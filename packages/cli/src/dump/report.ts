@@ -41,18 +41,18 @@ export class Report {
   }
 
   /** Prints one batch, record or index entry. */
-  item(type: string, facts: Readonly<Record<string, Fact>>): void {
+  item(type: string, fields: Readonly<Record<string, Fact>>): void {
     if (this.#quiet) return
     if (this.#json) {
-      this.#sink.line(JSON.stringify({ type, file: this.#file, ...facts }))
+      this.#sink.line(JSON.stringify({ type, file: this.#file, ...fields }))
       return
     }
     const indent = type === 'record' ? '    ' : '  '
-    const text = Object.entries(facts).map(([name, value]) => `${name}: ${formatValue(value)}`)
+    const text = Object.entries(fields).map(([name, value]) => `${name}: ${formatValue(value)}`)
     this.#sink.line(`${indent}${text.join(' ')}`)
   }
 
-  /** Records corruption for the file's verdict. */
+  /** Reports corruption at a byte position, and marks the current file as corrupt. */
   problem(position: number, message: string): void {
     this.#problems.push(`byte ${position}: ${message}`)
     if (this.#quiet || this.#json) return

@@ -70,18 +70,18 @@ export class VerifyOutput {
     this.#totals.files++
     this.#totals.bytes += file.bytes
     this.records += file.counts['records'] ?? 0
-    this.#print(file, this.#take(file.path))
+    this.#print(file, this.#takeFindings(file.path))
   }
 
-  partition(facts: PartitionFacts): void {
+  partition(summary: PartitionFacts): void {
     this.#flush()
     this.#totals.partitions++
     const isSound = this.#corruptFilesInPartition === 0
     const damagedFiles = this.#corruptFilesInPartition
     this.#corruptFilesInPartition = 0
-    if (this.#options.json) return this.#line(JSON.stringify({ type: 'partition', ...facts, isSound, damagedFiles }))
+    if (this.#options.json) return this.#line(JSON.stringify({ type: 'partition', ...summary, isSound, damagedFiles }))
     if (this.#options.quiet && isSound) return
-    const { directory, logStartOffset, logEndOffset, segments, batches, records, bytes } = facts
+    const { directory, logStartOffset, logEndOffset, segments, batches, records, bytes } = summary
     const counts = `${formatCount(segments)} segments, ${formatCount(batches)} batches, ${formatCount(records)} records`
     const verdict = isSound ? 'sound' : `DAMAGED in ${damagedFiles} ${damagedFiles === 1 ? 'file' : 'files'}`
     const offsets = `offsets ${logStartOffset} … ${logEndOffset}`
@@ -91,7 +91,7 @@ export class VerifyOutput {
   /** Prints findings about files that were not read, such as leftovers. */
   #flush(): void {
     for (const path of this.#findings.keys()) {
-      this.#print({ path, kind: 'other', bytes: -1, counts: {} }, this.#take(path))
+      this.#print({ path, kind: 'other', bytes: -1, counts: {} }, this.#takeFindings(path))
     }
   }
 
@@ -111,7 +111,7 @@ export class VerifyOutput {
     )
   }
 
-  #take(path: string): FileFindings | null {
+  #takeFindings(path: string): FileFindings | null {
     const findings = this.#findings.get(path) ?? null
     this.#findings.delete(path)
     return findings

@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '@streambus/base'
 
-const MAIN = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
+const CLI_PATH = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
 /** The restart delay, which is long enough to observe a failover. */
-const RESTART_MS = 2_000
+const RESTART_DELAY_MS = 2_000
 
 export interface BrokerProcessOptions {
   readonly clock: Clock
@@ -31,7 +31,7 @@ export class BrokerProcess {
   async start(): Promise<string | number> {
     const { args, log, clock } = this.#options
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
-    const child = spawn(process.execPath, [...process.execArgv, MAIN, 'start', ...args, '--with-parent'], {
+    const child = spawn(process.execPath, [...process.execArgv, CLI_PATH, 'start', ...args, '--with-parent'], {
       detached: true,
       windowsHide: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
@@ -49,8 +49,8 @@ export class BrokerProcess {
     void exitEvent.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
-      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
-      this.#restartTimer = clock.after(RESTART_MS, () => void this.start())
+      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_DELAY_MS / 1000} s`)
+      this.#restartTimer = clock.after(RESTART_DELAY_MS, () => void this.start())
     })
     return lineOrExitCode
   }

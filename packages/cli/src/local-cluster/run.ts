@@ -6,7 +6,7 @@ import { BrokerProcess } from './broker-process.ts'
 import type { BrokerPlan } from './plan.ts'
 
 export interface SharedOptions extends RunOptions {
-  /** Every broker applies this resource file, so the last one to join does so before it reports ready. */
+  /** The file of --apply. Every broker applies it, so it has been applied by the time the last broker is ready. */
   readonly applyFile?: string | undefined
 }
 
@@ -44,6 +44,6 @@ export async function runBrokers(plans: readonly BrokerPlan[], sharedOptions: Sh
 /** Combines the brokers' ready lines into one line with all addresses and log directories. */
 export function readyLine(lines: readonly string[]): string {
   const parts = lines.map(line => /^streambus ready: kafka (.*?), data in (.*), (admin .*)$/.exec(line) ?? [])
-  const joinField = (at: 1 | 2): string => parts.map(part => part[at]).join(', ')
+  const joinField = (index: 1 | 2): string => parts.map(part => part[index]).join(', ')
   return `streambus ready: kafka ${joinField(1)}, data in ${joinField(2)}, ${parts[0]?.[3]}`
 }

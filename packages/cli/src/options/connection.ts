@@ -1,7 +1,7 @@
 // The options and environment variables that name a broker (--bootstrap, --admin), shared by all commands.
 export interface BrokerAddresses {
   readonly bootstrap: string
-  /** Undefined: the broker's `admin.listener` is used. */
+  /** The admin port's address. If undefined, it is read from the broker's `admin.listener`. */
   readonly admin: string | undefined
 }
 

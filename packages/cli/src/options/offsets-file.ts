@@ -9,11 +9,11 @@ import { parseInteger, UsageError } from '../usage-error.ts'
 const FILE_BYTES_MAX = 64 << 20
 const COLUMNS_MIN = 3
 const PARTITION_MAX = 2 ** 31 - 1
-const EXPECTED = 'topic,partition,offset (or group,topic,partition,offset)'
+const EXPECTED_COLUMNS = 'topic,partition,offset (or group,topic,partition,offset)'
 
 export interface OffsetsFile {
   readonly offsets: readonly PartitionOffset[]
-  /** Lines for other groups, which are left out. */
+  /** The number of lines that were skipped because they belong to other groups. */
   readonly otherCount: number
 }
 
@@ -50,30 +50,32 @@ export function parseOffsets(
   const lineOf = new Map<string, number>()
   let otherCount = 0
   let separator: string | null = null
-  let titles: readonly string[] = []
+  let headers: readonly string[] = []
   for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
     if (/^[\s,;"]*$/.test(line)) continue
     const excelSeparator: string | null = separator === null ? declaredSeparator(line) : null
     const location = `--from-file ${path}, line ${index + 1}`
-    const isFirst = separator === null || offsets.length + otherCount + titles.length === 0
+    const isFirst = separator === null || offsets.length + otherCount + headers.length === 0
     separator ??= excelSeparator ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
     if (excelSeparator !== null) continue
     const rawColumns = splitColumns(line, separator)
     if (rawColumns === null) throw new UsageError(`${location}: unterminated quote`)
     if (isFirst && rawColumns.some(column => column.toLowerCase() === 'offset')) {
-      titles = rawColumns.map(column => column.toLowerCase())
+      headers = rawColumns.map(column => column.toLowerCase())
       continue
     }
-    const columns = inOrder(rawColumns, titles)
+    const columns = reorderColumns(rawColumns, headers)
     if (columns.length !== COLUMNS_MIN && columns.length !== 4) {
-      throw new UsageError(`${location} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED}`)
+      throw new UsageError(
+        `${location} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED_COLUMNS}`
+      )
     }
     if (columns.length === 4 && columns[0] !== groupId) {
       otherCount++
       continue
     }
     const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
-    if (topic === '') throw new UsageError(`${location}: the topic is empty; expected ${EXPECTED}`)
+    if (topic === '') throw new UsageError(`${location}: the topic is empty; expected ${EXPECTED_COLUMNS}`)
     const partition = parseInteger(withoutZeroFraction(partitionText), `${location}: partition`, {
       min: 0,
       max: PARTITION_MAX
@@ -106,11 +108,11 @@ function splitColumns(line: string, separator: string): string[] | null {
 }
 
 /** Reorders the columns by the header row, if it names all required ones. */
-function inOrder(columns: readonly string[], titles: readonly string[]): readonly string[] {
-  const isNamed = ['topic', 'partition', 'offset'].every(name => titles.includes(name))
-  if (!isNamed || columns.length !== titles.length) return columns
-  const knownTitles = ['group', 'topic', 'partition', 'offset'].filter(name => titles.includes(name))
-  return knownTitles.map(name => columns[titles.indexOf(name)] ?? '')
+function reorderColumns(columns: readonly string[], headers: readonly string[]): readonly string[] {
+  const isNamed = ['topic', 'partition', 'offset'].every(name => headers.includes(name))
+  if (!isNamed || columns.length !== headers.length) return columns
+  const knownHeaders = ['group', 'topic', 'partition', 'offset'].filter(name => headers.includes(name))
+  return knownHeaders.map(name => columns[headers.indexOf(name)] ?? '')
 }
 
 /** Removes a trailing ".0", which data tools add to integers if another row of the column is empty. */

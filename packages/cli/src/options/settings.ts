@@ -14,7 +14,7 @@ export function parseSettings(pairs: readonly string[], option: string): Setting
   return parsePairs(pairs, option).map(({ name, value }) => ({ name, value: settingValue(name.trim(), value) }))
 }
 
-/** Like `settingInBaseUnit`. Throws UsageError. */
+/** Converts a value with a unit, such as 3d, to the setting's own unit. Throws UsageError. */
 export function settingValue(name: string, text: string): string {
   try {
     return settingInBaseUnit(name, text)

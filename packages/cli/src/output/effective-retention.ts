@@ -7,7 +7,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 export interface RetentionBounds {
   /** The maximum age of a record; null if there is no limit. */
   readonly ms: number | null
-  /** Null means that there is no limit. */
+  /** The maximum size of a partition; null if there is no limit. */
   readonly bytesPerPartition: number | null
   readonly bytes: number | null
 }
@@ -20,7 +20,7 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
     const config = byName.get(name)
     return config !== undefined && isOverride(config)
   }
-  // Only StreamBus rolls segments early to keep retention close to its limits.
+  // Unlike Kafka, StreamBus rolls segments early to keep retention close to its limits. Only it has `flush.policy`.
   const isStreamBus = byName.has('flush.policy')
   const settings = {
     deletes: (byName.get('cleanup.policy')?.value ?? '').split(',').some(policy => policy.trim() === 'delete'),

@@ -16,7 +16,7 @@ export class Progress {
   readonly #clock: Clock
   readonly #sink: Sink
   readonly #isShown: boolean
-  readonly #amount: () => ProgressTotals
+  readonly #readTotals: () => ProgressTotals
   readonly #startedMs: number
   #timer: Timer | null = null
   #lastSample: ProgressTotals & { readonly atMs: number }
@@ -25,10 +25,10 @@ export class Progress {
     this.#clock = options.clock
     this.#sink = options.sink
     this.#isShown = options.isShown
-    this.#amount = options.amount
+    this.#readTotals = options.amount
     this.#startedMs = options.clock.monotonicMs()
     this.#lastSample = { records: 0, bytes: 0, atMs: this.#startedMs }
-    if (this.#isShown) this.#schedule()
+    if (this.#isShown) this.#scheduleUpdate()
   }
 
   get elapsedMs(): number {
@@ -44,25 +44,25 @@ export class Progress {
 
   /** The totals, such as '12,345 records, 1.23 MB in 0.52 s (23,740 records/s, 2.37 MB/s)'. */
   summary(): string {
-    const amount = this.#amount()
-    return `${describe(amount)} in ${formatSeconds(this.elapsedMs)} (${rate(amount, this.elapsedMs)})`
+    const totals = this.#readTotals()
+    return `${describe(totals)} in ${formatSeconds(this.elapsedMs)} (${rate(totals, this.elapsedMs)})`
   }
 
-  #schedule(): void {
+  #scheduleUpdate(): void {
     this.#timer = this.#clock.after(UPDATE_INTERVAL_MS, () => {
       this.#print()
-      this.#schedule()
+      this.#scheduleUpdate()
     })
   }
 
   #print(): void {
-    const amount = this.#amount()
-    const { records, bytes } = amount
+    const totals = this.#readTotals()
+    const { records, bytes } = totals
     const atMs = this.#clock.monotonicMs()
     const recordDelta = records === undefined ? {} : { records: records - (this.#lastSample.records ?? 0) }
     const delta = { ...recordDelta, bytes: bytes - this.#lastSample.bytes }
-    const text = `${describe(amount)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
-    this.#lastSample = { ...amount, atMs }
+    const text = `${describe(totals)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
+    this.#lastSample = { ...totals, atMs }
     this.#sink.write(this.#sink.canRedraw ? `\r${text}\u001b[K` : `${text}\n`)
   }
 }

@@ -15,7 +15,7 @@ export function printPlan(sink: Sink, { moves, bytes }: ReassignmentPlan): void 
   sink.line(`to reassign: ${counted(moves.length, 'partition')}; to copy: ${formatBytes(bytes)}`)
 }
 
-/** Null if no partition loses replicas. */
+/** A warning if the plan lowers the replica count of any partition; otherwise null. */
 export function fewerReplicasWarning({ moves }: ReassignmentPlan): string | null {
   const count = moves.filter(({ replicas, target }) => target.length < replicas.length).length
   return count === 0 ? null : `${counted(count, 'partition')} will have fewer replicas`

@@ -18,12 +18,12 @@ export interface Column<Row> {
   readonly wraps?: true
 }
 
-const GAP = 2
+const COLUMN_GAP = 2
 /** Minimum and preferred width of a truncated cell. Droppable columns are omitted to keep the preferred width. */
 const TRUNCATED_WIDTH_MIN = 8
 const TRUNCATED_WIDTH_PREFERRED = 14
 /** Text in a narrower column would be hard to read. */
-const WRAP_MIN = 20
+const WRAP_WIDTH_MIN = 20
 
 /** Renders a header line and the rows, with two spaces between columns. Fits the table to `widthMax` if possible. */
 export function renderTable<Row>(
@@ -53,7 +53,7 @@ export function renderTable<Row>(
         const width = widths[index] ?? 0
         return columns[index]?.align === 'right' ? cell.padStart(width) : cell.padEnd(width)
       })
-      .join(' '.repeat(GAP))
+      .join(' '.repeat(COLUMN_GAP))
       .trimEnd()
   )
 }
@@ -65,27 +65,27 @@ interface MeasuredColumn extends Pick<Column<never>, 'title' | 'canTruncate' | '
 /** Omits droppable columns from the right until the remaining columns fit at their preferred widths. */
 function columnsThatFit<C extends MeasuredColumn>(columns: readonly C[], max: number): readonly C[] {
   const preferredWidth = ({ widest, canTruncate, wraps }: C): number =>
-    canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_MIN) : widest
-  const total = columns.reduce((sum, column) => sum + preferredWidth(column) + GAP, -GAP)
-  const at = columns.findLastIndex(({ canOmit }) => canOmit)
-  return total <= max || at < 0 ? columns : columnsThatFit(columns.toSpliced(at, 1), max)
+    canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_WIDTH_MIN) : widest
+  const total = columns.reduce((sum, column) => sum + preferredWidth(column) + COLUMN_GAP, -COLUMN_GAP)
+  const omitIndex = columns.findLastIndex(({ canOmit }) => canOmit)
+  return total <= max || omitIndex < 0 ? columns : columnsThatFit(columns.toSpliced(omitIndex, 1), max)
 }
 
 /** Returns the column widths after shrinking the widest truncatable columns until the table fits, if it can. */
 function fittedWidths(columns: readonly MeasuredColumn[], max: number): number[] {
   const widths = columns.map(({ widest }) => widest)
-  const total = widths.reduce((sum, width) => sum + width + GAP, -GAP)
+  const total = widths.reduce((sum, width) => sum + width + COLUMN_GAP, -COLUMN_GAP)
   const spareWidth = (index: number): number => {
     const { title, canTruncate, wraps } = columns[index] as MeasuredColumn
-    const widthMin = wraps ? WRAP_MIN : canTruncate ? TRUNCATED_WIDTH_MIN : Number.POSITIVE_INFINITY
+    const widthMin = wraps ? WRAP_WIDTH_MIN : canTruncate ? TRUNCATED_WIDTH_MIN : Number.POSITIVE_INFINITY
     return (widths[index] as number) - Math.max(widthMin, title.length)
   }
   for (let excessWidth = total - max; excessWidth > 0; excessWidth--) {
-    const at = widths
+    const widestIndex = widths
       .map((_, index) => index)
       .reduce((best, index) => (spareWidth(index) > spareWidth(best) ? index : best))
-    if (spareWidth(at) <= 0) break
-    widths[at] = (widths[at] as number) - 1
+    if (spareWidth(widestIndex) <= 0) break
+    widths[widestIndex] = (widths[widestIndex] as number) - 1
   }
   return widths
 }
@@ -110,21 +110,22 @@ export function bold(sink: Sink, text: string): string {
 }
 
 /** `name: value` lines with aligned values. */
-export function printFacts(sink: Sink, facts: readonly (readonly [name: string, value: string | number])[]): void {
-  const width = Math.max(...facts.map(([name]) => name.length)) + 1
-  for (const [name, value] of facts) {
+export function printFacts(sink: Sink, fields: readonly (readonly [name: string, value: string | number])[]): void {
+  const width = Math.max(...fields.map(([name]) => name.length)) + 1
+  for (const [name, value] of fields) {
     const [firstLine = '', ...continuationLines] = wrapText(
       printable(String(value)),
-      Math.max(WRAP_MIN, sink.size.columns - width - GAP)
+      Math.max(WRAP_WIDTH_MIN, sink.size.columns - width - COLUMN_GAP)
     )
     sink.line(`${`${name}:`.padEnd(width)}  ${firstLine}`.trimEnd())
-    for (const line of continuationLines) sink.line(`${' '.repeat(width + GAP)}${line}`)
+    for (const line of continuationLines) sink.line(`${' '.repeat(width + COLUMN_GAP)}${line}`)
   }
 }
 
 /** Prints indented text, wrapped to the terminal's width. */
 export function printIndented(sink: Sink, text: string): void {
-  for (const line of wrapText(printable(text), sink.size.columns - GAP)) sink.line(`${' '.repeat(GAP)}${line}`)
+  for (const line of wrapText(printable(text), sink.size.columns - COLUMN_GAP))
+    sink.line(`${' '.repeat(COLUMN_GAP)}${line}`)
 }
 
 /** Prints one indented JSON document. */

@@ -9,8 +9,8 @@ import type { Call, Io } from '../io.ts'
 import { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 
-const CLEAR = '\u001b[2J\u001b[H'
-const HOME = '\u001b[H'
+const CLEAR_SCREEN = '\u001b[2J\u001b[H'
+const CURSOR_HOME = '\u001b[H'
 const CLEAR_LINE = '\u001b[K'
 const CLEAR_BELOW = '\u001b[J'
 
@@ -60,7 +60,7 @@ export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Pr
         errorLines = [`streambus: ${(error as Error).message}`]
       }
       if (isDone()) break
-      show(stdout, [...errorLines, ...(lastFrame ?? [])], previousFrame === null)
+      drawFrame(stdout, [...errorLines, ...(lastFrame ?? [])], previousFrame === null)
       await stdout.drained()
       if (isDone()) break
       await new Promise<void>(resolve => {
@@ -78,13 +78,13 @@ export function usableRows({ size }: Sink): number {
   return Math.max(1, size.rows - 1)
 }
 
-function show(sink: Sink, lines: readonly string[], isFirst: boolean): void {
+function drawFrame(sink: Sink, lines: readonly string[], isFirst: boolean): void {
   const { columns } = sink.size
   const rows = usableRows(sink)
   const fits = lines.length <= rows
   const visibleLines = fits ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
   const text = visibleLines.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
-  sink.write(`${isFirst ? CLEAR : HOME}${text}${CLEAR_BELOW}`)
+  sink.write(`${isFirst ? CLEAR_SCREEN : CURSOR_HOME}${text}${CLEAR_BELOW}`)
 }
 
 export interface WatchOptions {

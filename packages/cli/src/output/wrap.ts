@@ -40,7 +40,7 @@ export function fitHelp(text: string, columns: number): string {
 }
 
 function fitLine(line: string, columns: number): string[] {
-  const [, command, meaning] = EXAMPLE.exec(line) ?? []
-  if (line.length <= columns || command === undefined || meaning === undefined) return [line]
-  return [command, ...wrapText(meaning, columns - 6).map(part => `      ${part}`)]
+  const [, command, description] = EXAMPLE.exec(line) ?? []
+  if (line.length <= columns || command === undefined || description === undefined) return [line]
+  return [command, ...wrapText(description, columns - 6).map(part => `      ${part}`)]
 }

@@ -3,7 +3,7 @@ import { declaredSeparator, dropEmptyEnd, separatorsFor, splitRow } from '../csv
 import { InputError } from '../errors.ts'
 
 const COLUMNS_MAX = 2
-const TITLES = new Set(['value', 'key,value', 'value,key'])
+const HEADER_ROWS = new Set(['value', 'key,value', 'value,key'])
 
 export interface CsvRules {
   readonly key: Buffer | null
@@ -50,7 +50,7 @@ export class CsvRecords {
     // Without a separator the row is one column, which must not be split at a comma.
     const columns = splitRow(row, this.#separator ?? '\n')
     this.#partialRow = columns === null ? { text: row, line } : null
-    if (columns !== null) this.#takeRow(columns, line)
+    if (columns !== null) this.#handleRow(columns, line)
   }
 
   end(): void {
@@ -58,7 +58,7 @@ export class CsvRecords {
     throw new InputError(`line ${this.#partialRow.line}: unterminated quote`)
   }
 
-  #takeRow(row: readonly string[], line: number): void {
+  #handleRow(row: readonly string[], line: number): void {
     const columns = dropEmptyEnd(row, this.#columnCount || Math.min(row.length, COLUMNS_MAX))
     const isFirst = this.#columnCount === 0
     if (isFirst) this.#columnCount = columns.length
@@ -68,9 +68,9 @@ export class CsvRecords {
         `line ${line} has ${columns.length} column(s)${firstRowHint}; expected a value, or a key and a value, quoted if they contain the separator`
       )
     }
-    const titles = columns.map(column => column.trim().toLowerCase()).join()
-    if (isFirst && TITLES.has(titles)) {
-      this.#isValueFirst = titles === 'value,key'
+    const headerRow = columns.map(column => column.trim().toLowerCase()).join()
+    if (isFirst && HEADER_ROWS.has(headerRow)) {
+      this.#isValueFirst = headerRow === 'value,key'
       return
     }
     const [value = '', key] = this.#isValueFirst ? columns : columns.toReversed()

@@ -7,7 +7,7 @@ export interface JsonRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly Header[]
-  /** Null selects the current time. */
+  /** The record's timestamp in milliseconds, or null to use the current time. */
   readonly timestamp: number | null
   /** The record's original partition; null if absent. */
   readonly partition: number | null
@@ -81,9 +81,7 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
   throw new InputError(`"${name}" is not a string; convert it, for example with jq -c '.${name} |= tojson'`)
 }
 
-/**
- * If `time` is present, as in the output of `consume`, a numeric timestamp is always in milliseconds; −1 means none.
- */
+/** Reads `timestamp`, or else `time`. With both, as `consume` prints them, a number is milliseconds (−1 for none). */
 function timestampOf(record: Record<string, unknown>): number | null {
   const { timestamp = null, time = null } = record
   if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return integerOf(record, 'timestamp', -1)

@@ -21,7 +21,7 @@ export interface LineRules {
   readonly notice: (text: string) => void
 }
 
-/** Buffers are valid only during the call. */
+/** Receives one parsed record. The buffers are valid only during the call. */
 export type RecordHandler = (key: Buffer | null, value: Buffer | null, extras?: RecordExtras) => void
 
 /** Receives the lines of one input in order. Both methods throw an InputError with the line number. */
@@ -70,25 +70,29 @@ function rawRecords(
   let isLastEmpty = false
   let hasQuotes = false
   const isCsvSeparator = separator !== null && SPREADSHEET_SEPARATORS.has(separator.toString('latin1'))
-  // A JSON value may be quoted, so with a tab separator one quoted column does not indicate a spreadsheet.
+  // More quoted columns than this cause a warning. With tabs one is allowed, because it may be a JSON string.
   const quotesMax = separator?.[0] === TAB ? 1 : 0
-  const checkQuotes = (text: Buffer, at: number): void => {
+  const checkQuotes = (text: Buffer, separatorAt: number): void => {
     const closingAt = text[0] === QUOTE ? text.indexOf(QUOTE, 1) : -1
-    if (closingAt > at) {
+    if (closingAt > separatorAt) {
       throw new InputError(`line ${line} starts with a quoted column that contains the separator; use --format csv`)
     }
-    if (Number(closingAt !== -1 && closingAt === at - 1) + Number(isQuoted(text.subarray(at + 1))) <= quotesMax) return
+    if (
+      Number(closingAt !== -1 && closingAt === separatorAt - 1) + Number(isQuoted(text.subarray(separatorAt + 1))) <=
+      quotesMax
+    )
+      return
     hasQuotes = true
     notice(`line ${line} has a quoted column, and the quotes are sent as data; --format csv removes them`)
   }
   const withKey = (text: Buffer): void => {
-    const at = text.indexOf(separator as Buffer)
+    const separatorAt = text.indexOf(separator as Buffer)
     // Skip a blank line.
-    if (at === -1 && text.every(byte => BLANKS.has(byte))) return
-    if (at === -1) throw missingKeyError(line, separator as Buffer)
-    const valueAt = at + (separator as Buffer).length
-    if (isCsvSeparator && !hasQuotes && (text[0] === QUOTE || text[valueAt] === QUOTE)) checkQuotes(text, at)
-    onRecord(orNull(text.subarray(0, at)), orNull(text.subarray(valueAt)))
+    if (separatorAt === -1 && text.every(byte => BLANKS.has(byte))) return
+    if (separatorAt === -1) throw missingKeyError(line, separator as Buffer)
+    const valueAt = separatorAt + (separator as Buffer).length
+    if (isCsvSeparator && !hasQuotes && (text[0] === QUOTE || text[valueAt] === QUOTE)) checkQuotes(text, separatorAt)
+    onRecord(orNull(text.subarray(0, separatorAt)), orNull(text.subarray(valueAt)))
   }
   return {
     take(bytes, start, end) {

@@ -26,7 +26,7 @@ export class TextLines {
   /** Each check runs until it has warned once, or has found that the input is binary. */
   #checksEncoding = true
   #checksLineEndings = true
-  /** Lines in ASCII-only chunks need no encoding check. A line may have begun in the previous chunk. */
+  /** Whether this chunk and the previous one are pure ASCII, in which case their lines need no encoding check. */
   #isAscii = true
   #wasAscii = true
 

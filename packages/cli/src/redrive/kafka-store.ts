@@ -14,10 +14,10 @@ import { Errors, metadataApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 
-/** The last version of Produce that names topics. */
+/** The last Produce version that identifies topics by name. */
 const PRODUCE_VERSION_MAX = 12
 const PRODUCE_TIMEOUT_MS = 15_000
-/** Errors that the records of a batch cause, so that other records may succeed. */
+/** Errors that are specific to one batch's records, so other records may still succeed. */
 const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])
 
 type Method<Name extends keyof DeadLetterStore> = DeadLetterStore[Name]

@@ -9,10 +9,10 @@ export interface RegisteredSchema extends SchemaResponse {
 }
 
 /** The admin token comes from this environment variable, because other users can read command-line arguments. */
-const TOKEN = 'STREAMBUS_ADMIN_TOKEN'
+const TOKEN_ENV_VAR = 'STREAMBUS_ADMIN_TOKEN'
 
 export function adminTokenHeader(env: Io['env']): Record<string, string> {
-  return env[TOKEN] === undefined ? {} : { Authorization: `Bearer ${env[TOKEN]}` }
+  return env[TOKEN_ENV_VAR] === undefined ? {} : { Authorization: `Bearer ${env[TOKEN_ENV_VAR]}` }
 }
 
 export class SchemaRegistry {
@@ -38,7 +38,7 @@ export class SchemaRegistry {
     const { message = `HTTP status ${status}` } = json as { readonly message?: string }
     throw new Error(
       status === 401
-        ? `the admin port requires authentication: set ${TOKEN}, or pass a user from admin.users with --command-config`
+        ? `the admin port requires authentication: set ${TOKEN_ENV_VAR}, or pass a user from admin.users with --command-config`
         : message
     )
   }

@@ -83,11 +83,11 @@ function printClientHints(config: Config, files: SecureFiles, io: Io): void {
 
 /** Where clients reach the broker. */
 export interface ClientEndpoints {
-  /** Null if no listener accepts passwords. */
+  /** The `host:port` of a listener that accepts passwords; null if there is none. */
   readonly bootstrap: string | null
   /** Default: SCRAM-SHA-512. */
   readonly mechanism?: string
-  /** Null: the admin port is turned off. */
+  /** The web console's URL; null if the admin port is disabled. */
   readonly consoleUrl: string | null
 }
 

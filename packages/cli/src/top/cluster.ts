@@ -19,13 +19,13 @@ export interface BrokerReading extends Traffic {
 
 export interface ClusterReading {
   readonly brokers: readonly BrokerReading[]
-  /** A total is unknown if it is unknown for any broker. */
+  /** The sum over all brokers. A rate is null if it is unknown for any broker. */
   readonly total: Traffic
 }
 
 export interface ClusterSample {
   readonly atMs: number
-  /** Null if the API does not provide them, as in an older release or without permission. */
+  /** The brokers and groups from the admin API; null if unavailable, as on an older release or without permission. */
   readonly brokers: readonly BrokerJson[] | null
   readonly groups: AdminGroups | null
 }
@@ -43,7 +43,7 @@ interface BrokerJson {
 
 type Counter = 'messages_in' | 'bytes_in' | 'messages_out' | 'bytes_out'
 
-/** Never rejects. */
+/** Reads the brokers and groups from the admin API. Never rejects. */
 export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget): Promise<ClusterSample> {
   // Take the time before the request: live brokers report at once, but a broker that is down can delay the response.
   const atMs = clock.monotonicMs()
@@ -51,8 +51,11 @@ export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget)
     getJson(address, '/api/v1/cluster', timeoutMs).catch(() => null),
     listAdminGroups({ address, timeoutMs }).catch(() => null)
   ])
-  const { brokers, missing_brokers: missing } = (cluster ?? {}) as { brokers?: BrokerJson[]; missing_brokers?: unknown }
-  return { atMs, brokers: missing === undefined ? null : (brokers ?? null), groups }
+  const { brokers, missing_brokers: missingBrokers } = (cluster ?? {}) as {
+    brokers?: BrokerJson[]
+    missing_brokers?: unknown
+  }
+  return { atMs, brokers: missingBrokers === undefined ? null : (brokers ?? null), groups }
 }
 
 export function clusterReadingOf(before: ClusterSample, after: ClusterSample): ClusterReading | null {

@@ -35,7 +35,7 @@ export interface Reading {
   readonly requests: readonly RequestRate[]
   readonly errorsPerSecond: number | null
   readonly disk: {
-    /** Log data only. */
+    /** The size of the log data, without other files on the disk. */
     readonly usedBytes: number | null
     readonly availableBytes: number | null
     /** Free share (0 … 1) of the fullest log directory's filesystem, as in `doctor`. */
@@ -100,8 +100,8 @@ export function readingOf(
       loopBusy:
         busyRate === null || idleRate === null || busyRate + idleRate === 0 ? null : busyRate / (busyRate + idleRate)
     },
-    produce: flowOf(interval, 'produced', 'produce'),
-    consume: flowOf(interval, 'consumed', 'consume'),
+    produce: trafficStatsOf(interval, 'produced', 'produce'),
+    consume: trafficStatsOf(interval, 'consumed', 'consume'),
     requests: requestsOf(interval),
     errorsPerSecond: rate(interval, 'streambus_request_errors_total'),
     disk: {
@@ -115,16 +115,16 @@ export function readingOf(
 }
 
 function freeShareOf({ after }: ScrapeInterval): number | null {
-  const shares = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
+  const freeRatios = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
     const metricValue = (name: string): number => gauge(after, name, ({ log_dir: logDir }) => logDir === directory) ?? 0
     return metricValue('streambus_log_dir_free_bytes') / metricValue('streambus_log_dir_total_bytes')
   })
   // An offline log directory reports no sizes.
-  const validShares = shares.filter(Number.isFinite)
-  return validShares.length === 0 ? null : Math.min(...validShares)
+  const validRatios = freeRatios.filter(Number.isFinite)
+  return validRatios.length === 0 ? null : Math.min(...validRatios)
 }
 
-function flowOf(interval: ScrapeInterval, pastTense: string, verb: string): Flow {
+function trafficStatsOf(interval: ScrapeInterval, pastTense: string, verb: string): Flow {
   return {
     messages: rate(interval, `streambus_messages_${pastTense}_total`),
     bytes: rate(interval, `streambus_bytes_${pastTense}_total`),

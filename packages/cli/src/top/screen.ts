@@ -25,11 +25,11 @@ export interface ScreenSize {
   readonly internal?: boolean
 }
 
-/** The reading as lines for a terminal; `title` is the first of them. */
+/** Renders the values as terminal lines, starting with `title`. */
 export function screenOf(reading: Reading, title: string, size: ScreenSize = {}): string[] {
   const { columns = Number.POSITIVE_INFINITY, rows = Number.POSITIVE_INFINITY, internal = false } = size
   const topics = reading.topics.filter(({ isInternal }) => internal || !isInternal)
-  const head = headOf(reading, title)
+  const head = headerLines(reading, title)
   const lists: readonly List[] = [
     { rows: reading.requests.length, show: lines => list(REQUEST_COLUMNS, reading.requests, { lines, columns }) },
     { rows: topics.length, show: lines => list(TOPIC_COLUMNS, topics, { lines, columns }) },
@@ -43,7 +43,7 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
   )
   return [
     ...head,
-    ...lists.flatMap((each, at) => ['', ...(each.rows === 0 ? [emptyNotices[at] ?? ''] : each.show(lines[at] ?? 0))])
+    ...lists.flatMap((each, i) => ['', ...(each.rows === 0 ? [emptyNotices[i] ?? ''] : each.show(lines[i] ?? 0))])
   ]
 }
 
@@ -57,20 +57,20 @@ interface List {
  * Distributes the available lines round-robin among the lists that need more. Each non-empty list gets at least one.
  */
 function distributeLines(heights: readonly number[], availableLines: number): number[] {
-  const shares = heights.map(lines => Math.min(lines, 1))
+  const lineCounts = heights.map(lines => Math.min(lines, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
-  let remainingLines = Math.min(availableLines, sum(heights)) - sum(shares)
+  let remainingLines = Math.min(availableLines, sum(heights)) - sum(lineCounts)
   while (remainingLines > 0) {
-    for (const [at, lines] of heights.entries()) {
-      if (remainingLines <= 0 || (shares[at] ?? 0) >= lines) continue
-      shares[at] = (shares[at] ?? 0) + 1
+    for (const [i, lines] of heights.entries()) {
+      if (remainingLines <= 0 || (lineCounts[i] ?? 0) >= lines) continue
+      lineCounts[i] = (lineCounts[i] ?? 0) + 1
       remainingLines--
     }
   }
-  return shares
+  return lineCounts
 }
 
-function headOf(reading: Reading, title: string): string[] {
+function headerLines(reading: Reading, title: string): string[] {
   const { broker, disk, errorsPerSecond, produce, consume, cluster, missingBrokers, hasAllGroups } = reading
   const brokers = cluster?.brokers ?? []
   const clusterLines =
@@ -86,21 +86,23 @@ function headOf(reading: Reading, title: string): string[] {
     ...partialNotice(missingBrokers),
     '',
     ...clusterLines,
-    facts([
+    formatFields([
       ['version', broker.version],
       ['up', broker.uptimeSeconds === null ? NONE : formatDuration(broker.uptimeSeconds * 1000)],
       ['connections', count(broker.connections)],
       ['requests in flight', count(broker.activeRequests)],
       ['errors', perSecond(errorsPerSecond)]
     ]),
-    facts([
+    formatFields([
       ['cpu', broker.cpuCores === null ? NONE : `${broker.cpuCores.toFixed(2)} cores`],
       ['event loop', share(broker.loopBusy)],
       ['memory', bytes(broker.memoryBytes)]
     ]),
-    facts([['disk', `${bytes(disk.usedBytes)} used, ${bytes(disk.availableBytes)} free (${share(disk.freeShare)})`]]),
+    formatFields([
+      ['disk', `${bytes(disk.usedBytes)} used, ${bytes(disk.availableBytes)} free (${share(disk.freeShare)})`]
+    ]),
     '',
-    ...renderTable(FLOW_COLUMNS, [
+    ...renderTable(TRAFFIC_COLUMNS, [
       { name: 'produce', ...produce },
       { name: 'consume', ...consume }
     ])
@@ -123,12 +125,12 @@ const BROKER_COLUMNS: readonly Column<BrokerRow>[] = [
   { title: 'DISK', value: row => bytes(row.usedBytes), align: 'right' }
 ]
 
-const FLOW_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
+const TRAFFIC_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
   { title: '', value: row => row.name },
   { title: 'MESSAGES/S', value: row => perSecond(row.messages), align: 'right' },
   { title: 'BYTES/S', value: row => bytes(row.bytes), align: 'right' },
-  { title: 'P50', value: row => latency(row.p50Seconds), align: 'right' },
-  { title: 'P99', value: row => latency(row.p99Seconds), align: 'right' }
+  { title: 'P50', value: row => formatLatency(row.p50Seconds), align: 'right' },
+  { title: 'P99', value: row => formatLatency(row.p99Seconds), align: 'right' }
 ]
 
 const REQUEST_COLUMNS: readonly Column<Reading['requests'][number]>[] = [
@@ -169,7 +171,7 @@ function list<Row>(
   return visibleCount === rows.length ? lines : [...lines, `… ${rows.length - visibleCount} more`]
 }
 
-function facts(pairs: readonly (readonly [string, string])[]): string {
+function formatFields(pairs: readonly (readonly [string, string])[]): string {
   return pairs.map(([name, value]) => `${name} ${value}`).join('   ')
 }
 
@@ -190,7 +192,7 @@ function share(value: number | null): string {
   return value === null ? NONE : `${(value * 100).toFixed(0)} %`
 }
 
-function latency(seconds: number | null): string {
+function formatLatency(seconds: number | null): string {
   if (seconds === null) return NONE
   return seconds < 1 ? `${(seconds * 1000).toFixed(seconds < 0.01 ? 2 : 1)} ms` : formatSeconds(seconds * 1000)
 }

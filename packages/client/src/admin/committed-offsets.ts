@@ -17,8 +17,8 @@ export interface GroupOffsets {
   readonly offsets: readonly PartitionOffset[]
 }
 
-/** Later versions identify topics by id, which does not work for deleted topics. */
-const NAMES_VERSION_MAX = 9
+/** The last version that identifies topics by name. Topic ids do not work for deleted topics. */
+const TOPIC_NAMES_VERSION_MAX = 9
 const MANY_GROUPS_VERSION = 8
 const WHOLE_GROUP_VERSION = 2
 
@@ -28,7 +28,7 @@ export function fetchCommitted(cluster: ClusterClient, groupIds: readonly string
 }
 
 async function fetchFrom(connection: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
-  const version = Math.min(connection.requireVersion(offsetFetchApi), NAMES_VERSION_MAX)
+  const version = Math.min(connection.requireVersion(offsetFetchApi), TOPIC_NAMES_VERSION_MAX)
   if (version < WHOLE_GROUP_VERSION) {
     throw new Error('the broker cannot list all offsets of a group (OffsetFetch v2, Kafka 0.10.2); use a newer broker')
   }
@@ -69,19 +69,19 @@ export async function commitOffsets(
 ): Promise<(PartitionOffset & { readonly error: BrokerError })[]> {
   const byPartition = new Map(offsets.map(each => [`${each.topic}-${each.partition}`, each]))
   return fromCoordinators(cluster, [groupId], async connection => {
-    const version = Math.min(connection.requireVersion(offsetCommitApi), NAMES_VERSION_MAX)
+    const version = Math.min(connection.requireVersion(offsetCommitApi), TOPIC_NAMES_VERSION_MAX)
     const body = { groupId, memberId: '', topics: offsetsByTopic(offsets) }
     const { topics } = await connection.send(offsetCommitApi, body, { version })
     return topics.flatMap(({ name, partitions }) =>
       partitions.flatMap(({ partitionIndex, errorCode }) => {
         const offset = byPartition.get(`${name}-${partitionIndex}`)
         if (errorCode === 0 || offset === undefined) return []
-        const isJoined = errorCode === Errors.UNKNOWN_MEMBER_ID.code
-        const detail = isJoined ? 'a member has joined in the meantime; stop it and retry' : null
+        const hasMemberJoined = errorCode === Errors.UNKNOWN_MEMBER_ID.code
+        const detail = hasMemberJoined ? 'a member has joined in the meantime; stop it and retry' : null
         const subject = `group ${groupId}, partition ${partitionIndex} of ${name}`
         const error = new BrokerError(errorByCode(errorCode), subject, detail)
         // Retrying the whole commit is safe, because it is idempotent.
-        if (isJoined || error.retriable) throw error
+        if (hasMemberJoined || error.retriable) throw error
         return [{ ...offset, error }]
       })
     )

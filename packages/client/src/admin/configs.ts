@@ -19,7 +19,7 @@ export type Configs = ReadonlyMap<string, ConfigEntry>
 const RESOURCE_TYPES = { topic: 2, group: 32 } as const
 /** DYNAMIC_TOPIC_CONFIG and DYNAMIC_GROUP_CONFIG. */
 const OVERRIDE_SOURCES = { topic: 1, group: 8 } as const
-const SET = 0
+const SET_OPERATION = 0
 
 /** All settings as this broker knows them. Throws BrokerError. */
 export async function describeConfigs(connection: Connection, { type, name }: ConfigResource): Promise<Configs> {
@@ -41,7 +41,7 @@ export async function setConfigs(
   values: ReadonlyMap<string, string>,
   { validateOnly = false } = {}
 ): Promise<void> {
-  const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation: SET, value }))
+  const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation: SET_OPERATION, value }))
   const resources = [{ resourceType: RESOURCE_TYPES[type], resourceName: name, configs }]
   const { responses } = await connection.send(incrementalAlterConfigsApi, { resources, validateOnly })
   check(`${type} ${name}`, responses[0])

@@ -18,7 +18,7 @@ export interface MemberDescription {
   readonly clientId: string
   /** The client's address as Kafka's tools print it, with a leading slash. */
   readonly host: string
-  /** Null for a protocol other than the consumer's, for which only `assignmentBytes` is known. */
+  /** The assigned partitions. Null unless the protocol type is 'consumer'; only `assignmentBytes` is known then. */
   readonly assignment: readonly TopicPartitions[] | null
   readonly assignmentBytes: number
   /** Consumer protocol only: the target assignment and the member epoch. */
@@ -36,7 +36,7 @@ export interface GroupDescription {
   /** The assignor; empty while there is none. */
   readonly assignor: string
   readonly coordinator: number
-  /** Consumer protocol only. */
+  /** The group epoch and the assignment epoch (KIP-848); null for a classic group. */
   readonly epoch: number | null
   readonly assignmentEpoch: number | null
   readonly members: readonly MemberDescription[]
@@ -56,8 +56,8 @@ type ConsumerResponse = ConsumerGroupDescribeResponse['groups'][number]
  */
 export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<DescribeGroupResult[]> {
   return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: ids }) => {
-    const consumer = await describeConsumer(connection, ids)
-    const results = consumer
+    const consumerGroups = await describeConsumer(connection, ids)
+    const results = consumerGroups
       .filter(({ errorCode }) => errorCode !== Errors.GROUP_ID_NOT_FOUND.code)
       .map(response => resultOf(response, () => fromConsumer(response, nodeId)))
     const describedIds = new Set(results.map(({ groupId }) => groupId))

@@ -9,7 +9,7 @@ export interface ListedGroup {
   readonly groupId: string
   /** 'consumer', 'connect', …; empty for a group that only stores offsets. */
   readonly protocolType: string
-  /** Empty for brokers before Kafka 2.6. */
+  /** The group's state. Empty for brokers before Kafka 2.6. */
   readonly state: string
   /** Lower case: 'classic', 'consumer', 'share', 'streams'. */
   readonly type: string
@@ -24,9 +24,9 @@ const OFFSETS_TOPIC = '__consumer_offsets'
 export function listGroups(cluster: ClusterClient, missing?: MissingBrokers): Promise<ListedGroup[]> {
   return cluster.retry(async () => {
     const topics = missing === undefined ? [] : (await cluster.metadata([OFFSETS_TOPIC])).topics
-    // A response with topics may still list a broker that was fenced recently.
+    // Request the brokers separately, because a Metadata response with topics may still list a recently fenced broker.
     const { brokers } = await cluster.metadata([])
-    // The groups of an offline offsets partition have no coordinator that would list them.
+    // No coordinator lists the groups of an offline __consumer_offsets partition, so report its replicas as missing.
     for (const { leaderId, replicaNodes } of topics[0]?.partitions ?? []) if (leaderId < 0) missing?.add(replicaNodes)
     const lists = brokers.map(({ nodeId }) => {
       const list = (): Promise<ListedGroup[]> => groupsOf(cluster, nodeId)

@@ -18,7 +18,7 @@ export interface ShareOffset {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
-  /** Null: not set yet, or unknown. */
+  /** The share partition's start offset; null if it is not set yet, or unknown. */
   readonly startOffset: number | null
   readonly lag: number | null
 }

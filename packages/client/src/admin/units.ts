@@ -1,5 +1,5 @@
 // Converts durations and sizes with units, such as 3d or 5GB, into the numbers that brokers expect.
-const UNITS: Readonly<Record<string, number>> = {
+const MS_PER_UNIT: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1000,
   m: 60_000,
@@ -30,7 +30,7 @@ const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/weeks?/g, 'w']
 ]
 
-/** Plain numbers and the values of other settings are passed through for the broker to validate. Throws RangeError. */
+/** Converts a time or size with a unit to the setting's own unit. Other values are unchanged. Throws RangeError. */
 export function settingInBaseUnit(name: string, text: string): string {
   const value = text.trim()
   const time = TIME_SUFFIXES.find(([ending]) => ending.test(name))
@@ -45,12 +45,12 @@ function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIME_SUFFI
   throw new RangeError(`${name} is '${text}'; expected a number of ${unit}, or a duration such as 90m, 12h or 3d`)
 }
 
-const PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
+const SIZE_PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
 
 /** Parses a size. As in Kubernetes, GB and G are powers of 1000, and GiB and Gi are powers of 1024. */
 function bytesOf(name: string, text: string): number {
   const [, amount = '', prefix = '', binary = ''] = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?(?:ytes?)?$/i.exec(text) ?? []
-  const bytes = Number(amount) * (binary === '' ? 1000 : 1024) ** PREFIXES.indexOf(prefix.toLowerCase())
+  const bytes = Number(amount) * (binary === '' ? 1000 : 1024) ** SIZE_PREFIXES.indexOf(prefix.toLowerCase())
   if (amount !== '' && Number.isSafeInteger(Math.round(bytes))) return Math.round(bytes)
   throw new RangeError(`${name} is '${text}'; expected a number of bytes, or a size such as 512MiB or 5GB`)
 }
@@ -72,12 +72,18 @@ export function spelledDurationOf(text: string): number | null {
 
 function shortMs(text: string): number {
   const parts = text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)
-  return [...parts].reduce((total, [, amount, unit = '']) => total + Number(amount) * (UNITS[unit] ?? Number.NaN), 0)
+  return [...parts].reduce(
+    (total, [, amount, unit = '']) => total + Number(amount) * (MS_PER_UNIT[unit] ?? Number.NaN),
+    0
+  )
 }
 
 function isoMs(text: string): number {
   const match = ISO_DURATION.exec(text)
   if (match === null) return Number.NaN
   const units = ['w', 'd', 'h', 'm', 's']
-  return units.reduce((total, unit, index) => total + Number(match[index + 1] ?? 0) * (UNITS[unit] ?? Number.NaN), 0)
+  return units.reduce(
+    (total, unit, index) => total + Number(match[index + 1] ?? 0) * (MS_PER_UNIT[unit] ?? Number.NaN),
+    0
+  )
 }

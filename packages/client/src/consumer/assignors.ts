@@ -14,7 +14,7 @@ interface TopicPartition {
   readonly partition: number
 }
 
-/** By protocol name, in order of preference. KafkaJS has its own name for round-robin. */
+/** The assignors by protocol name, in order of preference. KafkaJS has its own name for round-robin. */
 const ASSIGNORS = {
   range,
   roundrobin: roundRobin,

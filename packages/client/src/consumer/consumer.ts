@@ -8,7 +8,7 @@ import { CorruptBatchError } from './walk-records.ts'
 export interface ConsumerOptions {
   readonly cluster: ClusterClient
   readonly topic: string
-  /** By partition. `next` advances as records are delivered. */
+  /** The offset range to read, by partition. Each range's `next` advances as records are delivered. */
   readonly ranges: ReadonlyMap<number, Range>
   readonly stopsAtEnd: boolean
   /** Processes the batches and advances the range's `next`. A returned promise pauses fetching from that broker. */
@@ -118,7 +118,8 @@ export class Consumer {
     } catch (error) {
       if (!(error instanceof CorruptBatchError)) throw error
       this.#corruptBatches.set(part.partition, error)
-      // A bounded read finishes the other partitions first; an unbounded one would never report the error.
+      // With `stopsAtEnd`, the error is thrown after the other partitions finish. Otherwise they never do, so throw
+      // now.
       if (!stopsAtEnd) throw new CorruptPartitionsError(topic, this.#corruptBatches)
       fetcher.remove(part.partition)
     }

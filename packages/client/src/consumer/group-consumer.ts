@@ -28,7 +28,7 @@ export interface GroupConsumerOptions extends Omit<ConsumerOptions, 'ranges' | '
 const AUTO_COMMIT_INTERVAL_MS = 5000
 /** How long a blocked delivery may delay an interrupt. */
 const FLUSH_GRACE_MS = 1000
-/** Other members learn of a rebalance by heartbeat, and revoke their partitions only then. */
+/** How long a member without partitions waits for some. The other members revoke theirs only after a heartbeat. */
 const REBALANCE_WAIT_MS = 7000
 
 export class GroupConsumer {
@@ -170,7 +170,7 @@ export class GroupConsumer {
   }
 
   async #autoCommit(): Promise<void> {
-    // The next commit includes these offsets, and the final commit reports a persistent error.
+    // Ignore a failure: the next commit includes these offsets, and the final commit reports a persistent error.
     await this.#commit().catch(() => {})
     if (!this.#isRebalancing && !this.#options.isDone()) this.#scheduleCommit()
   }

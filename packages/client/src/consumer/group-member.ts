@@ -36,8 +36,8 @@ const HEARTBEAT_MS = 3000
 /** How long the group waits for this member to finish processing. */
 const REBALANCE_TIMEOUT_MS = 60_000
 /** The JoinGroup response arrives only after all members have joined. */
-const JOIN_RESPONSE_MS = REBALANCE_TIMEOUT_MS + 10_000
-/** Later versions name topics by id. */
+const JOIN_TIMEOUT_MS = REBALANCE_TIMEOUT_MS + 10_000
+/** The last OffsetCommit version that identifies topics by name. */
 const COMMIT_VERSION_MAX = 9
 const LEAVE_MANY_VERSION = 3
 const PROTOCOL_TYPE = 'consumer'
@@ -154,7 +154,7 @@ export class GroupMember {
         protocolType: PROTOCOL_TYPE,
         protocols: ASSIGNOR_NAMES.map(name => ({ name, metadata }))
       },
-      { timeoutMs: JOIN_RESPONSE_MS }
+      { timeoutMs: JOIN_TIMEOUT_MS }
     )
     const { errorCode } = response
     if (errorCode === Errors.MEMBER_ID_REQUIRED.code) {
@@ -175,7 +175,7 @@ export class GroupMember {
     return response
   }
 
-  /** Null if the group has started another rebalance. */
+  /** Sends SyncGroup. Resolves with this member's assignment, or null if the group has started another rebalance. */
   async #sync(connection: Connection, joinResponse: JoinGroupResponse): Promise<Buffer | null> {
     const { generationId, memberId, protocolName, leader, skipAssignment } = joinResponse
     const isLeader = leader === memberId && !skipAssignment
@@ -188,7 +188,7 @@ export class GroupMember {
         protocolName,
         assignments: isLeader ? await this.#assign(joinResponse) : []
       },
-      { timeoutMs: JOIN_RESPONSE_MS }
+      { timeoutMs: JOIN_TIMEOUT_MS }
     )
     if (REJOIN_ERRORS.has(response.errorCode)) {
       if (response.errorCode === Errors.UNKNOWN_MEMBER_ID.code) this.#memberId = ''

@@ -31,10 +31,10 @@ export async function resolveRanges(
   const logStarts = await offsetsAt(EARLIEST)
   const byTime = start.kind === 'time' ? await offsetsAt(start.timestampMs) : null
   // Look up the end last, so that records produced during the other lookups are read.
-  const ends = await offsetsAt(LATEST)
+  const endOffsets = await offsetsAt(LATEST)
   const ranges = new Map<number, Range>()
   for (const partition of partitions) {
-    const log = { first: logStarts.get(partition) ?? 0, end: ends.get(partition) ?? 0 }
+    const log = { first: logStarts.get(partition) ?? 0, end: endOffsets.get(partition) ?? 0 }
     const timeOffset = byTime?.get(partition) ?? -1
     const next = start.kind === 'time' ? (timeOffset < 0 ? log.end : timeOffset) : startOffset(start, log)
     if (next < log.first || next > log.end) {

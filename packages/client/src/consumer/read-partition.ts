@@ -28,9 +28,9 @@ interface PartitionRead {
 const TOPIC_ID_VERSION = 13
 const FETCH_BYTES = 1 << 20
 /** The retry policy for empty responses below the end offset, which a leader sends while downloading remote data. */
-const EMPTY_RETRY = { totalMs: 60_000, pauseMs: 1, pauseMsMax: 100 }
+const EMPTY_FETCH_RETRY = { totalMs: 60_000, pauseMs: 1, pauseMsMax: 100 }
 /** A control record's key is a version and a type, 16 bits each. */
-const MARKER_TYPE_AT = 2
+const MARKER_TYPE_POSITION = 2
 const ABORT_MARKER = 0
 
 /** Identifies a topic as the connection's Fetch version requires. */
@@ -83,7 +83,7 @@ export async function readPartition(cluster: ClusterClient, read: PartitionRead)
 /** Fetches until a response advances the offset, or shows that there is nothing left to read. */
 async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
   const { clock } = cluster
-  const deadlineMs = clock.monotonicMs() + EMPTY_RETRY.totalMs
+  const deadlineMs = clock.monotonicMs() + EMPTY_FETCH_RETRY.totalMs
   for (let attempt = 0; ; attempt++) {
     const response = await cluster.retry(() => fetchPartition(cluster, read))
     const records = response.records ?? Buffer.alloc(0)
@@ -99,7 +99,7 @@ async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
       const detail = `the leader returns no records although the end offset is ${endOffset}`
       throw new BrokerError(Errors.REQUEST_TIMED_OUT, subject, detail)
     }
-    await sleep(clock, pauseMs(EMPTY_RETRY, attempt))
+    await sleep(clock, pauseMs(EMPTY_FETCH_RETRY, attempt))
   }
 }
 
@@ -126,5 +126,5 @@ export function committedBatches({
 }
 
 function isAbortMarker(batch: Buffer): boolean {
-  return isControl(batch, 0) && readRecords(batch)[0]?.key?.readInt16BE(MARKER_TYPE_AT) === ABORT_MARKER
+  return isControl(batch, 0) && readRecords(batch)[0]?.key?.readInt16BE(MARKER_TYPE_POSITION) === ABORT_MARKER
 }

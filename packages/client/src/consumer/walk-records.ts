@@ -39,7 +39,7 @@ export class CorruptBatchError extends Error {
 export function walkRecords(batches: Buffer, visit: (record: RecordView) => boolean): void {
   walkBatches(batches, (at, sizeBytes) => {
     const batch = batches.subarray(at, at + sizeBytes)
-    if (computeCrc(batch, 0, sizeBytes) !== readCrc(batch, 0)) throw corruptBatch(batches, at, 'CRC mismatch')
+    if (computeCrc(batch, 0, sizeBytes) !== readCrc(batch, 0)) throw corruptBatchError(batches, at, 'CRC mismatch')
     if (isControl(batches, at)) return true
     let shouldContinue = true
     try {
@@ -49,14 +49,14 @@ export function walkRecords(batches: Buffer, visit: (record: RecordView) => bool
       })
     } catch (error) {
       const isUnreadable = DECODE_ERRORS.some(kind => error instanceof kind)
-      throw isUnreadable ? corruptBatch(batches, at, (error as Error).message) : error
+      throw isUnreadable ? corruptBatchError(batches, at, (error as Error).message) : error
     }
     return shouldContinue
   })
 }
 
-/** The corrupt batch's header may be wrong too, so the next batch's base offset is preferred. */
-function corruptBatch(batches: Buffer, at: number, reason: string): CorruptBatchError {
+/** Takes the offset to resume at from the next batch, if any, because the corrupt batch's header may be wrong too. */
+function corruptBatchError(batches: Buffer, at: number, reason: string): CorruptBatchError {
   const offset = readBaseOffset(batches, at)
   let next = Math.max(readLastOffset(batches, at), offset) + 1
   let index = 0

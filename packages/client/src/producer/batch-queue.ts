@@ -9,7 +9,7 @@ import { assert } from '@streambus/base'
  */
 export class BatchQueue<Batch> {
   readonly #inFlightMax: number
-  /** In order: batches in flight or acknowledged ahead of an earlier one, then those waiting. */
+  /** The sent batches (in flight, or acknowledged before an earlier batch), followed by the unsent batches. */
   readonly #batches: Batch[] = []
   readonly #ackedBatches = new Set<Batch>()
   /** The number of `#batches` sent since the last rewind. */

@@ -13,9 +13,9 @@ export interface Header {
 export interface RecordExtras {
   /** Appended to the producer's common headers. */
   readonly headers: readonly Header[]
-  /** Null for the current time. */
+  /** The record's timestamp, or null for the current time. */
   readonly timestamp: number | null
-  /** Null lets the producer choose. */
+  /** The target partition, or null to let the producer choose. */
   readonly partition: number | null
 }
 
@@ -30,7 +30,7 @@ export interface BatchWriterOptions {
 
 /** Sequence numbers wrap at 2^31. */
 const SEQUENCE_MODULUS = 2 ** 31
-/** Lengths, deltas and attributes of a record take at most this much beside key, value and headers. */
+/** The most bytes that a record's lengths, deltas and attributes add to its key, value and headers. */
 const RECORD_OVERHEAD_BYTES = 32
 
 /** The open batch of one partition. Assigns sequence numbers in the order in which batches are sealed. */

@@ -21,7 +21,7 @@ export interface SenderOptions {
   readonly timeoutMs: number
   /** The sender fails when the partition acknowledges nothing for this long. */
   readonly retryTimeoutMs: number
-  /** `baseOffset` is −1 if unknown: with acks=0, or for a duplicate whose first response was lost. */
+  /** Called when a batch is sent successfully. `baseOffset` is −1 with acks=0, or if the broker reports a duplicate. */
   readonly onDone: (batch: SealedBatch, baseOffset: number) => void
   /** Called before each backoff. `failures` counts the earlier consecutive failures. */
   readonly onRetry: (error: unknown, failures: number) => void
@@ -38,10 +38,10 @@ type PartitionResponse = ProduceResponse['responses'][number]['partitionResponse
 export class PartitionSender {
   readonly #options: SenderOptions
   readonly #queue = new BatchQueue<SealedBatch>(IN_FLIGHT_MAX)
-  #isPumping = false
+  #isSending = false
   #isStopped = false
   #isRetryDisabled = false
-  /** The first error since the last rewind; later ones are usually its consequences. */
+  /** The first error since the batches were last queued for a retry. Later errors usually result from it. */
   #firstError: unknown = null
   #failures = 0
   #lastSuccessMs: number
@@ -54,7 +54,7 @@ export class PartitionSender {
   push(batch: SealedBatch): void {
     if (this.#queue.count === 0) this.#lastSuccessMs = this.#options.cluster.clock.monotonicMs()
     this.#queue.push(batch)
-    void this.#pump()
+    void this.#sendLoop()
   }
 
   /** Makes the current failure, and any later one, fatal. */
@@ -68,13 +68,13 @@ export class PartitionSender {
     this.#isStopped = true
   }
 
-  /** Sends all ready batches. Never rejects. Only one pump runs at a time, because two could reorder batches. */
-  async #pump(): Promise<void> {
-    if (this.#isPumping) return
-    this.#isPumping = true
+  /** Sends all ready batches. Never rejects. Only one loop runs at a time, because two could reorder batches. */
+  async #sendLoop(): Promise<void> {
+    if (this.#isSending) return
+    this.#isSending = true
     while (!this.#isStopped && (this.#queue.hasNext || this.#queue.mustRewind)) {
       try {
-        if (this.#queue.mustRewind) await this.#recover()
+        if (this.#queue.mustRewind) await this.#prepareRetry()
         const { cluster, topic, partition } = this.#options
         const { connection } = await cluster.leader(topic, partition)
         for (let batch = this.#queue.next(); batch !== null; batch = this.#queue.next()) {
@@ -86,19 +86,19 @@ export class PartitionSender {
         else await this.#backOff(error)
       }
     }
-    this.#isPumping = false
+    this.#isSending = false
   }
 
   /** Never rejects. Everything up to the write happens synchronously, which keeps the order of batches. */
   async #dispatch(connection: Connection, batch: SealedBatch): Promise<void> {
     try {
-      this.#succeed(batch, await this.#send(connection, batch))
+      this.#onBatchAcked(batch, await this.#send(connection, batch))
     } catch (error) {
       if (!this.#isRetriable(error)) return this.#fail(error)
       this.#queue.failed()
       this.#firstError ??= error
     }
-    void this.#pump()
+    void this.#sendLoop()
   }
 
   async #send(connection: Connection, batch: SealedBatch): Promise<number> {
@@ -131,7 +131,7 @@ export class PartitionSender {
     throw new BrokerError(errorByCode(errorCode), subject, isTooLarge ? tooLargeMessage(batch) : detail)
   }
 
-  #succeed(batch: SealedBatch, baseOffset: number): void {
+  #onBatchAcked(batch: SealedBatch, baseOffset: number): void {
     this.#lastSuccessMs = this.#options.cluster.clock.monotonicMs()
     this.#failures = 0
     this.#queue.succeeded(batch)
@@ -142,12 +142,12 @@ export class PartitionSender {
     if (this.#isRetryDisabled) return false
     if (this.#options.cluster.clock.monotonicMs() - this.#lastSuccessMs >= this.#options.retryTimeoutMs) return false
     // A batch that follows a failed one is out of sequence until that one succeeds.
-    const isConsequence =
+    const followsFailedBatch =
       this.#queue.hasFailed && error instanceof BrokerError && error.code === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code
-    return isConsequence || isRetriable(error)
+    return followsFailedBatch || isRetriable(error)
   }
 
-  async #recover(): Promise<void> {
+  async #prepareRetry(): Promise<void> {
     await this.#backOff(this.#firstError)
     this.#firstError = null
     this.#queue.rewind()

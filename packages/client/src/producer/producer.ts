@@ -43,14 +43,14 @@ const DEFAULTS: Required<Omit<ProducerOptions, 'topic'>> = {
 interface Settings extends Required<ProducerOptions> {
   readonly cluster: ClusterClient
   readonly partitionCount: number
-  /** Null without idempotence. */
+  /** The producer id and epoch; null if the producer is not idempotent. */
   readonly identity: ProducerId | null
 }
 
 /** The records that one partition has acknowledged. */
 export interface PartitionTotal {
   records: number
-  /** −1 if no response contained an offset. */
+  /** The offset of the first acknowledged record; −1 if no response contained an offset. */
   firstOffset: number
   lastOffset: number
 }
@@ -101,7 +101,7 @@ export class Producer {
     return this.#unackedBytes >= UNACKED_BYTES_MAX
   }
 
-  /** Sorted by partition. */
+  /** The acknowledged records of each partition, sorted by partition. */
   totals(): [partition: number, total: PartitionTotal][] {
     return [...this.#totals].sort(([a], [b]) => a - b)
   }

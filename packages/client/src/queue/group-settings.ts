@@ -50,9 +50,9 @@ export function shouldApply({ name, option }: GroupSetting, currentConfigs: Conf
   const entry = currentConfigs.get(name)
   if (entry === undefined) return false
   if (option !== null || !entry.isOwn) return true
-  // A backoff above the default maximum is also stored as the maximum, so that maximum must change with the backoff.
-  const isLong = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
-  return isLong && entry.value === currentConfigs.get(BACKOFF_SETTING)?.value
+  // A backoff above the default maximum also raised the maximum to the same value. Only that override may be replaced.
+  const isRaisedMax = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
+  return isRaisedMax && entry.value === currentConfigs.get(BACKOFF_SETTING)?.value
 }
 
 /** Whether the value turns a feature off, which is also how a broker without the feature behaves. */

@@ -24,7 +24,7 @@ export interface JobRunnerOptions<Data> {
   readonly onError: (error: Error) => void
 }
 
-const PREFETCH = 256
+const DEFAULT_PREFETCH_MAX = 256
 /** Prefetched jobs are released once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
 /** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
@@ -41,7 +41,7 @@ export class JobRunner<Data> {
   readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
   /** Running jobs whose lost lock has been reported. */
   readonly #lostDeliveries = new WeakSet<Delivery>()
-  #slots = 0
+  #activeLoops = 0
   #mayPrefetch = false
   #pausedUntilMs = Number.NEGATIVE_INFINITY
   #timer: Timer
@@ -50,11 +50,11 @@ export class JobRunner<Data> {
 
   constructor(options: JobRunnerOptions<Data>) {
     this.#options = options
-    this.#prefetch = new Prefetch(options.concurrency, options.prefetch ?? PREFETCH)
+    this.#prefetch = new Prefetch(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
     this.#timer = options.clock.after(STALL_MS, () => this.#checkStall())
   }
 
-  /** How many deliveries the worker may hold. */
+  /** The most jobs that the worker may have acquired at once, running or prefetched. */
   get capacity(): number {
     const { clock, concurrency } = this.#options
     const isPrefetching = this.#mayPrefetch && clock.monotonicMs() >= this.#pausedUntilMs
@@ -65,14 +65,14 @@ export class JobRunner<Data> {
     const { clock, concurrency, prefetch } = this.#options
     const nowMs = clock.monotonicMs()
     const isRedelivery = delivery.deliveryCount > 1
-    const hasSlot = this.#slots < concurrency
+    const canStartNow = this.#activeLoops < concurrency
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
     // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
-    const shouldRelease = this.#state === 'draining' || (isRedelivery && !hasSlot)
+    const shouldRelease = this.#state === 'draining' || (isRedelivery && !canStartNow)
     if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
     this.#waitingDeliveries.set(delivery, nowMs)
-    if (hasSlot) void this.#runSlot()
+    if (canStartNow) void this.#runJobLoop()
   }
 
   lose(delivery: Delivery, error: Error): void {
@@ -87,10 +87,10 @@ export class JobRunner<Data> {
 
   /** Resolves when no job is running or waiting. */
   async idle(): Promise<void> {
-    if (this.#slots > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
+    if (this.#activeLoops > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
   }
 
-  /** From now on, starts only the jobs that cannot be released without using an attempt. */
+  /** Releases the waiting jobs. From now on, a job starts only if releasing it would cost a delivery attempt. */
   drain(): void {
     if (this.#state === 'running') this.#state = 'draining'
     this.#releaseWaiting()
@@ -104,11 +104,11 @@ export class JobRunner<Data> {
     for (const job of this.#runningJobs.values()) RunningJob.abort(job, reason)
   }
 
-  async #runSlot(): Promise<void> {
+  async #runJobLoop(): Promise<void> {
     const { clock } = this.#options
-    this.#slots++
+    this.#activeLoops++
     let yieldedMs = clock.monotonicMs()
-    // The iterator also sees later entries, and skips those that other slots have taken.
+    // The iterator also sees entries that are added later, and skips those that other job loops have taken.
     for (const delivery of this.#waitingDeliveries.keys()) {
       this.#waitingDeliveries.delete(delivery)
       const startedMs = clock.monotonicMs()
@@ -119,7 +119,7 @@ export class JobRunner<Data> {
       await new Promise<void>(resolve => (clock.nextTurn === undefined ? resolve() : clock.nextTurn(resolve)))
       yieldedMs = clock.monotonicMs()
     }
-    if (--this.#slots === 0) for (const resolve of this.#onIdle.splice(0)) resolve()
+    if (--this.#activeLoops === 0) for (const resolve of this.#onIdle.splice(0)) resolve()
   }
 
   async #run(delivery: Delivery): Promise<void> {
@@ -176,7 +176,7 @@ export class JobRunner<Data> {
   }
 }
 
-/** Estimates how many jobs a worker will start soon, and may therefore acquire ahead of a free slot. */
+/** Estimates how many jobs a worker will start soon, and may therefore acquire in advance. */
 export class Prefetch {
   readonly #concurrency: number
   readonly #max: number
@@ -188,7 +188,7 @@ export class Prefetch {
     this.#max = max
   }
 
-  /** The number of jobs to prefetch. It never exceeds the number measured, so a new worker does not prefetch. */
+  /** The number of jobs to prefetch. It never exceeds the finished job count, so a new worker does not prefetch. */
   get count(): number {
     const expectedStarts = Math.floor(
       (this.#concurrency * PREFETCH_HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON)
@@ -201,7 +201,7 @@ export class Prefetch {
     this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finishedCount)
   }
 
-  /** Discards the estimate when prefetched jobs wait behind slow jobs, which the mean reflects only once they end. */
+  /** Discards the estimate. Called when slow jobs stall prefetched jobs, since the mean covers only finished jobs. */
   reset(): void {
     this.#finishedCount = 0
     this.#meanMs = 0
@@ -234,7 +234,7 @@ class RunningJob<Data> implements Job<Data> {
     Object.defineProperty(this, 'signal', RunningJob.#SIGNAL)
   }
 
-  /** An own property, so that `{ ...job }` copies it. */
+  /** Defines `signal` as an own property of each job, so that `{ ...job }` copies it. */
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     get(this: RunningJob<unknown>): AbortSignal {
@@ -243,7 +243,7 @@ class RunningJob<Data> implements Job<Data> {
     }
   }
 
-  /** Static, so that handlers do not see it. */
+  /** Aborts the job's signal. The method is static, so that handlers do not see it on the job. */
   static abort(job: RunningJob<unknown>, reason: Error): void {
     job.#controller ??= new AbortController()
     job.#controller.abort(reason)

@@ -11,7 +11,7 @@ import { CLOCK, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { AddedJob, AddOptions } from './types.ts'
 
-const OPTIONS: readonly (keyof AddOptions)[] = ['key', 'headers', 'delay']
+const ADD_OPTION_NAMES: readonly (keyof AddOptions)[] = ['key', 'headers', 'delay']
 /** Concurrent jobs without a key go to one partition in runs of this length, so that they share a batch. */
 const RUN_LENGTH = 100
 /** The maximum age of cached metadata. A refresh discovers added partitions. */
@@ -40,7 +40,7 @@ export class JobWriter {
 
   /** Takes ownership of `value`. Throws TypeError and RangeError for invalid options. */
   add(value: Buffer, options: AddOptions): Promise<AddedJob> {
-    checkNames('add', options, OPTIONS)
+    checkNames('add', options, ADD_OPTION_NAMES)
     const key = options.key === undefined || options.key === null ? null : Buffer.from(textOf('key', options.key))
     const delayMs = options.delay === undefined ? 0 : millisecondsOf('delay', options.delay, DELAY_MS_MAX)
     const headers = headersOf(options.headers)
@@ -61,7 +61,7 @@ export class JobWriter {
       this.#isRouting = true
       CLOCK.nextTurn(() => void this.#routeAll())
     }
-    return promise.finally(this.#settle)
+    return promise.finally(this.#onJobSettled)
   }
 
   /** Resolves when every job so far has been added or has failed. Only one call may be pending. */
@@ -79,7 +79,7 @@ export class JobWriter {
     for (const writer of this.#partitionWriters.values()) writer.abort(reason)
   }
 
-  readonly #settle = (): void => {
+  readonly #onJobSettled = (): void => {
     if (--this.#unsettledCount === 0) this.#onSettled?.()
   }
 

@@ -39,7 +39,7 @@ export function textOf(name: string, value: string): string {
   return value
 }
 
-/** A handler may pass on its job's headers, which must neither delay the new job nor mark it as redriven. */
+/** Omits the delay and redrive headers, which a handler may have copied from its own job. */
 export function headersOf(headers: AddOptions['headers']): { key: string; value: Buffer }[] {
   if (headers === undefined || headers === null) return []
   const isMap = types.isMap(headers)

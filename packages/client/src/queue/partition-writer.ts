@@ -63,22 +63,22 @@ export class PartitionWriter {
     while (this.#pendingJobs.length > 0) {
       const isNewProducer = this.#writer === null
       try {
-        // The await also lets the caller push its other jobs.
+        // Await even an existing writer, so that jobs added in the same tick join this batch.
         const writer = await (this.#writer ?? this.#newWriter())
         this.#writer = writer
-        // Jobs stay pending until there is a leader, so that they can be rerouted, or fail as certainly not added.
+        // Leave jobs pending until there is a leader: unsent jobs can be rerouted, or fail with a definite outcome.
         const connection = await this.#client.retry(async () =>
           this.#pendingJobs.length === 0 ? null : this.#leader()
         )
         if (connection === null || this.#pendingJobs.length === 0) continue
-        this.#inFlightJobs = this.#fill(writer)
+        this.#inFlightJobs = this.#fillBatch(writer)
         const baseOffset = await this.#send(writer.seal().bytes, connection)
         for (const [index, job] of this.#inFlightJobs.splice(0).entries()) {
           job.resolve(addedJob(this.#partition, baseOffset + index))
         }
       } catch (error) {
         this.#writer = null
-        this.#recover(this.#inFlightJobs.splice(0), error, isNewProducer)
+        this.#retryOrFail(this.#inFlightJobs.splice(0), error, isNewProducer)
       }
     }
     this.#isRunning = false
@@ -104,7 +104,7 @@ export class PartitionWriter {
     return new BatchWriter({ codec: 'none', identity, headers: [], clock: CLOCK })
   }
 
-  #fill(writer: BatchWriter): PendingJob[] {
+  #fillBatch(writer: BatchWriter): PendingJob[] {
     for (const job of this.#pendingJobs) {
       if (writer.recordCount > 0 && writer.sizeWith(job.key, job.value, job) > this.#batchBytes) break
       writer.append(job.key, job.value, job)
@@ -124,7 +124,7 @@ export class PartitionWriter {
     })
   }
 
-  #recover(jobs: PendingJob[], error: unknown, isNewProducer: boolean): void {
+  #retryOrFail(jobs: PendingJob[], error: unknown, isNewProducer: boolean): void {
     const code = error instanceof BrokerError ? error.code : 0
     const isSplittable = code === Errors.MESSAGE_TOO_LARGE.code && jobs.length > 1
     if (isSplittable) this.#batchBytes /= 2

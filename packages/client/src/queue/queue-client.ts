@@ -90,8 +90,8 @@ function tlsOf(tls: ConnectionOptions['tls']): ClientTls | null {
   if (tls === undefined || tls === false) return null
   const options = tls === true ? {} : tls
   checkNames('tls', options, ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized'])
-  const { rejectUnauthorized, ...material } = options
-  const stringEntries = Object.entries(material).flatMap(([name, value]) =>
+  const { rejectUnauthorized, ...tlsOptions } = options
+  const stringEntries = Object.entries(tlsOptions).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value instanceof Uint8Array ? Buffer.from(value).toString() : value] as const]
   )
   return { ...Object.fromEntries(stringEntries), checksHostName: true, checksCertificate: rejectUnauthorized !== false }

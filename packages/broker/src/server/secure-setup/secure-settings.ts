@@ -10,7 +10,7 @@ const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
 /** Secure defaults for the settings that the operator has not set. Listeners without a protocol get SASL_SSL. */
 export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
   const { values, sources, presets, ofListeners } = config
-  // The container image opens the registry's port by default, which is not the operator's choice.
+  // The container image presets the schema registry's listener. That does not count as set by the operator.
   const isConfigured = (name: string): boolean =>
     ofListeners.has(name) ||
     (sources.has(name as never) && !(name === REGISTRY_LISTENER && presets.has(REGISTRY_LISTENER)))
@@ -18,10 +18,12 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
     texts
       .map(text => (text.includes('://') ? text.replace(/^PLAINTEXT:/i, 'SASL_SSL:') : `SASL_SSL://${text}`))
       .join(',')
-  // A Kafka listener named ADMIN shares the prefix of the admin port, and must keep its client authentication.
-  const isShared = (name: string): boolean =>
+  // A Kafka listener named ADMIN has the same settings prefix as the admin port, and must keep its client auth.
+  const affectsKafkaListener = (name: string): boolean =>
     name === ADMIN_CLIENT_AUTH && config.listeners.some(listener => listener.name === 'ADMIN')
-  const unsetSettings = Object.entries(settingsFor(files)).filter(([name]) => !isConfigured(name) && !isShared(name))
+  const unsetSettings = Object.entries(settingsFor(files)).filter(
+    ([name]) => !isConfigured(name) && !affectsKafkaListener(name)
+  )
   const isRegistrySecured = isConfigured(REGISTRY_LISTENER) && fs.existsSync(files.strict)
   return {
     ...Object.fromEntries(unsetSettings),

@@ -1,4 +1,4 @@
-// Checks a broker's ports before it joins or creates a cluster, which a failed start must not change.
+// Checks that a broker can bind its ports before it joins or creates a cluster, so a failed start changes no cluster.
 import type { Clock } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 import { tryBind } from '../../net/address-checks.ts'
@@ -19,7 +19,7 @@ export async function checkClientPorts({ listeners, schemaRegistryListener }: Co
 
 const RESPONSE_TIMEOUT_MS = 500
 
-/** Calls `listen`. If a local broker holds the port as its unused inter-broker port, reclaims it and retries. */
+/** Calls `listen`, and retries if the port was another local broker's unused inter-broker port and is now released. */
 export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
   try {
     return await listen()

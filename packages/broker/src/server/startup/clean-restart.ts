@@ -7,8 +7,8 @@ import { isVerified } from '../../replica/log-report.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 
 /**
- * The shutdown must have ended the broker's latest registration: a disk that was restored from an earlier copy has a
- * clean shutdown marker, too. `image` must be up to date. A broker without peers has no other record of its past.
+ * Whether every log directory has a clean-shutdown marker from the broker's latest registration. The epoch is checked,
+ * except on a single broker, because a disk restored from an old copy has a marker too. `image` must be up to date.
  */
 export function isCleanRestart(directories: readonly LogDirectory[], image: MetadataImage, nodeId: number): boolean {
   if (!directories.every(({ cleanStart }) => cleanStart)) return false
@@ -23,8 +23,8 @@ export function isCleanRestart(directories: readonly LogDirectory[], image: Meta
 }
 
 /**
- * The broker epoch for the clean shutdown marker. −1: an eligible replica's log may be shorter than it was. The
- * shutdown checkpoints that log, so the next start could not tell any more.
+ * The broker epoch to store in the clean-shutdown marker, or −1 if an eligible leader replica may have lost records.
+ * The shutdown checkpoints that replica's log, so the next start could no longer detect the loss.
  */
 export function provenEpoch(partitions: Pick<ReplicaManager, 'all'>, image: MetadataImage, nodeId: number): number {
   for (const replica of partitions.all()) {

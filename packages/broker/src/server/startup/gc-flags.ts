@@ -26,7 +26,7 @@ export function tuneGcForDownloads(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
-/** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */
+/** Caps the young generation by setting its growth factor to 1, because V8 reads the maximum size only at startup. */
 function limitYoungGeneration(): void {
   const observer = new PerformanceObserver(() => {
     const newSpace = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')

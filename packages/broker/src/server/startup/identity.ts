@@ -16,7 +16,7 @@ import { checkPorts } from './check-ports.ts'
 import { checkLogDirs } from './open-directories.ts'
 import { throwIfAborted } from './start-failure.ts'
 
-/** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
+/** How long a broker with data waits for its seeds (the `cluster.join` addresses) to report their cluster id. */
 const HANDSHAKE_TIMEOUT_MS = 500
 /** The timeout for a sole voter. It can start alone, so a missed response could leave two clusters running. */
 const ONLY_VOTER_HANDSHAKE_TIMEOUT_MS = 3_000
@@ -62,7 +62,7 @@ export async function identified(config: Config, options: IdentityOptions): Prom
 interface IdentityLookup extends IdentityOptions {
   /** The identity in the log directories. */
   readonly own: MetaProperties | null
-  /** Null if the node id is neither configured nor stored. */
+  /** The configured node id, else the stored node id, else null. */
   readonly nodeId: number | null
 }
 
@@ -91,7 +91,7 @@ async function joinOrCreate(config: Config, lookup: IdentityLookup): Promise<Con
     const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${discovery.clusterId}`
     throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
   }
-  // A single seed that is this broker itself cannot show that there is no cluster.
+  // If the only seed is this broker itself, no other broker was contacted, so its former cluster may still exist.
   if (discovery.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, lookup)
   return withIdentity(config, { ...discovery, isJoining: discovery.clusterId !== null })
 }
@@ -127,12 +127,12 @@ async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<C
   return joinOrCreate(configWithSeed, { ...lookup, nodeId: localNodeId })
 }
 
-/** The default inter-broker port on the loopback interface, as with `npm start`, whose first start should not wait. */
+/** Whether the inter-broker listener is the loopback default, as with `npm start`, which should start at once. */
 function isLocalDefault({ cluster: { listener }, sources }: Config): boolean {
   return listener?.isPreset === true && isLoopback(listener.host) && !sources.has('cluster.discovery.ms')
 }
 
-/** Null: there is no inter-broker listener, or its port is not known yet. */
+/** The inter-broker listener's `host:port`; null if there is no such listener, or its port is not known yet. */
 function fixedAddress({ listener }: Config['cluster']): string | null {
   return listener === null || listener.port === 0 ? null : listenText(listener)
 }
@@ -198,7 +198,7 @@ async function checkSeedsMatchCluster(
     const advice = `this broker stays in its cluster; check ${seedSetting}, and whether that broker has lost its disk`
     log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
   }
-  // After a rejection `isWaiting` stays true, so that a broker that exits logs no advice to stay.
+  // If a check throws, `isWaiting` stays true, so later checks do not log that the exiting broker stays in its cluster.
   await waitAtMost(clock, timeoutMs, Promise.all(seeds.map(check)))
   isWaiting = false
 }

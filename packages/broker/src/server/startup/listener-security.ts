@@ -50,12 +50,12 @@ export class ListenerSecurity {
     return listeners.filter((_, index) => matches(protocols[index] ?? 'PLAINTEXT'))
   }
 
-  /** Null: the listener does not use SASL. */
+  /** The listener's SASL authenticator, or null if it does not use SASL. */
   authenticateOf(listener: string): Authenticate | null {
     return this.#authenticators.get(listener) ?? null
   }
 
-  /** Null: the listener does not use TLS. */
+  /** The listener's TLS acceptor, or null if it does not use TLS. */
   acceptorOf(listener: string): Acceptor | null {
     return this.#certificateReloaders.get(listener)?.acceptor ?? null
   }

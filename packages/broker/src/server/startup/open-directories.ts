@@ -1,4 +1,4 @@
-// Opens and locks the broker's log directories. The broker starts without a failed one if the others suffice.
+// Opens and locks the broker's log directories. A failed directory is skipped if another one holds the metadata.
 import { resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
 import { isResourceExhausted, LogDirectory } from '@streambus/storage-log'
@@ -44,8 +44,8 @@ export interface ClaimedDirectories {
 }
 
 /**
- * Opens `log.dirs` into `opened`, which the caller must release even on failure, and claims them for this broker.
- * Rejects with a message for the operator.
+ * Opens `log.dirs` and claims them for this broker. Adds each directory to `options.opened`, which the caller must
+ * release even on failure. Rejects with a message for the operator.
  */
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
   const { disk, clock, prng, log, cluster } = options
@@ -204,8 +204,8 @@ function openDirectories(
 }
 
 /**
- * A disk that can be read, but fails every write or fsync, would exit the broker again after each restart. Uses the
- * file of the storage health check. Throws DiskError, but not for a full disk, on which a broker has to start.
+ * Writes and fsyncs the health check's file, since a readable but unwritable disk would crash the broker after every
+ * restart. Throws DiskError, except for a full disk, on which a broker must still start.
  */
 function checkWritable(disk: Disk, path: string): void {
   try {

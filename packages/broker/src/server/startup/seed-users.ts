@@ -1,4 +1,4 @@
-// Adds the initial SCRAM users to the cluster, each line at most once, so that a deleted user stays deleted.
+// Adds the initial SCRAM users to the cluster. Each entry is applied at most once, so a deleted user stays deleted.
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'

@@ -35,7 +35,7 @@ import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { ContextWith, StorageContext } from './context.ts'
 import type { MetadataParts } from './running.ts'
 
-/** An idle follower fetches twice a second. With a shorter session timeout, the controller fences a hung follower. */
+/** An idle follower fetches only twice a second. A shorter session timeout still applies to fencing. */
 const FOLLOWER_TIMEOUT_MS_MIN = 1_000
 /** Kafka's replica.fetch.response.max.bytes. A response, including its headers, fits in a reusable 8 MiB buffer. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
@@ -56,7 +56,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
     readInto,
     listen,
     isDefaultPort: listener.isPreset,
-    // Port 0 stands for the bound port.
+    // Port 0 is replaced by the actual port once the listener is bound.
     advertised: advertised ?? (listen.startsWith(':') ? `${machineAddress()}:0` : undefined),
     directoryId: directoryIds.get(home.logDirectory) ?? '',
     seeds,
@@ -103,7 +103,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     lostVoters: new Set(settings()['cluster.voters.lost'])
   })
   const metadata = new MetadataStore(clock)
-  const { queue, minInSync, settingsOf } = createQueue(context, quorum, metadata)
+  const { queue, minInSync, settingsOf } = createCommandQueue(context, quorum, metadata)
   const controller = new Controller({
     ...context,
     ignoresCase: [...context.directoryIds.keys()].some(path => ignoresCase(context.disk, path)),
@@ -152,7 +152,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
 }
 
 /** Must be called before any dynamic setting is applied. */
-function createQueue(
+function createCommandQueue(
   context: MetadataOptions,
   stream: MetadataQuorum,
   store: MetadataStore

@@ -46,7 +46,7 @@ export interface WebConsoleOptions extends ConsoleAdminOptions {
   readonly history: History
   readonly metrics: BrokerMetrics
   readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
-  /** Null while the broker starts or stops. */
+  /** Returns the broker's subsystems, or null during startup and shutdown. */
   readonly running: () => RunningParts | null
 }
 

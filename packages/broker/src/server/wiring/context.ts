@@ -29,9 +29,9 @@ import type { RpcHandlers } from '../../rpc/table.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { RunningSubsystems } from './running.ts'
 
-/** Idle buffers that each pool keeps for reuse. */
+/** The maximum total size of the idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
-/** A response holds one buffer per partition, often for a single small batch. */
+/** The minimum is small because a Fetch response holds one buffer per partition, often for a single small batch. */
 const FETCH_BUFFER_BYTES_MIN = 2 * 1024
 
 export interface BrokerOptions {
@@ -54,11 +54,11 @@ export interface BrokerOptions {
   readonly logChecker?: LogChecker
   /** Whether the schema registry parses and compares schemas in a worker thread. Default: on the event loop. */
   readonly hasSchemaThread?: boolean
-  /** Pass the metrics if the logger already counts its lines in them. Default: the broker creates them. */
+  /** Existing metrics to use, if the logger already counts its log lines in them. Default: new metrics. */
   readonly metrics?: BrokerMetrics
   /** The inter-broker transport. Default: TCP. */
   readonly sockets?: Sockets
-  /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
+  /** Stores the console history; null keeps it in memory. Default: LevelDB on the real disk, otherwise null. */
   readonly historyBackend?: HistoryBackend | null
   /** Opens `remote.storage.url`. Default: S3 or the file system. */
   readonly openStore?: OpenStore
@@ -70,7 +70,7 @@ export interface BrokerOptions {
 export interface BrokerState {
   /** The effective settings, dynamic ones included. */
   readonly settings: () => ConfigValues
-  /** Null during startup and shutdown. */
+  /** Returns the broker's subsystems, or null during startup and shutdown. */
   readonly running: () => RunningSubsystems | null
   /** The advertised `host:port` of the first listener. */
   readonly kafkaAddress: () => string
@@ -82,7 +82,7 @@ export interface BaseContext extends BrokerOptions, BrokerState {
   readonly metrics: BrokerMetrics
   readonly repeated: RepeatedLines
   readonly auditTrail: AuditTrail
-  /** Null without an audit log. */
+  /** Records audit events; null if the audit log is disabled. */
   readonly audit: AuditEvents | null
   /** Buffers for incoming frames. */
   readonly pool: BufferPool
@@ -150,6 +150,6 @@ export interface TestHooks {
   disk(disk: Disk): Disk
   /** Wraps the inter-broker transport. */
   sockets(sockets: Sockets): Sockets
-  /** Shutdown has begun. */
+  /** Called when the broker begins to shut down. */
   stopping(): void
 }

@@ -22,7 +22,7 @@ import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
 import type { BrokerListener } from './network.ts'
 import type { RunningSubsystems } from './running.ts'
 
-/** Completes the context. Unlike `running`, `parts` also returns the subsystems during startup and shutdown. */
+/** Adds monitoring to the context. `parts` returns the subsystems even during startup and shutdown. */
 export function withMonitoring(
   context: BaseContext,
   parts: () => RunningSubsystems | null,
@@ -82,7 +82,7 @@ const HEALTH_CACHE_MS = 5_000
 
 interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'> {
   readonly view: BrokerView
-  /** Undefined until the broker has opened its log directories. */
+  /** Returns the RPC client for other brokers; undefined until this broker has opened its log directories. */
   readonly others: () => Pick<OtherBrokers, 'call'> | undefined
   readonly hasShareGroups: () => boolean
 }
@@ -101,7 +101,7 @@ export function createHistoryArchive(options: BrokerOptions, running: RunningSub
   const { config, disk, clock, log } = options
   const { historyBackend: backend = disk === nodeDisk ? levelBackend(disk, clock) : null } = options
   const bytesMax = config.values['console.history.max.bytes']
-  // The directory of the metadata log stays the same when log.dirs is reordered.
+  // Use the log directory that has the metadata log, because it stays the same when log.dirs is reordered.
   const metadataDir = running.directories.find(({ path }) => running.quorum.directory.startsWith(`${path}/`))
   if (backend === null || bytesMax === 0 || metadataDir === undefined) return null
   const state = running.diskWatch.stateOf(metadataDir)

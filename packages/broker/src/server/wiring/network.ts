@@ -208,11 +208,11 @@ function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined)
   return new HandlerRegistry(handlers.map(withHook))
 }
 
-/** Returns the authorization of each session; null: all requests are allowed. */
+/** Returns a function that gives each session's permissions, or null if all requests are allowed. */
 function createAccess(context: BrokerContext, image: MetadataImage): ((session: Session) => Access) | null {
   const { config } = context
   const log = context.log.named('security')
-  for (const gap of accessControlWarnings(config, image)) log.warn(gap, { event: 'access_open' })
+  for (const warning of accessControlWarnings(config, image)) log.warn(warning, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
   if (authorizer === null) return null
   const accessOf = sessionAccessFactory(authorizer, accessProbe({ ...context, log, image }))

@@ -66,7 +66,7 @@ export class BackupSource implements BackupRpcs {
     this.#options = options
   }
 
-  /** Pauses transaction commits. Resolves with the paused coordinators, and the markers that were not waited for. */
+  /** Pauses transaction commits. Resolves with the loaded coordinator partitions and the commits that lack markers. */
   readonly holdForCut: BackupRpcs['holdForCut'] = async attemptId => {
     const transactions = this.#options.transactions()
     const shards = transactions.loadedShards()
@@ -88,7 +88,7 @@ export class BackupSource implements BackupRpcs {
   readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
     slicedResult(this.#options.clock, this.#pinAll(attemptId, queries), SLICE_MS)
 
-  /** Starts an upload round that writes at most the objects `keys`. The first key identifies the round. */
+  /** Starts a round of uploads that may write only the objects named in `keys`. The first key is the round's id. */
   readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
     const previousRound = this.#latestRound?.result.catch(() => {}) ?? Promise.resolve()
     const result = previousRound.then(() => this.#uploadRound({ attemptId, storeId, keys }, ranges))
@@ -137,7 +137,8 @@ export class BackupSource implements BackupRpcs {
       return 'has a new leader whose high watermark has not caught up'
     const { log } = replica
     try {
-      // While commits are paused, these producers cannot begin another transaction, so an open one is being committed.
+      // While commits are paused, these producers cannot begin a new transaction, so an open one still lacks its
+      // marker.
       const unmarkedIds = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
       replica.pinForBackup(new Pin(attemptId, replica, keptOffset))

@@ -132,7 +132,10 @@ export class Collector {
     return garbage
   }
 
-  /** Checks references in the order that an object gains them: upload, next restore point, stored restore point. */
+  /**
+   * Finds unreferenced data objects. Checks uploads, then the next restore point, then the stored restore points,
+   * because an object passes through them in that order.
+   */
   *#garbagePacks(): Generator<void, Map<string, number>> {
     const garbage = new Map(this.#catalog.packSizes)
     for (const key of this.#cutter.uploading) garbage.delete(key)
@@ -147,8 +150,8 @@ export class Collector {
   async #delete(sizes: ReadonlyMap<string, number>, onDeleted: (key: string) => void): Promise<void> {
     const { store, probe, confirm } = this.#term
     const allKeys = [...sizes.keys()]
-    for (let at = 0; at < allKeys.length; at += KEYS_PER_DELETE) {
-      const keys = allKeys.slice(at, at + KEYS_PER_DELETE)
+    for (let index = 0; index < allKeys.length; index += KEYS_PER_DELETE) {
+      const keys = allKeys.slice(index, index + KEYS_PER_DELETE)
       await confirm()
       await store.delete(keys)
       for (const key of keys) onDeleted(key)
@@ -160,13 +163,13 @@ export class Collector {
 
 type Segment = PartitionId & SegmentName
 
-/** Finds segment objects that the metadata does not list, from changes of the remote logs and from rare listings. */
+/** Finds segment objects missing from the metadata, by diffing the remote logs and sometimes listing the store. */
 class UnlistedSegments {
   readonly #term: ControllerTerm
   readonly #listings: ListingSchedule
   /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
   readonly sizes = new Map<string, number>()
-  /** The remote logs at the last refresh. They share their segments with the image. */
+  /** The remote logs as of the last refresh. Their segment objects are shared with the metadata image, not copied. */
   #logs: readonly (PartitionId & { readonly log: RemoteLog })[] = []
 
   constructor(term: ControllerTerm) {
@@ -264,10 +267,11 @@ export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly 
   const periodOf = (cut: T | undefined): number => Math.floor((cut?.atMs ?? Number.NaN) / CUT_THINNING_MS)
   const expired: T[] = []
   let ageMs = newestAgeMs
-  for (let at = cuts.length - 2; at >= 0; at--) {
-    const cut = cuts[at] as T
-    ageMs += Math.min(Math.max((cuts[at + 1] as T).atMs - cut.atMs, 0), gapMsMax)
-    if (ageMs > retentionMs || (ageMs > CUT_THINNING_MS && periodOf(cut) === periodOf(cuts[at - 1]))) expired.push(cut)
+  for (let index = cuts.length - 2; index >= 0; index--) {
+    const cut = cuts[index] as T
+    ageMs += Math.min(Math.max((cuts[index + 1] as T).atMs - cut.atMs, 0), gapMsMax)
+    if (ageMs > retentionMs || (ageMs > CUT_THINNING_MS && periodOf(cut) === periodOf(cuts[index - 1])))
+      expired.push(cut)
   }
   return expired.reverse()
 }

@@ -67,16 +67,16 @@ export class ContinuousBackup {
     }
   }
 
-  /** Starts the backup and garbage collection loops. Resolves when the controller's term ends; they may stop later. */
+  /** Starts the backup and garbage collection loops. Resolves when the term ends, without waiting for the loops. */
   async #runTerm(term: ControllerTerm): Promise<void> {
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter(term, catalog)
-    void this.#takeCuts(term, cutter)
-    void this.#collect(term, new Collector(term, catalog, cutter))
+    void this.#takeRestorePoints(term, cutter)
+    void this.#collectGarbage(term, new Collector(term, catalog, cutter))
     await this.#waitUntil(term, () => false)
   }
 
-  async #takeCuts(term: ControllerTerm, cutter: Cutter): Promise<void> {
+  async #takeRestorePoints(term: ControllerTerm, cutter: Cutter): Promise<void> {
     const { clock, probe, settings, stores } = this.#options
     const intervalMs = (): number => settings()['remote.backup.interval.ms']
     let lastCutMs = Number.NEGATIVE_INFINITY
@@ -99,14 +99,14 @@ export class ContinuousBackup {
     }
   }
 
-  async #collect(term: ControllerTerm, collector: Collector): Promise<void> {
+  async #collectGarbage(term: ControllerTerm, collector: Collector): Promise<void> {
     const { clock, probe, stores, settings } = this.#options
     const timeAfterIntervals = (count: number): number =>
       clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
     for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
       if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
       try {
-        // The prefix may have been emptied, and claimed by another cluster.
+        // Verify the store's owner again: the prefix may have been emptied, and claimed by another cluster.
         await stores.own()
         await collector.collect()
       } catch (error) {

@@ -12,8 +12,8 @@ import {
 import type { ControllerTerm } from './controller-term.ts'
 import { isInPackedRuns, type PackedRuns, packedRunsOf } from './segment-runs.ts'
 
-/** The number of download attempts, because a download can be corrupt while the stored object is intact. */
-const READS_MAX = 3
+/** Downloads are retried, because a download can be corrupt while the stored object is intact. */
+const DOWNLOAD_ATTEMPTS_MAX = 3
 const SLICE_MS = 5
 
 interface Entry extends ListedCut {
@@ -84,8 +84,8 @@ export class CutCatalog {
   }
 
   /**
-   * Lists the restore points in the store. Resolves with the keys of those that a late PUT has added before this term's
-   * newest, whose objects were never protected from garbage collection. Rejects with StoreError.
+   * Lists the restore points in the store. Resolves with the keys of those that an earlier controller's late PUT has
+   * added before this term's newest: garbage collection never protected their objects. Rejects with StoreError.
    */
   async refresh(): Promise<string[]> {
     const previousCuts = this.cuts
@@ -114,7 +114,10 @@ export class CutCatalog {
     return corruptKeys
   }
 
-  /** Like `needsSegment`, this is valid only after `readAll` has found no corrupt restore point. */
+  /**
+   * Whether a restore point references this data object. Like `needsSegment`, it is valid only after `readAll` has
+   * found no corrupt restore point.
+   */
   needsPack(key: string): boolean {
     const span = this.#packSpans.get(key)
     if (span === undefined) return false
@@ -141,7 +144,7 @@ export class CutCatalog {
   /** Downloads a restore point and records which objects it references. Null if it is corrupt or was deleted. */
   async #read(entry: Entry): Promise<Cut | null> {
     const { store, clock } = this.#term
-    for (let count = 0; count < READS_MAX; count++) {
+    for (let count = 0; count < DOWNLOAD_ATTEMPTS_MAX; count++) {
       try {
         const cut = await slicedResult(clock, decodeCutInSteps(await store.get(entry.key)), SLICE_MS)
         if (Math.floor(cut.atMs) !== entry.atMs) throw new StoreError('corrupt', `${entry.key} contains another cut`)

@@ -23,7 +23,7 @@ import { type CutEnds, type PartitionSnapshot, type PartitionWithEnd, readEnds }
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
 /** An attempt starts no upload round after this time, so its reads end while the logs are protected from cleanup. */
-const PACKING_MS = PIN_MS / 2
+const UPLOAD_DEADLINE_MS = PIN_MS / 2
 /** The number of objects that a leader uploads concurrently, which bounds its memory. */
 const PACKS_PER_ROUND = 4
 const RANGES_PER_ROUND = 10_000
@@ -43,7 +43,7 @@ export class Cutter {
   readonly #recycler: PackRecycler
   /** The backup state by topic id and partition index. Null until the previous restore point is read. */
   #backups: Map<string, PartitionBackup[]> | null = null
-  /** A failed PUT may still take effect, so the same object is written until one succeeds. */
+  /** The restore point being stored. A failed PUT may still take effect, so retries write the same object. */
   #pendingCut: PendingCut | null = null
   #segments: SegmentRuns | null = null
   /** The keys of the data objects that are being uploaded. */
@@ -68,11 +68,11 @@ export class Cutter {
     const uses = new Map<string, PackUse>()
     for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
       for (const { key, position, length, baseOffset } of extents) {
-        const use = uses.get(key) ?? { liveBytes: 0, endPosition: 0, hasDeletedRecords: false }
-        use.liveBytes += length
-        use.endPosition = Math.max(use.endPosition, position + length)
-        use.hasDeletedRecords ||= baseOffset < startOffset
-        uses.set(key, use)
+        const usage = uses.get(key) ?? { liveBytes: 0, endPosition: 0, hasDeletedRecords: false }
+        usage.liveBytes += length
+        usage.endPosition = Math.max(usage.endPosition, position + length)
+        usage.hasDeletedRecords ||= baseOffset < startOffset
+        uses.set(key, usage)
       }
       yield
     }
@@ -95,12 +95,12 @@ export class Cutter {
   /** Tries once to take a restore point. Resolves with its monotonic start time once it is stored and recorded. */
   take(): Promise<number> {
     this.#isAttemptRunning = true
-    return this.#take().finally(() => {
+    return this.#runAttempt().finally(() => {
       this.#isAttemptRunning = false
     })
   }
 
-  async #take(): Promise<number> {
+  async #runAttempt(): Promise<number> {
     const term = this.#term
     this.#backups ??= backupsOf(await this.#catalog.readNewest())
     this.#pendingCut ??= await this.#prepare().finally(() => {
@@ -135,7 +135,7 @@ export class Cutter {
     const byLeader = Map.groupBy(ends.partitions, ({ leaderId }) => leaderId)
     await allSettled(
       Array.from(byLeader.values(), leaderPartitions =>
-        this.#uploadFromLeader(leaderPartitions, attemptId, beganMs + PACKING_MS)
+        this.#uploadFromLeader(leaderPartitions, attemptId, beganMs + UPLOAD_DEADLINE_MS)
       )
     )
     const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
@@ -191,8 +191,8 @@ export class Cutter {
   ) {
     const term = this.#term
     const { leaderId } = partitions[0] as PartitionSnapshot
-    // Put long-lived extents in the same objects. Merging a short-lived extent leaves unreferenced bytes behind, which
-    // force a rewrite of the whole object.
+    // Put long-lived extents (uploaded byte ranges) in the same objects. Merging a short-lived extent leaves
+    // unreferenced bytes behind, which force a rewrite of the whole object.
     const plannedRanges = partitions
       .flatMap(partition => this.#rangesOf(partition))
       .sort((a, b) => Number(b.isLongLived) - Number(a.isLongLived))
@@ -278,7 +278,7 @@ interface PlannedRange {
   readonly partition: PartitionSnapshot
   readonly range: PackRange
   readonly isLongLived: boolean
-  /** Where the next extent of the range begins. */
+  /** The offset at which the next upload of this range begins. */
   nextOffset: number
 }
 

@@ -1,11 +1,11 @@
-// Chooses the packs (objects with batches of many partitions) to rewrite. The next cut uploads their live extents (the
-// byte ranges that are still needed) again, so that the collector can delete them.
+// Chooses the packs (backup objects with batches of many partitions) to rewrite. The next restore point uploads their
+// live extents (the byte ranges that are still needed) again, so that garbage collection can delete the old packs.
 import { packKey } from '@streambus/tiered-storage'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 
 /** An object is rewritten if less than this fraction is still referenced, and it has at least SPARSE_BYTES_MIN. */
-const SPARSE_SHARE = 1 / 4
+const SPARSE_RATIO = 1 / 4
 const SPARSE_BYTES_MIN = 256 * 1024
 /** Old objects are rewritten together in periodic sweeps, so that long-lived data ends up in the same objects. */
 const SWEEPS_PER_RETENTION = 4
@@ -29,7 +29,7 @@ export interface PackUse {
 export class PackRecycler {
   readonly #term: Pick<ControllerTerm, 'clock' | 'settings'>
   readonly #catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>
-  /** `chosen` holds the objects already tried, so that those that cannot be rewritten use the budget only once. */
+  /** The current sweep. `chosen` has the objects already tried, so a failed rewrite uses the byte budget only once. */
   #sweep = { beganMs: Number.NEGATIVE_INFINITY, belowKey: '', chosen: new Set<string>() }
 
   constructor(term: Pick<ControllerTerm, 'clock' | 'settings'>, catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>) {
@@ -49,7 +49,7 @@ export class PackRecycler {
         chosen.add(key)
         sweptBytes += liveBytes
         uploadBudgets.set(key, Number.POSITIVE_INFINITY)
-      } else if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_SHARE)
+      } else if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_RATIO)
         uploadBudgets.set(key, sizeBytes)
     }
     return uploadBudgets

@@ -31,16 +31,16 @@ export interface PackRange {
   readonly leaderEpoch: number
   readonly fromOffset: number
   readonly untilOffset: number
-  /** If compaction purged tombstones or markers beyond this offset, the range may lack one that the backup needs. */
+  /** The range is usable only if compaction has purged no tombstones or transaction markers beyond this offset. */
   readonly purgeLimit: number
 }
 
-/** One uploaded extent of a range, or the error. A range's extents are contiguous from its start, and may end early. */
+/** One extent (uploaded part) of a range, or an error. Extents are contiguous from its start, but may not cover it. */
 export interface PackedRange {
   /** The index of the range in the request. */
   readonly range: number
   readonly extent: Extent | null
-  /** `isUnreadable`: the log is corrupt, or its disk fails. */
+  /** Why the range was not uploaded, or null. `isUnreadable` is true if the log is corrupt or its disk fails. */
   readonly problem: { readonly message: string; readonly isUnreadable: boolean } | null
 }
 
@@ -66,15 +66,16 @@ export async function writePacks(options: PackOptions, ranges: readonly PackRang
   const results: PackedRange[] = []
   const uploads: Promise<void>[] = []
   const errors: unknown[] = []
-  let at = 0
+  let rangeIndex = 0
   let remainingRange = ranges[0]
   for (const key of options.keys) {
     const pack: Pack = { key, parts: [], sizeBytes: 0 }
     while (remainingRange !== undefined && pack.sizeBytes < PACK_BYTES) {
       const result = await appendRange({ ...options, pack, pause }, remainingRange)
-      results.push({ range: at, ...result })
+      results.push({ range: rangeIndex, ...result })
       const fromOffset = result.extent?.endOffset ?? remainingRange.untilOffset
-      remainingRange = fromOffset < remainingRange.untilOffset ? { ...remainingRange, fromOffset } : ranges[++at]
+      remainingRange =
+        fromOffset < remainingRange.untilOffset ? { ...remainingRange, fromOffset } : ranges[++rangeIndex]
     }
     if (pack.sizeBytes > 0) uploads.push(options.store.put(key, pack.parts).catch(error => void errors.push(error)))
   }
@@ -143,31 +144,33 @@ function readBatches(replica: Replica, fromOffset: number, { untilOffset, leader
     const baseOffset = readBaseOffset(bytes, at)
     const endOffset = readLastOffset(bytes, at) + 1
     if (computeCrc(bytes, at, at + sizeBytes) !== readCrc(bytes, at))
-      throw corruptBatch(replica, 'a CRC mismatch', baseOffset, endOffset)
-    // The CRC does not cover these fields, and an invalid value would make the whole restore point unusable.
+      throw corruptBatchError(replica, 'a CRC mismatch', baseOffset, endOffset)
+    // The CRC covers neither the base offset nor the magic byte, and a bad value would make the restore point unusable.
     const expectedOffset = Math.max(fromOffset, previousBatch.endOffset)
-    // A search by offset cannot pass such a batch, so the rest of its segment has to be deleted too.
+    // An offset lookup cannot get past an invalid header, so report the rest of the segment as corrupt too.
     if (baseOffset < 0 || endOffset > segmentEnd || readMagic(bytes, at) !== MAGIC)
-      throw corruptBatch(replica, 'an invalid header', expectedOffset, segmentEnd)
+      throw corruptBatchError(replica, 'an invalid header', expectedOffset, segmentEnd)
     if (baseOffset < previousBatch.endOffset || endOffset <= fromOffset) {
-      // After a gap, the previous base offset is presumably too high. Otherwise this one is too low.
+      // The batches overlap. Blame the previous batch's base offset if it followed a gap, and otherwise this batch's.
       if (previousBatch.gapOffset >= 0)
-        throw corruptBatch(replica, 'an invalid header', previousBatch.gapOffset, previousBatch.endOffset)
-      throw corruptBatch(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
+        throw corruptBatchError(replica, 'an invalid header', previousBatch.gapOffset, previousBatch.endOffset)
+      throw corruptBatchError(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
     }
     // The offset lookup may have skipped a batch with a corrupt header.
     if (at === 0 && baseOffset > fromOffset && !isGap(replica, fromOffset))
-      throw corruptBatch(replica, 'an invalid header', fromOffset, endOffset)
+      throw corruptBatchError(replica, 'an invalid header', fromOffset, endOffset)
     previousBatch = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
-    // One empty batch may have replaced records on both sides of an extent's boundary.
-    const isCrossing = readRecordCount(bytes, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
-    if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
-    if (!isCrossing) end = at + sizeBytes
-    return !isCrossing
+    // Compaction may have left an empty batch whose offsets cross the start or the end of the range.
+    const crossesRangeBoundary =
+      readRecordCount(bytes, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
+    if (!crossesRangeBoundary || at === 0)
+      nextOffset = crossesRangeBoundary ? Math.min(endOffset, untilOffset) : endOffset
+    if (!crossesRangeBoundary) end = at + sizeBytes
+    return !crossesRangeBoundary
   })
   const gapOffset = bytes.length === 0 ? fromOffset : previousBatch.gapOffset
   if (gapOffset >= 0 && !isGap(replica, gapOffset))
-    throw corruptBatch(replica, 'an invalid header', gapOffset, segmentEnd)
+    throw corruptBatchError(replica, 'an invalid header', gapOffset, segmentEnd)
   if (end > 0) return { batches: bytes.subarray(0, end), nextOffset }
   const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
@@ -194,7 +197,7 @@ function segmentEndAt({ log }: Replica, offset: number): number {
 }
 
 /** Creates the error for a corrupt batch, and starts a repair from another replica if there is one. */
-function corruptBatch(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
+function corruptBatchError(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
   const remedy = replica.isSoleReplica
     ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}`
     : ''

@@ -110,7 +110,7 @@ export class PartitionBackup {
     return Math.max(fromOffset, this.#purgedOffset)
   }
 
-  /** Adopts the log's start and end offsets, and adds the ranges that must be uploaded next to `missing`. */
+  /** Adopts the log's start and end offsets, and determines the ranges that must be uploaded next. */
   plan(state: LogState, packs: PackStates): void {
     const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
@@ -119,12 +119,12 @@ export class PartitionBackup {
     if (isNewLeader || log.endOffset < this.#endOffset) this.#dropUncommitted()
     this.#committedOffset = log.committedOffset
     this.#isPurged ||= log.purgedOffset > 0
-    if (!this.#isContinuedBy(log)) this.#restart(log)
+    if (!this.#isContinuedBy(log)) this.#planFullUpload(log)
     this.#leaderEpoch = log.leaderEpoch
     this.#moveBounds(log)
-    this.#drop(({ key }) => packs.vanished.has(key))
-    if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#restart(log)
-    const extentsToMerge = new Set(hasGrown ? smallTailOf(this.#extents) : [])
+    this.#dropExtents(({ key }) => packs.vanished.has(key))
+    if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#planFullUpload(log)
+    const extentsToMerge = new Set(hasGrown ? mergeableTailOf(this.#extents) : [])
     const isCompacted = log.isCompacted || this.#isPurged
     const isWorthMoving = (extent: Extent): boolean => {
       const releasedBytes = packs.sparse.get(extent.key)
@@ -132,22 +132,23 @@ export class PartitionBackup {
         releasedBytes !== undefined && (!isCompacted || bytesFrom(this.#extents, extent.baseOffset) <= releasedBytes)
       )
     }
-    this.#drop(
+    this.#dropExtents(
       extent =>
         (extentsToMerge.has(extent) || isWorthMoving(extent)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
     )
-    // Replicas compact independently: this leader may supply a record whose tombstone or marker later extents lack.
+    // Replicas compact independently, so this leader may upload a record whose tombstone or marker the later extents
+    // lack. Upload those extents again too.
     if (isCompacted) this.#dropFrom(this.keptOffset)
   }
 
   /** Adds the next extent of the missing range at `fromOffset`. Returns false if the extent overlaps its neighbors. */
   add(fromOffset: number, extent: Extent): boolean {
-    const at = this.#extents.findLastIndex(({ endOffset }) => endOffset <= fromOffset) + 1
+    const index = this.#extents.findLastIndex(({ endOffset }) => endOffset <= fromOffset) + 1
     const range = this.#missingRanges.find(each => each.fromOffset === fromOffset)
     const { baseOffset, endOffset } = extent
-    if (range === undefined || endOffset > range.untilOffset || baseOffset < (this.#extents[at - 1]?.endOffset ?? 0))
+    if (range === undefined || endOffset > range.untilOffset || baseOffset < (this.#extents[index - 1]?.endOffset ?? 0))
       return false
-    this.#extents = this.#extents.toSpliced(at, 0, extent)
+    this.#extents = this.#extents.toSpliced(index, 0, extent)
     const remainingRanges = endOffset < range.untilOffset ? [{ ...range, fromOffset: endOffset }] : []
     this.#missingRanges = this.#missingRanges.flatMap(each => (each === range ? remainingRanges : [each]))
     return true
@@ -181,7 +182,10 @@ export class PartitionBackup {
     return purgedOffset <= this.purgeLimitAt(fromOffset) && lostOffset <= fromOffset
   }
 
-  /** Whether compaction has made the log much smaller than its extents, or than an object only a full upload frees. */
+  /**
+   * Whether a full upload would save space: the extents are much larger than the compacted log, or one of them cannot
+   * be uploaded again by itself, and keeps an object larger than the log from being deleted.
+   */
   #isWasteful(log: LogState, { sparse }: PackStates): boolean {
     if (log.lostOffset > log.startOffset) return false
     const isStuck = ({ key, baseOffset }: Extent): boolean =>
@@ -189,7 +193,7 @@ export class PartitionBackup {
     return bytesFrom(this.#extents, 0) > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
   }
 
-  #restart({ startOffset, endOffset, purgedOffset }: LogState): void {
+  #planFullUpload({ startOffset, endOffset, purgedOffset }: LogState): void {
     this.#startOffset = startOffset
     this.#endOffset = endOffset
     this.#purgedOffset = purgedOffset
@@ -200,7 +204,7 @@ export class PartitionBackup {
   }
 
   #moveBounds(log: LogState): void {
-    // A new leader may have older records. In a compacted log the extents may lack their tombstones.
+    // A new leader's log may start earlier. If compacted, skip those records: the backup may lack their tombstones.
     const startOffset = log.isCompacted ? Math.max(log.startOffset, this.#startOffset) : log.startOffset
     const firstOffset = Math.min(this.#startOffset, this.#extents[0]?.baseOffset ?? Infinity)
     const newRanges = [
@@ -213,13 +217,13 @@ export class PartitionBackup {
     this.#addMissing(newRanges)
   }
 
-  #drop(isDropped: (extent: Extent) => boolean): void {
+  #dropExtents(isDropped: (extent: Extent) => boolean): void {
     const droppedExtents = new Set(this.#extents.filter(isDropped))
     if (droppedExtents.size === 0) return
-    const ranges = this.#extents.flatMap((extent, at) => {
+    const ranges = this.#extents.flatMap((extent, index) => {
       // Include the preceding compaction gap, so that adjacent extents form one range.
-      const fromOffset = droppedExtents.has(this.#extents[at - 1] as Extent)
-        ? this.#extents[at - 1]?.endOffset
+      const fromOffset = droppedExtents.has(this.#extents[index - 1] as Extent)
+        ? this.#extents[index - 1]?.endOffset
         : undefined
       return droppedExtents.has(extent)
         ? [{ fromOffset: fromOffset ?? extent.baseOffset, untilOffset: extent.endOffset }]
@@ -255,13 +259,13 @@ function bytesFrom(extents: readonly Extent[], offset: number): number {
 }
 
 /** The last extents that are due to be merged with each other and with the new records. */
-function smallTailOf(extents: readonly Extent[]): readonly Extent[] {
+function mergeableTailOf(extents: readonly Extent[]): readonly Extent[] {
   let first = extents.length
   let laterBytes = 0
-  for (let at = extents.length - 1; at >= 0; at--) {
-    const { length } = extents[at] as Extent
+  for (let index = extents.length - 1; index >= 0; index--) {
+    const { length } = extents[index] as Extent
     if (length >= MERGEABLE_BYTES_MAX) break
-    if (length * MERGE_RATIO <= laterBytes) first = at
+    if (length * MERGE_RATIO <= laterBytes) first = index
     laterBytes += length
   }
   return extents.slice(first)

@@ -3,7 +3,7 @@
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaPin } from '../../replica/replica-state.ts'
 
-/** A pin expires after this time. Retention is delayed for no longer, however many attempts fail in a row. */
+/** How long a pin protects records from cleanup. Repeated failed attempts do not delay retention any longer. */
 export const PIN_MS = 120_000
 
 export class Pin implements ReplicaPin {

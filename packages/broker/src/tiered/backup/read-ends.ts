@@ -79,7 +79,7 @@ function cutRequests(
     label: 'cut',
     async hold(coordinators) {
       const commitsPerBroker = await Promise.all(
-        Array.from(coordinators, ([id, expected]) => holdCommits(options, id, expected))
+        Array.from(coordinators, ([id, expected]) => pauseCommits(options, id, expected))
       )
       pendingCommits = Map.groupBy(commitsPerBroker.flat(), ({ topic, index }) => `${topic}-${index}`)
     },
@@ -88,7 +88,7 @@ function cutRequests(
     withDeadline: async requests =>
       (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(timeoutError),
     async readEnds(partitions) {
-      // A step that runs after the deadline would replace the pins of the next attempt.
+      // After the deadline, this request would overwrite the next attempt's pins (its protection from log cleanup).
       if (isReleased) throw timeoutError
       return pinEnds(options, partitions, pendingCommits)
     },
@@ -107,7 +107,7 @@ function cutRequests(
   }
 }
 
-async function holdCommits(
+async function pauseCommits(
   { term, attemptId }: ReadEndsOptions,
   brokerId: number,
   expectedPartitions: readonly PartitionSnapshot[]
@@ -137,7 +137,9 @@ async function pinEnds(
     for (let from = 0; from < leaderPartitions.length; from += PARTITIONS_PER_RPC) {
       const page = leaderPartitions.slice(from, from + PARTITIONS_PER_RPC)
       const ends = term.call(leader, 'pinEnds', attemptId, page.map(queryOf))
-      requests.push(ends.then(all => page.map((partition, at) => ({ ...partition, end: all[at] as PartitionEnd }))))
+      requests.push(
+        ends.then(pageEnds => page.map((partition, i) => ({ ...partition, end: pageEnds[i] as PartitionEnd })))
+      )
     }
   }
   return (await Promise.all(requests)).flat()

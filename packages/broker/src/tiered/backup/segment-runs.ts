@@ -24,7 +24,7 @@ export function segmentRunsOf(remote: RemoteTable): SegmentRuns {
 export function packedRunsOf({ topics }: Cut): PackedRuns {
   const topicRows = topics.map(({ topicId, partitions }) => {
     const rows = partitions.flatMap(({ segmentRuns = [] }, index) =>
-      segmentRuns.flatMap((sequence, at) => (at % 2 === 0 ? [index, sequence] : [sequence]))
+      segmentRuns.flatMap((sequence, i) => (i % 2 === 0 ? [index, sequence] : [sequence]))
     )
     return [topicId, Uint32Array.from(rows)] as const
   })
@@ -34,7 +34,7 @@ export function packedRunsOf({ topics }: Cut): PackedRuns {
 export function isInRuns(runs: SegmentRuns, { topicId, index, sequence }: PartitionId & { sequence: number }): boolean {
   const partitionRuns = runs.get(topicId)?.get(index) ?? []
   return partitionRuns.some(
-    (first, at) => at % 2 === 0 && first <= sequence && sequence <= (partitionRuns[at + 1] as number)
+    (first, i) => i % 2 === 0 && first <= sequence && sequence <= (partitionRuns[i + 1] as number)
   )
 }
 
@@ -48,7 +48,7 @@ export function isInPackedRuns(runs: PackedRuns, segment: PartitionId & { sequen
     if ((rows[3 * middle] as number) < index) low = middle + 1
     else high = middle
   }
-  for (let at = 3 * low; rows[at] === index; at += 3)
-    if ((rows[at + 1] as number) <= sequence && sequence <= (rows[at + 2] as number)) return true
+  for (let i = 3 * low; rows[i] === index; i += 3)
+    if ((rows[i + 1] as number) <= sequence && sequence <= (rows[i + 2] as number)) return true
   return false
 }
