@@ -88,11 +88,11 @@ export interface PollResult<T> {
   readonly problem: ResponseError | null
 }
 
-const revision = signal(0)
+const refreshCount = signal(0)
 
 /** Makes every page poll at once, after a change. */
 export function refresh(): void {
-  revision.value++
+  refreshCount.value++
 }
 
 /** Polls `path` every `intervalMs`, except while the tab is hidden. */
@@ -114,7 +114,7 @@ export function usePolled<T>(path: string, intervalMs: number): PollResult<T> {
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', pollIfVisible)
     }
-  }, [path, intervalMs, token.value, revision.value])
+  }, [path, intervalMs, token.value, refreshCount.value])
   return state
 }
 

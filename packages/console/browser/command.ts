@@ -31,7 +31,7 @@ export function produceCommand({ topic, key, value, headers }: ProduceBody, boot
   return `${input} | ${commandLine(subcommand('produce', [topic], words), bootstrap)}`
 }
 
-/** `words`: the command without the program's name. */
+/** Prefixes `words`, a subcommand with its arguments, with the program name. */
 function commandLine(words: string, bootstrap: string): string {
   return `${program(bootstrap)} ${words}`
 }
@@ -70,7 +70,7 @@ export function program(bootstrap: string): string {
   return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${shellQuote(bootstrap)}`
 }
 
-/** An option with a value; none for null. A value that begins with a dash is attached, or it would be an option. */
+/** Formats an option, or nothing for null. A value with a leading dash is attached, so it is not read as an option. */
 export function option(name: string, value: string | number | null): string[] {
   if (value === null) return []
   const text = String(value)

@@ -46,13 +46,13 @@ function TokenForm(): VNode {
   </form>`
 }
 
-interface FactProps {
+interface LabeledValueProps {
   readonly name: string
   readonly value: string
   readonly isBad?: boolean
 }
 
-export function Fact({ name, value, isBad = false }: FactProps): VNode {
+export function Fact({ name, value, isBad = false }: LabeledValueProps): VNode {
   return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
 }
 

@@ -86,7 +86,7 @@ export function counted(count: number, noun: string): string {
 
 const NO_LIMIT = '9223372036854775807'
 
-/** A readable form of a config value, in the unit that ends its name; null if the raw value is readable. */
+/** Formats a config value in the unit that its name ends with. Null if the raw value is already readable. */
 export function readableConfigValue(name: string, value: string | null): string | null {
   if (value === NO_LIMIT) return 'no limit'
   const number = Number(value)

@@ -76,7 +76,7 @@ export function Graph({ title, lines, format, steps }: GraphProps): VNode {
   </figure>`
 }
 
-/** All lines were measured at the same times. */
+/** Converts the lines to uPlot's data format. All lines must have the same timestamps. */
 function dataOf(lines: readonly Line[]): uPlot.AlignedData {
   const times = (lines[0]?.points.times ?? []).map(ms => ms / 1000)
   return [times, ...lines.map(({ points }) => [...points.values])]
@@ -158,10 +158,10 @@ export interface TimeRangeProps {
   readonly onChange: (hours: number) => void
 }
 
-export function TimeRange({ hours: selected, onChange }: TimeRangeProps): VNode {
+export function TimeRange({ hours: selectedHours, onChange }: TimeRangeProps): VNode {
   return html`<div class="choice" role="group" aria-label="Time range">
     ${RANGES.map(({ hours, label }) => {
-      return html`<button type="button" aria-pressed=${hours === selected} onClick=${() => onChange(hours)}>${label}</button>`
+      return html`<button type="button" aria-pressed=${hours === selectedHours} onClick=${() => onChange(hours)}>${label}</button>`
     })}
   </div>`
 }

@@ -128,12 +128,13 @@ function useEntries(text: string): Entries {
   })
   useEffect(() => {
     const controller = new AbortController()
-    const settle = (names?: Names): void => {
-      if (!controller.signal.aborted) setResults(before => ({ of: text, names: names ?? before.names }))
+    const storeResults = (names?: Names): void => {
+      if (!controller.signal.aborted) setResults(previous => ({ of: text, names: names ?? previous.names }))
     }
     // Further typing aborts this request. If the request fails, the previous results are kept.
-    void requestJson<Names>(`names?find=${encodeURIComponent(text)}`, { signal: controller.signal }).then(settle, () =>
-      settle()
+    void requestJson<Names>(`names?find=${encodeURIComponent(text)}`, { signal: controller.signal }).then(
+      storeResults,
+      () => storeResults()
     )
     return () => controller.abort()
   }, [text])

@@ -11,7 +11,7 @@ export interface Stream {
   /** Records that a live tail has skipped. */
   readonly skipped: number
   readonly isRunning: boolean
-  /** The cursor of the remaining records; null: there are none. */
+  /** The cursor from which to read the remaining records. Null if none remain. */
   readonly rest: string | null
   readonly unavailable: readonly PartitionProblem[]
   readonly undecodable: readonly PartitionProblem[]
@@ -41,15 +41,15 @@ export interface StreamHandle extends Stream {
   readonly resume: () => void
 }
 
-/** `query`: the parameters of GET records; `from=live` is a live tail. */
+/** Streams records. `query` has the parameters of GET records, where `from=live` selects a live tail. */
 export function useRecords(query: URLSearchParams): StreamHandle {
   const isLive = query.get('from') === 'live'
   const text = query.toString()
   const [stream, setStream] = useState(INITIAL_STREAM)
-  const [control, setControl] = useState<AbortController | null>(null)
+  const [activeRead, setActiveRead] = useState<AbortController | null>(null)
   const read = (from: string): AbortController => {
     const controller = new AbortController()
-    setControl(controller)
+    setActiveRead(controller)
     const update: Update = next => void (controller.signal.aborted || setStream(next))
     void readStream({ text, from, isLive }, controller.signal, update)
     return controller
@@ -59,15 +59,15 @@ export function useRecords(query: URLSearchParams): StreamHandle {
     const controller = read(isLive ? 'end' : (query.get('from') ?? ''))
     return () => controller.abort()
   }, [text, token.value])
-  useEffect(() => () => control?.abort(), [control])
+  useEffect(() => () => activeRead?.abort(), [activeRead])
   return {
     ...stream,
     stop() {
-      control?.abort()
-      setStream(before => ({ ...before, isRunning: false }))
+      activeRead?.abort()
+      setStream(state => ({ ...state, isRunning: false }))
     },
     resume() {
-      setStream(before => ({ ...before, isRunning: true, problem: null }))
+      setStream(state => ({ ...state, isRunning: true, problem: null }))
       read(stream.rest ?? '')
     }
   }
@@ -89,18 +89,18 @@ async function readStream(
         if ('problem' in line) throw new ResponseError(409, line.problem)
         hasLine = true
         from = line.cursor
-        update(before => withLine(before, line, scan.isLive))
+        update(state => withLine(state, line, scan.isLive))
       }
       if (!hasLine) throw new Error('the response is empty')
     } catch (error) {
       if (abortSignal.aborted) return
       if (error instanceof ResponseError || !scan.isLive)
-        return update(before => ({ ...before, isRunning: false, problem: requestErrorOf(error) }))
+        return update(state => ({ ...state, isRunning: false, problem: requestErrorOf(error) }))
       reportUnavailable(error)
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   } while (scan.isLive && !abortSignal.aborted)
-  update(before => ({ ...before, isRunning: false }))
+  update(state => ({ ...state, isRunning: false }))
 }
 
 function requestRecords(
@@ -114,20 +114,20 @@ function requestRecords(
   return request(`records?${query}`, { signal })
 }
 
-function withLine(before: Stream, line: Exclude<Line, { problem: string }>, isLive: boolean): Stream {
+function withLine(state: Stream, line: Exclude<Line, { problem: string }>, isLive: boolean): Stream {
   const { done, total, skipped, cursor, isAll, unavailable, undecodable } = line
   const records = isLive
-    ? [...line.records.toSorted((a, b) => b.timeMs - a.timeMs || b.offset - a.offset), ...before.records]
-    : [...before.records, ...line.records]
+    ? [...line.records.toSorted((a, b) => b.timeMs - a.timeMs || b.offset - a.offset), ...state.records]
+    : [...state.records, ...line.records]
   return {
-    ...before,
+    ...state,
     records: isLive ? records.slice(0, RECORDS_MAX) : records,
     done,
     total,
-    skipped: before.skipped + skipped,
+    skipped: state.skipped + skipped,
     rest: isAll ? null : cursor,
     unavailable,
-    undecodable: [...before.undecodable, ...undecodable].slice(-UNDECODABLE_MAX)
+    undecodable: [...state.undecodable, ...undecodable].slice(-UNDECODABLE_MAX)
   }
 }
 

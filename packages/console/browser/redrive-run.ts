@@ -11,7 +11,7 @@ export interface Run {
   readonly parameters: string
   /** `counting` and `counted` belong to a dry run, which also finds out what an interrupted redrive has written. */
   readonly phase: 'counting' | 'counted' | 'sending' | 'stopped' | 'done'
-  /** Null until the broker has planned the redrive. */
+  /** The position from which the redrive resumes. Null until the broker has planned the redrive. */
   readonly cursor: string | null
   /** A write request has been sent. */
   readonly isStarted: boolean
@@ -67,7 +67,7 @@ export async function countRecords(initialRun: Run, { signal, isStopping, show }
       const body = { durationMs: REQUEST_DURATION_MS, ...(cursor !== null && { cursor }) }
       for await (const line of progressOf(`${run.parameters}&dry=1`, body, signal)) {
         ;({ cursor, isAll } = line)
-        // The first cursor is the start of the counted records.
+        // Keep the first cursor, so that sending starts where the count started.
         run = { ...run, cursor: run.cursor ?? cursor, remaining: previousCount + line.sent, progress: line }
         show(run)
       }

@@ -42,7 +42,7 @@ export function Sparkline({ points, span, title }: SparklineProps): VNode {
   </svg>`
 }
 
-/** Scaled from zero to the highest value. An unknown value leaves a gap. */
+/** The SVG paths of the line and its area, scaled from zero to the highest value. Unknown values leave gaps. */
 function pathsOf({ times, values }: Points, { fromMs, toMs }: Span): { readonly line: string; readonly area: string } {
   const maxValue = Math.max(1, ...values.map(value => value ?? 0))
   const runs: string[][] = [[]]

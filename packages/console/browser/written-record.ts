@@ -4,7 +4,7 @@ import type { ProduceBody, RecordJson } from '../src/records/record-json.ts'
 export interface RecordTexts {
   readonly key: string
   readonly value: string
-  /** One per line; a line that begins with a space continues the previous value. */
+  /** One header per line. A line that begins with a space continues the previous header's value. */
   readonly headers: string
 }
 

@@ -37,7 +37,7 @@ export interface Verdict {
 
 /** What the console reads of a broker's access control. */
 export interface AccessFacts {
-  /** False: there is no authorizer. */
+  /** Whether the broker has an authorizer. */
   readonly isOn: boolean
   readonly superUsers: readonly string[]
   /** `allow.everyone.if.no.acl.found`. */
@@ -46,7 +46,7 @@ export interface AccessFacts {
   rules(): Iterable<Acl>
   users(): Iterable<AccessUser>
   quotas(): Iterable<AccessQuota>
-  /** Null: there is no authorizer, or no such operation or type. */
+  /** Authorizes a test request. Null if there is no authorizer, or the operation or resource type is unknown. */
   decide(request: AccessTestRequest): Verdict | null
 }
 

@@ -34,11 +34,11 @@ const LIBRARY_PATH = 'lib/'
 /** The name of a console file: no parent directory, no hidden file. */
 const ASSET_NAME = /^(?:[a-z0-9-]+\/)*[a-z0-9-]+\.(html|css|svg|js|ts)$/
 
-const PAGE = 'index.html'
+const INDEX_FILE = 'index.html'
 /** A base for resolving relative imports. */
 const BASE_URL = 'http://localhost/console/'
 /** An import in a served script. */
-const IMPORT = /\b(?:from|import)\s*["']([./][^"']*)["']/g
+const IMPORT_PATTERN = /\b(?:from|import)\s*["']([./][^"']*)["']/g
 
 const compress = promisify(gzip)
 
@@ -46,14 +46,14 @@ export class Assets {
   readonly #cache = new Map<string, Promise<Asset | null>>()
   readonly #browserDirectory = new URL('../browser/', import.meta.url)
 
-  /** Null when there is no such file. `name` comes from the network. */
+  /** Loads a static file; null if it does not exist. `name` is untrusted input from the request URL. */
   find(name: string): Promise<Asset | null> {
     const cachedAsset = this.#cache.get(name)
     if (cachedAsset !== undefined) return cachedAsset
     const file = this.#fileOf(name)
     if (file === null) return Promise.resolve(null)
     const asset = load(file, name)
-    this.#cache.set(name, name === PAGE ? asset.then(page => this.#withPreloads(page)) : asset)
+    this.#cache.set(name, name === INDEX_FILE ? asset.then(page => this.#withPreloads(page)) : asset)
     return this.#cache.get(name) ?? asset
   }
 
@@ -62,7 +62,7 @@ export class Assets {
     const moduleNames = new Set(['main.js'])
     for (const name of moduleNames) {
       const script = await this.find(name)
-      for (const [, target = ''] of script?.plain.toString('utf8').matchAll(IMPORT) ?? []) {
+      for (const [, target = ''] of script?.plain.toString('utf8').matchAll(IMPORT_PATTERN) ?? []) {
         moduleNames.add(new URL(target, `${BASE_URL}${name}`).href.slice(BASE_URL.length))
       }
     }
@@ -91,7 +91,7 @@ function existingPath(url: URL): string | null {
   return existsSync(file) ? file : null
 }
 
-/** Null in the installed package, whose bundle contains the libraries. */
+/** The path of a library file in node_modules. Null in the installed package, which bundles the libraries. */
 function libraryFile(name: string): string | null {
   try {
     const [firstLibrary = ''] = LIBRARIES.keys()
@@ -116,9 +116,9 @@ async function load(file: string, name: string): Promise<Asset> {
 function toBrowserScript(source: string, isTyped: boolean, servedAs: string): string {
   const root = '../'.repeat(servedAs.split('/').length - 1) || './'
   const text = isTyped ? stripTypes(source) : source
-  return text.replaceAll(/(\bfrom\s*|\bimport\s*\(?\s*)(['"])([^'".][^'"]*)\2/g, (match, before, quote, name) => {
+  return text.replaceAll(/(\bfrom\s*|\bimport\s*\(?\s*)(['"])([^'".][^'"]*)\2/g, (match, prefix, quote, name) => {
     const library = LIBRARIES.get(name as string)
-    return library === undefined ? match : `${before}${quote}${root}${LIBRARY_PATH}${library}${quote}`
+    return library === undefined ? match : `${prefix}${quote}${root}${LIBRARY_PATH}${library}${quote}`
   })
 }
 

@@ -87,7 +87,7 @@ export interface HangingFacts {
   readonly producerId: number
   readonly producerEpoch: number
   readonly firstOffset: number
-  /** The timestamp of its last record. */
+  /** The timestamp of the transaction's last record. */
   readonly lastTimestampMs: number
 }
 
@@ -140,7 +140,7 @@ export interface BrokerFacts {
   readonly startedWallMs: number
   status(): string
   counts(): { readonly topics: number; readonly partitions: number }
-  /** Counts of the whole cluster. Default: no partition is offline. */
+  /** The number of offline partitions in the cluster. Taken as 0 if the method is absent. */
   partitionHealth?(): { readonly offline: number }
   cluster(): ClusterSummary
   quorum(): QuorumFacts
@@ -166,7 +166,7 @@ export interface Totals {
   readonly connections: number
 }
 
-/** The data that is due for upload and not committed, and how long the oldest of it has been due. */
+/** The data that is due for upload but not committed to the object store, and the longest time it has waited. */
 export interface UploadLag {
   readonly bytes: number
   readonly ms: number
@@ -199,7 +199,7 @@ export interface RemoteFacts {
   readonly originSegments: number
   readonly uploadLag: UploadLag | null
   readonly backup: {
-    /** 0: the continuous backup is off. Null: unknown. */
+    /** The interval of the continuous backup: 0 if it is disabled, null if unknown. */
     readonly intervalMs: number | null
     /** The age of the continuous backup's latest restore point; null if there is none. */
     readonly ageMs: number | null

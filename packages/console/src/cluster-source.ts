@@ -24,7 +24,7 @@ export interface ClusterResult<T> extends Completeness {
 }
 
 export interface ClusterPartitionFacts extends PartitionFacts {
-  /** The leader's log. Null: the partition is offline, or its leader did not respond. */
+  /** The leader's log. Null if the partition is offline, or its leader did not respond. */
   readonly log: LogFacts | null
 }
 
@@ -37,7 +37,7 @@ export interface BrokerReportFacts extends ReplicaFacts {
   readonly version: string
   readonly startedWallMs: number
   readonly connections: number
-  /** Null: metrics are disabled. */
+  /** The broker's traffic counters. Null if metrics are disabled. */
   readonly traffic: Omit<Totals, 'connections'> | null
   /** The health check results; empty unless they were requested. */
   readonly checks: readonly CheckFacts[]

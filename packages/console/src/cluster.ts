@@ -26,19 +26,19 @@ export interface ClusterPage extends ClusterSummary, Completeness {
     readonly connectionsMax: number
   }[]
   readonly quorum: QuorumFacts
-  /** Summed over the reports. */
+  /** The partition counts, summed over the brokers that responded. */
   readonly replicas: ReplicaFacts
   /** Partitions without a leader. */
   readonly offline: number
-  /** Null: there is no object store. */
+  /** The state of remote storage. Null if there is no object store. */
   readonly remote: RemoteFacts | null
   readonly directories: readonly (Pick<DirectoryFacts, 'path'> & {
     readonly brokerId: number
     readonly used: number
-    /** Null: the filesystem does not respond. */
+    /** Free bytes. Null if the filesystem does not respond. */
     readonly free: number | null
     readonly size: number | null
-    /** Null: the directory is healthy. */
+    /** Null if the directory is healthy. */
     readonly problem: string | null
   })[]
 }

@@ -50,7 +50,7 @@ export interface ConsoleSources
     AccessSources {
   /** Default: `facts`, `totals` and `checks` describe a cluster of one broker. */
   readonly cluster?: ClusterSource
-  /** Null: there are no schemas. */
+  /** Reads the schema registry's contents. Resolves to null if there are no schemas. */
   readonly catalogue: () => Promise<SchemaFacts | null>
   /** Why the caller's ACLs forbid describing the cluster; null when they do not. Default: there are no ACLs. */
   readonly clusterRefusal?: () => string | null
@@ -77,7 +77,7 @@ export class ConsoleApi {
       getRoute('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
       getRoute('group-graphs', async query => {
         const id = query.get('id') ?? ''
-        // Also null if the ACLs hide the group.
+        // The result is null if the group does not exist, or if the ACLs hide it.
         return existing(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
       }),
       getRoute('groups', query => groupList(sources, query.get('find') ?? '')),
@@ -121,7 +121,7 @@ export class ConsoleApi {
 
   async handle(request: ConsoleRequest): Promise<ConsoleResponse> {
     const { path, acceptEncoding } = request
-    // The page's URLs are relative to the root.
+    // Redirect to /, because the page's relative URLs work only from there.
     if (path === `${ASSET_PREFIX}index.html`)
       return { ...errorResponse(ASSET_PREFIX, 302, 'The console is at /.'), headers: { Location: '../' } }
     if (!path.startsWith(API_PREFIX)) return this.#file(path.slice(ASSET_PREFIX.length), acceptEncoding)

@@ -6,7 +6,7 @@ import { type BrokerReportFacts, brokersText, type Completeness } from './cluste
 import type { Points } from './ring.ts'
 
 export interface Finding {
-  /** 'error': records are rejected or lost. 'warning': they will be, or a consumer is waiting for them. */
+  /** 'error' if records are being rejected or lost; 'warning' if that is imminent, or consumers are delayed. */
   readonly severity: 'error' | 'warning'
   readonly title: string
   readonly text: string
@@ -39,7 +39,7 @@ export interface ClusterSnapshot extends Completeness {
 
 /** A group that is merely slow becomes a finding at this lag. */
 const HIGH_LAG_SECONDS = 60
-/** Below this headroom, retention is about to delete unread records. */
+/** Warn when retention may delete unread records within this time. */
 export const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
 const FULL_ERROR_MS = 4 * 3_600_000
@@ -189,8 +189,8 @@ export function fullInMs({ times, values }: Points): number | null {
   return bytesPerMs <= 0 ? null : last.free / bytesPerMs
 }
 
-function diskFindings(free: Points): Finding[] {
-  const remainingMs = fullInMs(free)
+function diskFindings(freeBytes: Points): Finding[] {
+  const remainingMs = fullInMs(freeBytes)
   if (remainingMs === null || remainingMs > FULL_WARNING_MS) return []
   return [
     {
@@ -220,7 +220,7 @@ function hangingFindings(hanging: readonly HangingFacts[]): Finding[] {
   ]
 }
 
-/** The group will not recover by itself. A group without consumers is left out: it may be restarting. */
+/** Whether a group will not recover by itself. False for a group without consumers, which may be restarting. */
 function isStalled({ reason }: ExplainedGroup): boolean {
   return reason !== null && ['restarting', 'stuck', 'silent', 'neglected'].includes(reason.kind)
 }

@@ -5,7 +5,7 @@ import type { Points } from './ring.ts'
 const POINTS_MAX = 240
 const HOUR_MS = 3_600_000
 
-/** `isStored` false: there is no history on disk, so at most the last 24 hours since startup are shown. */
+/** `isStored` is false if no history is kept on disk. The series then cover at most the last 24 hours since startup. */
 export type Graphs = Readonly<Record<SeriesName, Points>> & { readonly isStored: boolean }
 export type LagGraphs = LagPoints & { readonly isStored: boolean }
 

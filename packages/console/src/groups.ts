@@ -38,7 +38,7 @@ export interface GroupPage extends GroupRow, Completeness {
     readonly committed: number
     readonly committedMs: number
     readonly end: number | null
-    /** Null: unknown, because the partition's leader did not respond. */
+    /** The lag in records. Null if the partition's leader did not respond. */
     readonly lag: number | null
     readonly lagSeconds: number | null
     /** Seconds until retention may delete an unread record; null if unknown, or if it currently never will. */

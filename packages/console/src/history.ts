@@ -74,7 +74,7 @@ export class History {
       this.#groups.set(groupId, { ring, rankedMs: timeMs })
     }
     if (this.#groups.size > MEMORY_GROUPS_MAX) this.#evictOldest()
-    // A group is missing while its coordinator is down, which must leave a gap.
+    // Record a gap (NaN) for a group without a sample, as when its coordinator is down.
     const lags = new Map(groups.map(({ groupId, lagSeconds }) => [groupId, lagSeconds]))
     for (const [groupId, { ring }] of this.#groups) ring.add(timeMs, lags.get(groupId) ?? Number.NaN)
   }
@@ -108,14 +108,14 @@ export class History {
   }
 }
 
-/** The quantile of a histogram's increase from `before` to `now`; NaN without one. `bounds`: ascending upper bounds. */
+/** A quantile of the values observed between two histogram readings, or NaN. `bounds` are ascending upper bounds. */
 export function quantileBetween(
   quantile: number,
   bounds: readonly number[],
-  before: readonly number[],
-  now: readonly number[]
+  oldCounts: readonly number[],
+  newCounts: readonly number[]
 ): number {
-  const counts = now.map((count, index) => count - (before[index] ?? 0))
+  const counts = newCounts.map((count, index) => count - (oldCounts[index] ?? 0))
   const total = counts.reduce((sum, count) => sum + count, 0)
   if (total <= 0) return Number.NaN
   let remainingCount = quantile * total

@@ -22,7 +22,7 @@ const HOUR_MS = 3_600_000
 export interface HomeSources {
   readonly facts: BrokerFacts
   readonly cluster: ClusterSource
-  /** Default: there are no job queues. */
+  /** If omitted, there are no job queues. */
   readonly queues?: QueueSource
   readonly history: History
   /** False if `metrics.enabled` is false. */
@@ -59,7 +59,7 @@ export interface Home extends Completeness {
     readonly topics: number
     readonly partitions: number
     readonly groups: number
-    /** Groups that are behind, whether that is a finding or not. */
+    /** The number of lagging groups, including those that are not reported as a problem. */
     readonly behind: number
   }
   readonly disks: readonly {

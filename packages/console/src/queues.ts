@@ -77,7 +77,7 @@ export interface QueueList extends Completeness {
 }
 
 export interface QueuePage extends QueueDetailFacts, QueueLine, Completeness {
-  /** Null: the group has none, or its settings are hidden. */
+  /** Null if the group has no dead-letter topic, or the ACLs hide its settings. */
   readonly deadLetterTopic: string | null
 }
 
@@ -85,7 +85,7 @@ export interface QueuePage extends QueueDetailFacts, QueueLine, Completeness {
 export async function queueList(source: QueueSource, find: string, rowsMax: number): Promise<QueueList> {
   const { value: allQueues, missingBrokers } = await source.all()
   const matches = allQueues.filter(({ id }) => id.toLowerCase().includes(find.toLowerCase()))
-  const listedQueues = matches.toSorted((a, b) => rank(b) - rank(a)).slice(0, rowsMax)
+  const listedQueues = matches.toSorted((a, b) => backlogSortKey(b) - backlogSortKey(a)).slice(0, rowsMax)
   const queues = listedQueues.map(queue => ({ ...queue, status: statusOf(queue) }))
   return { queues, found: matches.length, total: allQueues.length, missingBrokers }
 }
@@ -103,7 +103,7 @@ export async function queuePage(source: QueueSource, id: string): Promise<QueueP
   }
 }
 
-/** A queue without workers is a finding only once its jobs are old, because workers may be scaled to zero. */
+/** The queues' problems. Having no workers counts only once jobs are old, because workers may scale to zero. */
 export function queueFindings(queues: readonly QueueFacts[]): Finding[] {
   const findings = queues.flatMap((queue): Finding[] => {
     const { tone, label, problem } = statusOf(queue)
@@ -115,15 +115,15 @@ export function queueFindings(queues: readonly QueueFacts[]): Finding[] {
   return findings.toSorted((a, b) => a.severity.localeCompare(b.severity)).slice(0, FINDINGS_MAX)
 }
 
-function rank({ backlog }: JobFacts): number {
+function backlogSortKey({ backlog }: JobFacts): number {
   return backlog ?? Number.MAX_SAFE_INTEGER
 }
 
 function statusOf(queue: QueueFacts): QueueStatus {
   const { jobs, backlog, workerCount, oldestAgeSeconds, headroomSeconds, hiddenPartitions = 0 } = queue
   if (headroomSeconds !== null && headroomSeconds < HEADROOM_SECONDS) {
-    const when = headroomSeconds < 1 ? 'at any moment' : `in ${durationText(headroomSeconds * 1000)}`
-    const text = `Retention may delete unfinished jobs ${when}.`
+    const whenText = headroomSeconds < 1 ? 'at any moment' : `in ${durationText(headroomSeconds * 1000)}`
+    const text = `Retention may delete unfinished jobs ${whenText}.`
     return { tone: 'bad', label: 'retention at risk', problem: { text, next: 'Raise the retention of the topic.' } }
   }
   if (hiddenPartitions > 0) {

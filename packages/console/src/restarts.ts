@@ -9,7 +9,7 @@ const RESTARTS_MIN = 3
 const QUIET_INTERVALS = 2
 const QUIET_MS_MIN = 60_000
 
-/** Null: the group's consumers are stable. */
+/** Describes a group's crash loop. Resolves to null if its consumers are stable. */
 export async function crashLoopReason(
   details: GroupDetails,
   cluster: Pick<ClusterSource, 'topics'>,
@@ -26,7 +26,7 @@ export async function crashLoopReason(
     label: 'keeps failing',
     text: `Its consumers left or timed out ${departures.length} times in the last ${durationText(nowMs - first.timeMs)}, and rejoined each time.`,
     next: 'They probably fail on a record. Check the next unread record and their log.',
-    record: await suspectOf(details, cluster)
+    record: await suspectedRecord(details, cluster)
   }
 }
 
@@ -35,7 +35,7 @@ function isDeparture(kind: GroupDetails['events'][number]['kind']): boolean {
 }
 
 /** The next record of a partition without a commit, or else of the lagging partition with the oldest commit. */
-async function suspectOf(
+async function suspectedRecord(
   { lag, description: { members } }: GroupDetails,
   cluster: Pick<ClusterSource, 'topics'>
 ): Promise<LagReason['record']> {

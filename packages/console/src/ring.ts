@@ -11,12 +11,12 @@ export interface Points {
 
 /** Keeps the last `capacity` samples. NaN marks an unknown value. */
 export class Ring {
-  readonly #times: Float64Array
+  readonly #timestampsMs: Float64Array
   readonly #values: Float32Array
   #addedCount = 0
 
   constructor(capacity: number) {
-    this.#times = new Float64Array(capacity)
+    this.#timestampsMs = new Float64Array(capacity)
     this.#values = new Float32Array(capacity)
   }
 
@@ -26,7 +26,7 @@ export class Ring {
 
   add(timeMs: number, value: number): void {
     const position = this.#addedCount++ % this.#values.length
-    this.#times[position] = timeMs
+    this.#timestampsMs[position] = timeMs
     this.#values[position] = value
   }
 
@@ -34,7 +34,7 @@ export class Ring {
     for (const [index, timeMs] of times.entries()) this.add(timeMs, values[index] ?? Number.NaN)
   }
 
-  /** The values since `fromMs` as at most `pointsMax` points, each for the same length of time. */
+  /** Downsamples the values since `fromMs` to at most `pointsMax` points, which cover equal time intervals. */
   points(fromMs: number, toMs: number, { pointsMax, combine }: { pointsMax: number; combine: Combine }): Points {
     const stepMs = (toMs - fromMs) / pointsMax
     const times: number[] = []
@@ -43,7 +43,7 @@ export class Ring {
     let sampleCount = 0
     for (let index = 0; index < this.count; index++) {
       const position = this.#positionOf(index)
-      const timeMs = this.#times[position] as number
+      const timeMs = this.#timestampsMs[position] as number
       const value = this.#values[position] as number
       if (timeMs < fromMs || timeMs > toMs) continue
       const sampleSlot = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
@@ -67,7 +67,7 @@ export class Ring {
     return { times, values }
   }
 
-  /** Index 0 is the oldest. */
+  /** The array position of a sample, where index 0 is the oldest sample. */
   #positionOf(index: number): number {
     return (this.#addedCount - this.count + index) % this.#values.length
   }

@@ -8,7 +8,7 @@ export interface SchemaVersionFacts {
   readonly schemaType: string
   readonly schema: string
   readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[]
-  /** Wall time of its registration. */
+  /** When the version was registered, in epoch milliseconds. */
   readonly timestampMs: number
 }
 
@@ -17,7 +17,7 @@ export interface SchemaFacts {
   /** Why the registry cannot be read; then `subjects` is empty. */
   readonly problem?: string | undefined
   readonly subjects: Iterable<string>
-  /** Oldest first. */
+  /** The subject's versions, oldest first. */
   versions(subject: string): readonly SchemaVersionFacts[]
   /** The subject's effective compatibility level, such as BACKWARD. */
   levelOf(subject: string): string
@@ -42,15 +42,15 @@ export interface SubjectList {
   readonly problem?: string | undefined
 }
 
-/** The data of a subject's page. `old` is null if there is no earlier version to compare with. */
+/** A subject's page, which compares version `old` (left) with `fresh` (right). `old` is null if there is none. */
 export interface SubjectPage extends SubjectRow {
   /** The topic that the subject is named after; null if there is no such topic. */
   readonly topic: string | null
-  /** Newest first. */
+  /** The subject's version numbers, newest first. */
   readonly numbers: readonly number[]
   readonly old: SchemaVersionFacts | null
   readonly fresh: SchemaVersionFacts
-  /** Why consumers with the newer of the two cannot read records of the older one, and the other way round. */
+  /** Why consumers with `fresh` cannot read records written with `old`. `forward` is the opposite direction. */
   readonly backward: readonly string[]
   readonly forward: readonly string[]
   readonly usedBy: readonly Pick<SchemaVersionFacts, 'subject' | 'version'>[]
@@ -58,16 +58,16 @@ export interface SubjectPage extends SubjectRow {
 
 /** The subjects of `topic`, or else those whose name contains `find`, sorted by name. */
 export function subjectList(
-  facts: SchemaFacts | null,
+  registry: SchemaFacts | null,
   { find, topic }: { readonly find: string; readonly topic: string | null }
 ): SubjectList {
-  const allNames = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
+  const allNames = registry === null ? [] : [...registry.subjects].filter(name => registry.versions(name).length > 0)
   const searchText = find.toLowerCase()
   const isMatch = (name: string): boolean =>
     topic === null ? name.toLowerCase().includes(searchText) : topicOf(name) === topic
   const matches = allNames.filter(isMatch).toSorted()
-  const subjects = matches.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
-  return { subjects, found: matches.length, total: allNames.length, problem: facts?.problem }
+  const subjects = matches.slice(0, ROWS_MAX).flatMap(name => (registry === null ? [] : (rowOf(registry, name) ?? [])))
+  return { subjects, found: matches.length, total: allNames.length, problem: registry?.problem }
 }
 
 /** The schema registry cannot be read, so it is unknown whether a subject exists. */
@@ -75,23 +75,23 @@ export class RegistryUnreadable extends Error {
   override readonly name = 'RegistryUnreadable'
 }
 
-/** Compares two versions, by default the latest two. Null: there is no such subject. Throws RegistryUnreadable. */
+/** Compares two versions, by default the latest two. Null for an unknown subject. Throws RegistryUnreadable. */
 export async function subjectPage(
-  facts: SchemaFacts | null,
+  registry: SchemaFacts | null,
   name: string,
   { old: oldVersion, fresh: newVersion, hasTopic }: VersionSelection
 ): Promise<SubjectPage | null> {
-  if (facts?.problem !== undefined)
-    throw new RegistryUnreadable(`The schema registry cannot be read: ${facts.problem.replace(/\.$/, '')}.`)
-  const row = facts === null ? null : rowOf(facts, name)
-  if (facts === null || row === null) return null
-  const versions = facts.versions(name)
+  if (registry?.problem !== undefined)
+    throw new RegistryUnreadable(`The schema registry cannot be read: ${registry.problem.replace(/\.$/, '')}.`)
+  const row = registry === null ? null : rowOf(registry, name)
+  if (registry === null || row === null) return null
+  const versions = registry.versions(name)
   const fresh = versions.find(({ version }) => version === newVersion) ?? versions.at(-1)
   if (fresh === undefined) return null
   const previousVersion = versions.findLast(({ version }) => version < fresh.version) ?? null
   const old = versions.find(({ version }) => version === oldVersion && version !== fresh.version) ?? previousVersion
   const compare = (reader: number, writer: number): Promise<readonly string[]> =>
-    facts.compare(name, { reader, writer })
+    registry.compare(name, { reader, writer })
   const [backward, forward] =
     old === null
       ? [[], []]
@@ -105,7 +105,7 @@ export async function subjectPage(
     fresh,
     backward,
     forward,
-    usedBy: facts.referrers(fresh).map(({ subject, version }) => ({ subject, version }))
+    usedBy: registry.referrers(fresh).map(({ subject, version }) => ({ subject, version }))
   }
 }
 
@@ -121,10 +121,10 @@ function topicOf(subject: string): string | null {
   return /^(.+)-(?:key|value)$/.exec(subject)?.[1] ?? null
 }
 
-function rowOf(facts: SchemaFacts, name: string): SubjectRow | null {
-  const versions = facts.versions(name)
+function rowOf(registry: SchemaFacts, name: string): SubjectRow | null {
+  const versions = registry.versions(name)
   const latest = versions.at(-1)
   if (latest === undefined) return null
   const { id, schemaType: type, timestampMs: changedMs } = latest
-  return { name, type, versions: versions.length, id, level: facts.levelOf(name), changedMs }
+  return { name, type, versions: versions.length, id, level: registry.levelOf(name), changedMs }
 }

@@ -23,13 +23,13 @@ export interface TopicRow {
   readonly name: string
   readonly isInternal: boolean
   readonly partitions: number
-  /** Partitions without a leader that responds. `size` and `records` leave them out. */
+  /** The number of partitions without a responding leader. `size` and `records` exclude them. */
   readonly offline: number
   /** The total size of the leaders' logs in bytes. */
   readonly size: number
   /** The number of offsets in the logs, which exceeds the record count after compaction. */
   readonly records: number
-  /** Records and bytes per second since the last request; null at the first, and while a partition is offline. */
+  /** Records per second (`growth`: bytes) since the last request. Null at first, and while a partition is offline. */
   readonly rate: number | null
   readonly growth: number | null
   readonly lastAppendMs: number
@@ -44,9 +44,9 @@ export interface TopicPage extends TopicRow, Completeness {
     readonly leader: number
     readonly replicas: readonly number[]
     readonly isr: readonly number[]
-    /** This broker has no replica. */
+    /** True if this broker has no replica of the partition. */
     readonly isElsewhere: boolean
-    /** The leader's log; null: the partition is offline. */
+    /** The leader's log. Null if the partition is offline. */
     readonly log: {
       readonly start: number
       readonly end: number
@@ -100,7 +100,7 @@ class TopicRates {
     const spanMs = nowMs - this.#atMs
     if (spanMs < RATE_SPAN_MS_MIN) return this.#rates
     const previousTotals = this.#totals
-    const perSecond = (now: number, then: number): number => (Math.max(0, now - then) / spanMs) * 1000
+    const perSecond = (newer: number, older: number): number => (Math.max(0, newer - older) / spanMs) * 1000
     this.#rates = new Map(
       [...totals].flatMap(([name, { end, size }]) => {
         const last = previousTotals.get(name)
@@ -133,7 +133,7 @@ export class Topics {
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
     const { cluster, facts } = this.#sources
     const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics(facts.topicNames())])
-    const [readers, allTopics] = [readersOf(groups.value), topics.value]
+    const [groupsByTopic, allTopics] = [groupLagsOf(groups.value), topics.value]
     const yieldIfDue = timeSlicer(this.#sources)
     const onlineTopics = allTopics.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
     const rates = this.#rates.update(
@@ -147,7 +147,7 @@ export class Topics {
       const { name } = topic
       size += totalsOf(topic).size
       if (name.toLowerCase().includes(searchText))
-        rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
+        rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, groupsByTopic.get(name) ?? []))
       await yieldIfDue()
     }
     return {
@@ -164,7 +164,7 @@ export class Topics {
     const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics([name])])
     const [topic] = topics.value
     if (topic === undefined) return null
-    const readers = readersOf(groups.value).get(name) ?? []
+    const lags = groupLagsOf(groups.value).get(name) ?? []
     const configs = this.#sources.topicSettings(topic.configs, name)
     const settings = configs.map(({ name: setting, value, documentation, synonyms }) => {
       const isOwn = topic.configs.has(setting)
@@ -178,7 +178,7 @@ export class Topics {
     })
     const bootstrap = bootstrapOf(facts)
     const logs = topic.partitions.map(partition => logOf(partition, facts.brokerId))
-    return { ...rowOf(topic, NO_RATES, readers), bootstrap, logs, settings, missingBrokers: missingIn(groups, topics) }
+    return { ...rowOf(topic, NO_RATES, lags), bootstrap, logs, settings, missingBrokers: missingIn(groups, topics) }
   }
 }
 
@@ -225,8 +225,8 @@ function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
 }
 
 /** The groups with committed offsets in each topic, by descending lag. */
-function readersOf(groups: readonly GroupFacts[]): Map<string, TopicGroupLag[]> {
-  const readers = new Map<string, TopicGroupLag[]>()
+function groupLagsOf(groups: readonly GroupFacts[]): Map<string, TopicGroupLag[]> {
+  const groupsByTopic = new Map<string, TopicGroupLag[]>()
   for (const { group, partitions } of groups) {
     for (const [topic, lags] of Map.groupBy(partitions, partition => partition.topic)) {
       const seconds = lags.map(({ lagSeconds }) => lagSeconds)
@@ -235,12 +235,12 @@ function readersOf(groups: readonly GroupFacts[]): Map<string, TopicGroupLag[]> 
         lag: lags.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
         lagSeconds: seconds.includes(null) ? null : Math.max(...seconds.map(Number))
       }
-      const existingReaders = readers.get(topic)
-      if (existingReaders === undefined) readers.set(topic, [reader])
+      const existingReaders = groupsByTopic.get(topic)
+      if (existingReaders === undefined) groupsByTopic.set(topic, [reader])
       else existingReaders.push(reader)
     }
   }
-  for (const topicReaders of readers.values())
+  for (const topicReaders of groupsByTopic.values())
     topicReaders.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
-  return readers
+  return groupsByTopic
 }

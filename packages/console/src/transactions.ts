@@ -17,7 +17,7 @@ export interface TransactionRow {
   readonly timeoutMs: number
   /** The number of partitions in the current transaction. */
   readonly partitions: number
-  /** Wall time of its last change. */
+  /** When the transaction last changed, in epoch milliseconds. */
   readonly updatedMs: number
 }
 
@@ -47,7 +47,7 @@ export interface TransactionPage extends TransactionRow, Completeness {
 const OPEN_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort'])
 const HANGING_MAX = 100
 
-/** The ids that contain `find`: the longest open first, then the most recently updated. */
+/** Lists the transactional ids that contain `find`: longest open first, then most recently updated. */
 export async function transactionList(cluster: ClusterSource, find: string, nowMs: number): Promise<TransactionList> {
   const transactions = await cluster.transactions()
   const rows = transactions.value.all.map(each => rowOf(each, nowMs))
@@ -66,7 +66,7 @@ export async function transactionList(cluster: ClusterSource, find: string, nowM
   }
 }
 
-/** Null: there is no such id. Throws BrokersMissing. */
+/** Resolves to null for an unknown transactional id. Throws BrokersMissing. */
 export async function transactionPage(
   cluster: ClusterSource,
   id: string,

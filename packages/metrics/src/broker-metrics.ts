@@ -28,9 +28,9 @@ export class BrokerMetrics {
   readonly isEnabled: boolean
   readonly #clock: Clock | null
   readonly #snapshots: Snapshots
-  readonly #preparations: (() => Promise<void>)[] = []
+  readonly #beforeCollectHooks: (() => Promise<void>)[] = []
   readonly #collectors: (() => void)[] = []
-  #isCompatible: () => boolean = () => true
+  #servesCompatMetrics: () => boolean = () => true
   #pendingScrape: Promise<Scrape> | null = null
   #pendingRefresh: Promise<void> | null = null
   #cacheMs: () => number = () => 0
@@ -47,7 +47,7 @@ export class BrokerMetrics {
 
   /** `isServed` decides at each scrape whether the compatibility metric names are included. */
   serveCompatibility(isServed: () => boolean): void {
-    this.#isCompatible = isServed
+    this.#servesCompatMetrics = isServed
   }
 
   /** `cacheMs` returns how long `expose` reuses a scrape. Caching requires a clock. */
@@ -65,7 +65,7 @@ export class BrokerMetrics {
 
   /** Registers asynchronous work that completes before the collectors of each render run. */
   beforeCollect(prepare: () => Promise<void>): void {
-    this.#preparations.push(prepare)
+    this.#beforeCollectHooks.push(prepare)
   }
 
   /**
@@ -77,18 +77,18 @@ export class BrokerMetrics {
     accept: string | undefined
   ): Promise<{ readonly contentType: string; readonly pieces: readonly string[] }> {
     const format = negotiate(accept)
-    const pieces = (await this.#cachedPieces(format)) ?? (await this.#pieces(format))
+    const pieces = (await this.#cachedPieces(format)) ?? (await this.#renderPieces(format))
     return { contentType: CONTENT_TYPES[format], pieces }
   }
 
   /** The text of one scrape. Scrapes that arrive while one is prepared or written get the same numbers. */
   async render(format: Format = 'text'): Promise<string> {
-    return (await this.#pieces(format)).join('')
+    return (await this.#renderPieces(format)).join('')
   }
 
   /** A snapshot of all metrics, for callers that format it themselves. Concurrent callers share one snapshot. */
   async snapshot(): Promise<readonly MetricSnapshot[]> {
-    this.#pendingScrape ??= this.#prepare()
+    this.#pendingScrape ??= this.#collectScrape()
     const pendingScrape = this.#pendingScrape
     try {
       return (await pendingScrape).metrics
@@ -111,9 +111,9 @@ export class BrokerMetrics {
     return text
   }
 
-  async #pieces(format: Format): Promise<readonly string[]> {
+  async #renderPieces(format: Format): Promise<readonly string[]> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
-    this.#pendingScrape ??= this.#prepare()
+    this.#pendingScrape ??= this.#collectScrape()
     const pendingScrape = this.#pendingScrape
     let pieces: readonly string[]
     try {
@@ -146,29 +146,29 @@ export class BrokerMetrics {
   /** The number of series that a scrape would have now. */
   seriesCount(): number {
     let count = 0
-    const isCompatible = this.#isCompatible()
-    for (const { definition, holder } of this.#holders()) {
-      if (isCompatible || definition.stability !== 'compat') count += seriesOf(definition, holder)
+    const servesCompat = this.#servesCompatMetrics()
+    for (const { definition, holder } of this.#allMetrics()) {
+      if (servesCompat || definition.stability !== 'compat') count += seriesCountOf(definition, holder)
     }
     return count
   }
 
   async #refresh(): Promise<void> {
-    if (this.#preparations.length > 0) await this.#prepareAll()
+    if (this.#beforeCollectHooks.length > 0) await this.#runHooks()
     this.collect()
   }
 
-  async #prepareAll(): Promise<void> {
+  async #runHooks(): Promise<void> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
-    await Promise.all(this.#preparations.map(prepare => prepare()))
-    // Yield first, because the last preparation has already used this event loop turn.
+    await Promise.all(this.#beforeCollectHooks.map(prepare => prepare()))
+    // Yield before the collectors run, because the last hook has already used time in this event loop turn.
     if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await nextTurn(this.#clock)
   }
 
-  async #prepare(): Promise<Scrape> {
+  async #collectScrape(): Promise<Scrape> {
     await this.refresh()
     const takenMs = this.#clock?.monotonicMs() ?? 0
-    return { takenMs, metrics: this.#snapshots.take(this.#isCompatible()), texts: new Map() }
+    return { takenMs, metrics: this.#snapshots.take(this.#servesCompatMetrics()), texts: new Map() }
   }
 
   async #write(metrics: readonly MetricSnapshot[], format: Format): Promise<readonly string[]> {
@@ -183,14 +183,14 @@ export class BrokerMetrics {
 
   #countSeries(): void {
     const { metricsSeries, metricsSeriesDropped } = this.cells
-    for (const { definition, holder } of this.#holders()) {
+    for (const { definition, holder } of this.#allMetrics()) {
       if (!(holder instanceof Family) || holder.droppedCount === 0) continue
       metricsSeriesDropped.child(definition.name).value = holder.droppedCount
     }
     metricsSeries.set(this.seriesCount())
   }
 
-  *#holders(): Generator<{ readonly definition: Definition; readonly holder: Cell | Family<Cell> }> {
+  *#allMetrics(): Generator<{ readonly definition: Definition; readonly holder: Cell | Family<Cell> }> {
     for (const [key, definition] of Object.entries(catalogue)) {
       yield { definition, holder: this.cells[key as MetricKey] }
     }
@@ -205,8 +205,8 @@ export function createBrokerMetrics(clock: Clock | null = null, isEnabled = true
   return new BrokerMetrics(clock, isEnabled)
 }
 
-function seriesOf({ type, buckets: bucketSet, whenEmpty }: Definition, holder: Cell | Family<Cell>): number {
-  const cellCount = holder instanceof Family ? holder.size : 1
+function seriesCountOf({ type, buckets: bucketSet, whenEmpty }: Definition, metric: Cell | Family<Cell>): number {
+  const cellCount = metric instanceof Family ? metric.size : 1
   const cells = cellCount === 0 && whenEmpty !== null ? 1 : cellCount
   if (type === 'histogram') return cells * ((bucketSet === null ? 0 : buckets[bucketSet].length) + 3)
   return type === 'summary' ? cells * (SUMMARY_QUANTILES.length + 2) : cells
@@ -214,12 +214,12 @@ function seriesOf({ type, buckets: bucketSet, whenEmpty }: Definition, holder: C
 
 function createCells(isEnabled: boolean): Cells {
   const create = isEnabled ? createCell : (definition: Definition): Cell => disableCell(createCell(definition))
-  const holders = Object.entries(catalogue).map(([key, definition]) => [key, createHolder(definition, create)])
-  // The catalogue's types decide the type of each holder; `createHolder` follows the same rule at run time.
-  return Object.fromEntries(holders) as Cells
+  const entries = Object.entries(catalogue).map(([key, definition]) => [key, createMetric(definition, create)])
+  // The cast is safe: like the type `Cells`, `createMetric` uses a Family exactly for the metrics with labels.
+  return Object.fromEntries(entries) as Cells
 }
 
-function createHolder(definition: Definition, create: (definition: Definition) => Cell): Cell | Family<Cell> {
+function createMetric(definition: Definition, create: (definition: Definition) => Cell): Cell | Family<Cell> {
   return definition.labels.length === 0
     ? create(definition)
     : new Family(definition.labels, () => create(definition), definition.childrenMax ?? limitOf(definition))
@@ -250,8 +250,8 @@ const SERIES_KINDS = ['queues', 'groups', 'partitions'] as const
 export type SeriesUser = (typeof SERIES_KINDS)[number]
 
 /**
- * Divides `metrics.series.max`. Before a scrape, each kind of series reads its allowance, and afterwards reports its
- * usage. Series of lower priority count as available, because their allowance is recomputed too.
+ * Divides `metrics.series.max` among queue, group and partition series. Before a scrape, each kind reads its limit and
+ * then reports its usage. A kind may displace series of lower priority, whose limit is recomputed too.
  */
 export class SeriesBudget {
   readonly #metrics: BrokerMetrics
@@ -263,15 +263,15 @@ export class SeriesBudget {
     this.#seriesMax = seriesMax
   }
 
-  /** The number of series that `user` may have; negative if the others already exceed the limit. */
-  roomFor(user: SeriesUser): number {
+  /** The number of series that this kind may have. Negative if the other series already exceed the limit. */
+  roomFor(kind: SeriesUser): number {
     let allowance = this.#seriesMax() - this.#metrics.seriesCount()
-    for (const each of SERIES_KINDS.slice(SERIES_KINDS.indexOf(user))) allowance += this.#seriesCounts.get(each) ?? 0
+    for (const each of SERIES_KINDS.slice(SERIES_KINDS.indexOf(kind))) allowance += this.#seriesCounts.get(each) ?? 0
     return allowance
   }
 
-  /** Records how many series `user` has now. */
-  serve(user: SeriesUser, seriesCount: number): void {
-    this.#seriesCounts.set(user, seriesCount)
+  /** Records how many series this kind has now. */
+  serve(kind: SeriesUser, seriesCount: number): void {
+    this.#seriesCounts.set(kind, seriesCount)
   }
 }

@@ -37,7 +37,7 @@ export interface Definition<
   readonly cardinality: Cardinality
   /** The source file that updates the metric; see owners.ts. */
   readonly owner: Owner
-  /** Histograms only. */
+  /** The name of a histogram's bucket bounds. Null for other metric types. */
   readonly buckets: BucketSet | null
   /** The label values of a zero-valued series that is served while the metric has no others, so queries get data. */
   readonly whenEmpty: readonly string[] | null
@@ -52,7 +52,7 @@ interface CellByType {
   readonly summary: Summary
 }
 
-/** What holds a metric's numbers: one cell, or a family of cells when it has labels. */
+/** The object that stores a metric's values: a Counter, Gauge and so on, or a Family of them if it has labels. */
 export type CellOf<D> =
   D extends Definition<infer Type, infer Labels>
     ? Labels extends readonly []

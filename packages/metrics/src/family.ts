@@ -34,14 +34,16 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     this.#childrenMax = childrenMax
   }
 
-  /** The cell for these label values, created at first use; the overflow child when the family is full. */
+  /**
+   * Returns the series with these label values, creating it if needed. A full family returns its `__other__` series.
+   */
   child(...values: LabelValues<Labels>): Cell {
     const key = JSON.stringify(values)
     const existingChild = this.#children.get(key)
     if (existingChild !== undefined) return existingChild.cell
     if (this.#children.size < this.#childrenMax) return this.#add(key, values)
     this.#droppedCount++
-    return this.#overflow()
+    return this.#overflowCell()
   }
 
   /**
@@ -52,7 +54,7 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     for (const [key, { labels, cell }] of this.#children) {
       if (labels[name] !== labelValue || labelValue === OVERFLOW_LABEL) continue
       this.#children.delete(key)
-      add(this.#overflow(), cell)
+      add(this.#overflowCell(), cell)
     }
   }
 
@@ -98,7 +100,7 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     return this.#children.size
   }
 
-  #overflow(): Cell {
+  #overflowCell(): Cell {
     const overflow = this.#labelNames.map(() => OVERFLOW_LABEL)
     const key = JSON.stringify(overflow)
     return this.#children.get(key)?.cell ?? this.#add(key, overflow)

@@ -23,7 +23,7 @@ interface Sample {
 
 interface CollectorState {
   readonly registry: Registry
-  /** prom-client counts CPU time from the creation of its collector. */
+  /** The CPU time used before prom-client's collector was created, which that collector does not count. */
   readonly cpuBefore: NodeJS.CpuUsage
 }
 
@@ -53,11 +53,11 @@ export class ProcessCollectors {
     cells.heapTotal.set(valueOf('nodejs_heap_size_total_bytes'))
     cells.heapUsed.set(valueOf('nodejs_heap_size_used_bytes'))
     cells.externalMemory.set(valueOf('nodejs_external_memory_bytes'))
-    // The released label values are V8's, from which prom-client removes the suffix.
-    const space = ({ labels }: Sample): string => `${labels['space']}_space`
-    replace(cells.heapSpaceUsed, samples.get('nodejs_heap_space_size_used_bytes'), space)
-    replace(cells.heapSpaceTotal, samples.get('nodejs_heap_space_size_total_bytes'), space)
-    replace(cells.activeResources, samples.get('nodejs_active_resources'), ({ labels }) => String(labels['type']))
+    // Restore the `_space` suffix that prom-client strips, because our released label values are V8's names.
+    const spaceLabel = ({ labels }: Sample): string => `${labels['space']}_space`
+    replaceSeries(cells.heapSpaceUsed, samples.get('nodejs_heap_space_size_used_bytes'), spaceLabel)
+    replaceSeries(cells.heapSpaceTotal, samples.get('nodejs_heap_space_size_total_bytes'), spaceLabel)
+    replaceSeries(cells.activeResources, samples.get('nodejs_active_resources'), ({ labels }) => String(labels['type']))
   }
 }
 
@@ -70,7 +70,7 @@ function load(): CollectorState {
   return { registry, cpuBefore }
 }
 
-function replace<Label extends string>(
+function replaceSeries<Label extends string>(
   family: Family<Gauge, readonly [Label]>,
   samples: readonly Sample[] = [],
   labelOf: (sample: Sample) => string

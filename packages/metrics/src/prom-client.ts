@@ -54,7 +54,7 @@ export function registerSamples(
   return remove
 }
 
-/** All families of a scrape call this in one event loop turn, and so share one snapshot. */
+/** The samples of one metric. A scrape calls this for all metrics in one event loop turn, so they share a snapshot. */
 export async function samplesOf(metrics: BrokerMetrics, name: string): Promise<Sample[]> {
   const snapshot = (await metrics.snapshot()).find(({ definition }) => definition.name === name)
   const values: Sample[] = []

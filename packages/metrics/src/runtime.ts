@@ -17,16 +17,16 @@ const GC_KINDS: ReadonlyMap<number, string> = new Map([
 ])
 
 /** A performance entry of type 'gc'. Node's generic entry type omits `detail`. */
-interface Pause {
+interface GcEntry {
   readonly duration: number
   readonly detail?: { readonly kind?: number }
 }
 
 export interface RuntimeOptions {
   readonly clock: Clock
-  /** Null: not available on this system, served as NaN. */
+  /** Counts the open file descriptors. Returns null, which is served as NaN, if the system does not report them. */
   readonly openDescriptors: () => number | null
-  /** Null: served as NaN. Default: prom-client reads the limit. */
+  /** The file descriptor limit. Null is served as NaN. If omitted, prom-client reads the limit. */
   readonly maxDescriptors?: number | null
 }
 
@@ -81,7 +81,7 @@ export class RuntimeMonitor {
     })
   }
 
-  #onPauses(entries: readonly Pause[]): void {
+  #onPauses(entries: readonly GcEntry[]): void {
     for (const { detail, duration } of entries) {
       const kind = GC_KINDS.get(detail?.kind ?? 0) ?? 'other'
       this.#cells.gcDuration.child(kind).observe(duration / 1000)

@@ -163,7 +163,7 @@ const TABLE = {
 export type ErrorName = keyof typeof TABLE
 
 /** The error table by name: `Errors.NONE.code`. */
-export const Errors: { readonly [Name in ErrorName]: ErrorCode } = build()
+export const Errors: { readonly [Name in ErrorName]: ErrorCode } = buildErrorsByName()
 
 const byCode: ReadonlyMap<number, ErrorCode> = new Map(Object.values(Errors).map(error => [error.code, error]))
 
@@ -172,7 +172,7 @@ export function errorByCode(code: number): ErrorCode {
   return byCode.get(code) ?? Errors.UNKNOWN_SERVER_ERROR
 }
 
-function build(): Record<ErrorName, ErrorCode> {
+function buildErrorsByName(): Record<ErrorName, ErrorCode> {
   const entries = Object.entries<Row>(TABLE).map(([name, [code, retriable, message]]) => [
     name,
     Object.freeze({ code, name, retriable: retriable === 'retriable', message })

@@ -12,8 +12,8 @@ export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeT
  * share groups that have `share.delay.enable`.
  */
 export const DELAY_HEADER = 'streambus.delay.ms'
-/** Seven days. */
+/** The maximum delay of a record: seven days. */
 export const DELAY_MS_MAX = 604_800_000
 
-/** The header with the source of a redriven copy, as `topic-partition@offset`. The last one is the latest. */
+/** The header that names a redriven record's source, as `topic-partition@offset`. If repeated, the last is newest. */
 export const ORIGIN_HEADER = 'streambus.redriven.from'

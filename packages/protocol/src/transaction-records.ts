@@ -38,7 +38,6 @@ export interface TransactionRecord {
   readonly value: TransactionValue | null
 }
 
-/** Key and value as they are stored. */
 export function encodeTransactionRecord({ transactionalId, value }: TransactionRecord): {
   key: Buffer
   value: Buffer | null
@@ -53,7 +52,7 @@ export function encodeTransactionRecord({ transactionalId, value }: TransactionR
   return { key: Buffer.concat(key.chunks()), value: Buffer.concat(writer.chunks()) }
 }
 
-/** Null for a kind of record that this version does not know. Throws DecodeError, RangeError for a newer value. */
+/** Returns null for an unknown record type. Throws DecodeError if malformed, RangeError for a newer value version. */
 export function decodeTransactionRecord(key: Buffer, value: Buffer | null): TransactionRecord | null {
   const keyReader = new WireReader(key)
   if (keyReader.int16() !== KEY_VERSION) return null

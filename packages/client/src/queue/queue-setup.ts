@@ -36,7 +36,7 @@ const TOPIC_CONFIGS = [
   { name: 'cleanup.policy', value: 'delete' }
 ]
 const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
-/** A dead letter has more headers than its job. */
+/** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 /** A wrong address or wrong security settings should fail soon. */
 const FIRST_CONNECT_RETRY = { ...DEFAULT_RETRY, totalMs: 3000 }
@@ -48,7 +48,7 @@ export class QueueSetup {
   readonly #group: ConfigResource
   #setupPromise: Promise<void> | null = null
   /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
-  #resetValue: string | null = null
+  #storedResetPolicy: string | null = null
   #hasWarnedOfSkips = false
   #delayCheck: { readonly atMs: number; readonly retentionMs: number } | null = null
 
@@ -71,7 +71,7 @@ export class QueueSetup {
     const { client, groupId, settings } = this.#options
     await this.run()
     const groupConfigs = await this.#describe(this.#group)
-    // A producer enables delays only in its own group.
+    // A producer enables delays only in its own group, so a worker in another group must enable them itself.
     if (groupConfigs !== null && !settings.some(({ name }) => name === DELAY_SETTING)) {
       await this.#configure([{ option: null, name: DELAY_SETTING, value: 'true' }], groupConfigs)
     }
@@ -97,7 +97,7 @@ export class QueueSetup {
     }
     const entry = groupConfigs.get(DELAY_SETTING)
     const isDeclined = this.#options.settings.some(({ name, value }) => name === DELAY_SETTING && value === 'false')
-    if (isDeclined || (entry?.isOwn && !isSame(entry.value, 'true'))) {
+    if (isDeclined || (entry?.isOwn && !isSameValue(entry.value, 'true'))) {
       const reason = `group ${groupId} has ${DELAY_SETTING}=false, so the job would run early`
       throw new QueueError('DELAYS_DISABLED', `${reason}; create the queue with delays: true`)
     }
@@ -115,7 +115,7 @@ export class QueueSetup {
     const isNew = await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
-    this.#resetValue = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
+    this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
     // A plain producer on an existing topic must not create a group that no worker may ever join.
     const hasGroupOptions = groupId !== topic.name || settings.some(({ option }) => option !== null)
     if (isNew || hasGroupOptions) await this.#initializeGroup(groupConfigs)
@@ -124,7 +124,7 @@ export class QueueSetup {
   /** The group's own share.auto.offset.reset. Null if it has none, or if the principal may not read it. */
   #resetPolicy(groupConfigs: Configs | null): string | null {
     const entry = groupConfigs?.get(RESET_SETTING)
-    return entry?.isOwn ? entry.value : this.#resetValue
+    return entry?.isOwn ? entry.value : this.#storedResetPolicy
   }
 
   /** Initializes the group's offsets, so that its backlog and metrics include jobs added before a worker joins. */
@@ -149,11 +149,11 @@ export class QueueSetup {
   }
 
   #checkSupport(settings: readonly GroupSetting[], groupConfigs: Configs): void {
-    const missing = settings.find(
+    const unsupportedSetting = settings.find(
       setting => setting.option !== null && !groupConfigs.has(setting.name) && !isOff(setting)
     )
-    if (missing === undefined) return
-    const reason = `the ${missing.option} option needs the group setting ${missing.name}, which this broker does not have`
+    if (unsupportedSetting === undefined) return
+    const reason = `the ${unsupportedSetting.option} option needs the group setting ${unsupportedSetting.name}, which this broker does not have`
     throw new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a StreamBus broker`)
   }
 
@@ -182,17 +182,17 @@ export class QueueSetup {
       const remedy = 'an administrator must set that, or grant AlterConfigs on the group'
       const error = new QueueError('GROUP_AUTHORIZATION_FAILED', `group ${groupId} needs ${list}; ${remedy}`)
       if (unmetSettings.some(({ option }) => option !== null)) throw error
-      // Initializing the group replaces the reset policy.
+      // An unset reset policy needs no warning, because initializing the group's offsets has the same effect.
       if (unmetSettings.some(({ name }) => name !== RESET_SETTING)) onWarning(error)
     }
     if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic, groupConfigs)
     if (isAllowed) await this.#alterConfigs(changes, false)
     const appliedSettings = desiredSettings.filter(setting => !unmetSettings.includes(setting))
-    await this.#awaitSettings(appliedSettings, () => this.#leaders())
+    await this.#awaitSettings(appliedSettings, () => this.#leaderIds())
     return appliedSettings
   }
 
-  /** False if the principal lacks AlterConfigs. */
+  /** Resolves to false if the principal lacks the AlterConfigs ACL. */
   async #alterConfigs(changes: readonly GroupSetting[], validateOnly: boolean): Promise<boolean> {
     if (changes.length === 0) return true
     const { client } = this.#options
@@ -224,17 +224,17 @@ export class QueueSetup {
   ): Promise<void> {
     const { client, groupId } = this.#options
     if (expected.length === 0) return
-    const checkOn = async (nodeId: number): Promise<void> => {
+    const checkBroker = async (nodeId: number): Promise<void> => {
       const configs = await describeConfigs(await client.cluster.node(nodeId), this.#group)
       const { name, value } = expected.find(each => !hasValue(configs, each.name, each.value)) ?? {}
       if (name === undefined) return
       const detail = `broker ${nodeId} does not have ${name}=${value}; another client may have changed it`
       throw new BrokerError(Errors.REQUEST_TIMED_OUT, `group ${groupId}`, detail)
     }
-    await client.retry(async () => Promise.all((await brokers()).map(checkOn)))
+    await client.retry(async () => Promise.all((await brokers()).map(checkBroker)))
   }
 
-  async #leaders(): Promise<number[]> {
+  async #leaderIds(): Promise<number[]> {
     const { partitions } = await this.#options.client.cluster.topic(this.#options.topic.name)
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
   }
@@ -278,20 +278,20 @@ export class QueueSetup {
 }
 
 function hasValue(configs: Configs, name: string, value: string): boolean {
-  return isSame(configs.get(name)?.value ?? '', value)
+  return isSameValue(configs.get(name)?.value ?? '', value)
 }
 
-/** Brokers accept booleans in any case. */
-function isSame(actual: string | null, desiredValue: string): boolean {
+/** Compares config values. Booleans are case-insensitive, as on the broker. */
+function isSameValue(actual: string | null, desiredValue: string): boolean {
   return (
     actual === desiredValue || (/^(true|false)$/.test(desiredValue) && actual?.trim().toLowerCase() === desiredValue)
   )
 }
 
 /**
- * Initializes a share group at the topic's log start, which needs only the Read ACLs, unlike share.auto.offset.reset.
- * Does nothing if the group has state for the topic. Resolves to false if it still has none because it has members,
- * which then consume other topics.
+ * Sets a share group's offsets to the topic's log start, unless it already has offsets for the topic. Unlike setting
+ * share.auto.offset.reset, this needs only the Read ACLs. Resolves to false if the offsets cannot be set because the
+ * group has active members on other topics.
  */
 async function initializeGroup(client: QueueClient, groupId: string, topic: string): Promise<boolean> {
   const { cluster } = client
@@ -301,10 +301,10 @@ async function initializeGroup(client: QueueClient, groupId: string, topic: stri
     if (await hasState()) return true
     const partitions = (await cluster.topic(topic)).partitions.map((_, partition) => partition)
     const startOffsets = await logOffsets(cluster, new Map([[topic, partitions]]), EARLIEST, new MissingBrokers())
-    // The leader of a partition that is offline now moves offset 0 up to its log start.
+    // An offline partition gets offset 0, which its next leader raises to the log start offset.
     const offsets = partitions.map(partition => ({ topic, partition, offset: startOffsets.get(topic, partition) ?? 0 }))
-    // AlterShareGroupOffsets is unconditional, and a slow leader may have left another worker time to consume and
-    // leave.
+    // Check again: another worker may have consumed jobs and left during a slow offset lookup, and
+    // AlterShareGroupOffsets would overwrite its progress.
     if (await hasState()) return true
     const [failure] = await alterShareOffsets(cluster, groupId, offsets)
     if (failure !== undefined) throw failure.error

@@ -18,7 +18,7 @@ import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from '.
 /** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
 const OUTAGE_MS = 5000
 const OUTAGE_REPEAT_MS = 30_000
-/** The minimum interval between reads of the delay setting. Clock skew can also make a job appear early. */
+/** How often at most an early job triggers a read of the delay setting. The cause may also be clock skew. */
 const EARLY_JOB_CHECK_MS = 30_000
 /** `close` resolves at most this long after its deadline. */
 export const CLOSE_MARGIN_MS = 3000
@@ -35,7 +35,7 @@ export interface WorkerContext<Data> {
   readonly onClosed: (worker: Worker) => void
 }
 
-const OPTIONS: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'onCompleted', 'onFailed']
+const OPTION_NAMES: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'onCompleted', 'onFailed']
 const CLOSE_TIMEOUT_MS = 30_000
 /** How long an aborted handler has to return before its job is released anyway. */
 const ABORT_GRACE_MS = 1000
@@ -46,8 +46,8 @@ export class QueueWorker<Data> implements Worker {
   readonly closed: Promise<void>
   readonly #context: WorkerContext<Data>
   readonly #runner: JobRunner<Data>
-  readonly #joined = Promise.withResolvers<void>()
-  readonly #ended = Promise.withResolvers<void>()
+  readonly #joinResult = Promise.withResolvers<void>()
+  readonly #closeResult = Promise.withResolvers<void>()
   readonly #deadline = new CloseDeadline()
   #consumer: ShareConsumer | null = null
   #closing: Promise<void> | null = null
@@ -55,7 +55,7 @@ export class QueueWorker<Data> implements Worker {
   /** Starts at once. Throws TypeError. */
   constructor(context: WorkerContext<Data>, handler: Handler<Data>, options: WorkerOptions<Data>) {
     if (typeof handler !== 'function') throw invalid('the handler', handler, 'a function')
-    checkNames('work', options, OPTIONS)
+    checkNames('work', options, OPTION_NAMES)
     const { topic, codec, onError } = context
     const reportFailure = (job: Job<Data>, cause: unknown): void => {
       const message = `job ${job.id} of queue ${topic} failed in attempt ${job.attempt}: ${messageOf(cause)}`
@@ -63,8 +63,8 @@ export class QueueWorker<Data> implements Worker {
     }
     const { concurrency = 1, prefetch, onCompleted, onFailed = reportFailure } = options
     this.#context = context
-    this.closed = this.#ended.promise
-    this.#joined.promise.catch(() => {})
+    this.closed = this.#closeResult.promise
+    this.#joinResult.promise.catch(() => {})
     this.#runner = new JobRunner({
       clock: CLOCK,
       queue: topic,
@@ -81,7 +81,7 @@ export class QueueWorker<Data> implements Worker {
 
   async ready(): Promise<void> {
     try {
-      await this.#joined.promise
+      await this.#joinResult.promise
     } catch (error) {
       this.closed.catch(() => {})
       throw error
@@ -110,20 +110,20 @@ export class QueueWorker<Data> implements Worker {
         this.#runner.push(delivery)
       },
       onLockLost: (delivery, error) => this.#runner.lose(delivery, error),
-      onAssignment: () => this.#joined.resolve(),
+      onAssignment: () => this.#joinResult.resolve(),
       onRetry: outageReporter(onError),
       onFatal: error => this.#fail(error)
     })
   }
 
   #fail(cause: unknown): void {
-    // A worker that was closed during the setup has no use for its result.
+    // Ignore a setup error if the worker was closed during the setup.
     if (this.#closing !== null && this.#consumer === null) return
     const error = toQueueError(cause)
     this.#closing ??= Promise.resolve()
     this.#runner.abort(error)
-    this.#joined.reject(error)
-    this.#ended.reject(error)
+    this.#joinResult.reject(error)
+    this.#closeResult.reject(error)
     this.#context.onClosed(this)
   }
 
@@ -135,8 +135,8 @@ export class QueueWorker<Data> implements Worker {
     await this.#deadline.wait(this.#runner.idle(), ABORT_GRACE_MS)
     await this.#deadline.wait(this.#consumer?.close(CONFIRM_TIMEOUT_MS), CLOSE_MARGIN_MS)
     this.#consumer?.destroy()
-    this.#joined.reject(new QueueError('CLOSED', 'the worker was closed before it joined its group'))
-    this.#ended.resolve()
+    this.#joinResult.reject(new QueueError('CLOSED', 'the worker was closed before it joined its group'))
+    this.#closeResult.resolve()
     this.#context.onClosed(this)
   }
 }
@@ -146,7 +146,7 @@ export function closeTimeoutOf(options: CloseOptions): number {
   return millisecondsOf('timeout', options.timeout ?? CLOSE_TIMEOUT_MS, Number.POSITIVE_INFINITY)
 }
 
-/** Reports what a callback throws or rejects with, so that it cannot stop the worker. */
+/** Wraps a callback so that its exceptions and rejections are reported instead of stopping the worker. */
 export function guarded<Args extends unknown[]>(
   callback: (...args: Args) => unknown,
   onError: (error: Error) => void
@@ -210,28 +210,28 @@ function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>):
 /** The deadline of a `close`, which a later call can bring forward. */
 export class CloseDeadline {
   #atMs = Number.POSITIVE_INFINITY
-  #rearm: (() => void) | null = null
+  #restartTimer: (() => void) | null = null
 
-  /** Never postpones the deadline. */
+  /** Moves the deadline to `timeoutMs` from now, unless it is already earlier. */
   limit(timeoutMs: number): void {
     this.#atMs = Math.min(this.#atMs, CLOCK.monotonicMs() + timeoutMs)
-    this.#rearm?.()
+    this.#restartTimer?.()
   }
 
   /** Resolves when the work is done, or `marginMs` after the deadline. Only one call may be pending. */
   async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
     const timeout = Promise.withResolvers<void>()
-    const arm = () => {
+    const startTimer = () => {
       const remainingMs = this.#atMs + marginMs - CLOCK.monotonicMs()
       return CLOCK.after(Math.min(Math.max(0, Math.ceil(remainingMs)), TIMER_MS_MAX), timeout.resolve)
     }
-    let timer = arm()
-    this.#rearm = () => {
+    let timer = startTimer()
+    this.#restartTimer = () => {
       timer.cancel()
-      timer = arm()
+      timer = startTimer()
     }
     await Promise.race([work, timeout.promise])
-    this.#rearm = null
+    this.#restartTimer = null
     timer.cancel()
   }
 }

@@ -17,7 +17,7 @@ import {
 } from './queue-worker.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
-const OPTIONS: readonly (keyof QueueOptions)[] = [
+const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'bootstrap',
   'tls',
   'sasl',
@@ -52,7 +52,7 @@ export class Queue<Data = unknown> {
     if (typeof name !== 'string' || !TOPIC_NAME.test(name)) {
       throw invalid("the queue's name", name, 'up to 249 letters, digits, ".", "_" and "-"')
     }
-    checkNames('Queue', options, OPTIONS)
+    checkNames('Queue', options, OPTION_NAMES)
     const { group: groupId = name, partitions, replicationFactor } = options
     if (typeof groupId !== 'string' || groupId === '') throw invalid('group', groupId, 'a group id')
     if (partitions !== undefined) integerOf('partitions', partitions, 1)
@@ -90,8 +90,8 @@ export class Queue<Data = unknown> {
   /** Closes the workers gracefully, waits for pending `add` calls and disconnects. Never rejects. */
   close(options: CloseOptions = {}): Promise<void> {
     this.#deadline.limit(closeTimeoutOf(options))
-    const workers = [...this.#workers].map(worker => worker.close(options))
-    this.#closing ??= this.#shutDown(workers)
+    const workerShutdowns = [...this.#workers].map(worker => worker.close(options))
+    this.#closing ??= this.#shutDown(workerShutdowns)
     return this.#closing
   }
 
@@ -99,9 +99,9 @@ export class Queue<Data = unknown> {
     return this.close()
   }
 
-  async #shutDown(workers: readonly Promise<void>[]): Promise<void> {
+  async #shutDown(workerShutdowns: readonly Promise<void>[]): Promise<void> {
     // Running handlers may still add follow-up jobs.
-    if (workers.length > 0) await Promise.all(workers)
+    if (workerShutdowns.length > 0) await Promise.all(workerShutdowns)
     this.#acceptsJobs = false
     await this.#deadline.wait(this.#writer.flush(), CLOSE_MARGIN_MS)
     this.#writer.abort(new QueueError('CLOSED', `queue ${this.name} was closed, and its timeout has passed`))

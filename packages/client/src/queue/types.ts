@@ -84,7 +84,7 @@ export interface Job<Data = unknown> extends AddedJob {
   readonly data: Data
   readonly key: string | null
   readonly headers: Readonly<Record<string, string>>
-  /** 1 on the first delivery. */
+  /** The number of this delivery attempt, starting at 1. */
   readonly attempt: number
   /** When the job was added, in milliseconds since the Unix epoch. */
   readonly timestamp: number

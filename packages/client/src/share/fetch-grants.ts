@@ -1,4 +1,4 @@
-// Divides a share consumer's free capacity among its leaders, so that it neither exceeds it nor starves a leader.
+// Divides a share consumer's free capacity among the partition leaders, so that no leader is starved.
 
 export interface Source {
   /** Whether the session can send a fetch now. */
@@ -24,9 +24,9 @@ const IDLE_WAIT_MS = 500
 const ROTATION_MS = 100
 
 /**
- * Every fetch reserves its MaxRecords, and the leader with the oldest fetch comes first. While any leader is busy, no
- * fetch long-polls, because it would withhold capacity from that leader. `freeCapacity` is the capacity minus the
- * records that the caller holds.
+ * Chooses the sessions that fetch now, with their MaxRecords and MaxWaitMs. The least recently fetched comes first. A
+ * fetch in flight reserves its MaxRecords, so no fetch long-polls while any leader is busy and needs that capacity.
+ * `freeCapacity` is the capacity minus the records that the caller holds.
  */
 export function grantFetches<S extends Source>(
   sources: readonly S[],

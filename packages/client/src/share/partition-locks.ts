@@ -7,7 +7,7 @@ import { LockLostError } from './lock-lost-error.ts'
 /** A record that this member has acquired. */
 export interface Delivery extends BatchRecord {
   readonly partition: number
-  /** 1 on the first delivery. */
+  /** How many times the record has been delivered, including this delivery. */
   readonly deliveryCount: number
   /** Whether the broker supports the outcome `unstarted`. Otherwise that outcome is sent as a release. */
   readonly canGiveBack: boolean
@@ -26,12 +26,12 @@ export type AckResult = { readonly isConfirmed: true } | { readonly isConfirmed:
 
 export interface Lock {
   readonly delivery: Delivery
-  /** When the request that acquired or last renewed the lock was sent, so the broker's lock expires later. */
+  /** When the request that acquired or last renewed the lock was sent. The broker's lock timer starts later. */
   sinceMs: number
   durationMs: number
   canRenew: boolean
   isRenewing: boolean
-  /** Set once the caller has acknowledged the record. */
+  /** Resolves the promise of the caller's `acknowledge` call. Null until that call. */
   settle: ((result: AckResult) => void) | null
   /** Whether a request with the caller's acknowledgement is in flight. */
   isSettling: boolean
@@ -63,7 +63,7 @@ const RENEWAL_FRACTION = 1 / 3
  * the ACL to read that setting. An unknown message counts as a lost lock, which is the safer assumption.
  */
 const RENEWAL_DISABLED = /not enabled|disabled|share\.renew/i
-/** INVALID_REQUEST: the offset is beyond those acquired, as after an offset reset or an unclean election. */
+/** INVALID_REQUEST means an offset beyond the acquired ones, as after an offset reset or an unclean election. */
 const NOT_LOCKED_ERRORS: ReadonlySet<number> = new Set([Errors.INVALID_RECORD_STATE.code, Errors.INVALID_REQUEST.code])
 
 export class PartitionLocks {
@@ -92,7 +92,7 @@ export class PartitionLocks {
     return this.#outcomes.length > 0
   }
 
-  /** While true, a fetch could reacquire a record, and the old acknowledgement would apply to the new delivery. */
+  /** If true, do not fetch: a record could be reacquired, and its old acknowledgement applied to the new delivery. */
   get hasUnverified(): boolean {
     return this.#unverifiedLocks.size > 0
   }
@@ -133,7 +133,7 @@ export class PartitionLocks {
     }
   }
 
-  /** Called when the partition leaves its session. */
+  /** Starts verifying that the locks are still held. Called when the partition leaves its share session. */
   verifyAll(): void {
     for (const lock of this.#locks.values()) {
       if (!lock.canRenew && lock.settle === null) this.#markLost(lock, 'its share session has ended')

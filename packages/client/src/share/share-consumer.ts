@@ -62,8 +62,8 @@ export class ShareConsumer {
   #unacknowledgedCount = 0
   #state: 'running' | 'draining' | 'stopped' = 'running'
   #isDispatchDue = false
-  #ticker: Timer
-  #refresh: Timer | 'running' | null = null
+  #tickTimer: Timer
+  #metadataRefresh: Timer | 'running' | null = null
   #refreshedMs = 0
   #failures = 0
   #lastFailureMs = Number.NEGATIVE_INFINITY
@@ -79,7 +79,7 @@ export class ShareConsumer {
       onRetry: error => this.#report(error),
       onFatal: error => this.#fail(error)
     })
-    this.#ticker = cluster.clock.after(TICK_MS, () => this.#tick())
+    this.#tickTimer = cluster.clock.after(TICK_MS, () => this.#tick())
   }
 
   /** Acquires no more records. Resolves once the fetches in flight, which may still deliver some, have returned. */
@@ -120,8 +120,8 @@ export class ShareConsumer {
 
   #stop(reason: string, cause?: unknown): void {
     this.#state = 'stopped'
-    this.#ticker.cancel()
-    if (this.#refresh !== 'running') this.#refresh?.cancel()
+    this.#tickTimer.cancel()
+    if (this.#metadataRefresh !== 'running') this.#metadataRefresh?.cancel()
     for (const locks of this.#partitions.values()) locks.loseAll(reason, cause)
     this.#wakeWaiters()
   }
@@ -144,7 +144,7 @@ export class ShareConsumer {
     if (this.#state === 'stopped') return
     if (isFatal(error)) return this.#fail(error)
     this.#report(error)
-    if (this.#refresh === null) {
+    if (this.#metadataRefresh === null) {
       if (this.#nowMs() - this.#lastFailureMs > BACKOFF_RESET_MS) this.#failures = 0
       this.#refreshAfter(pauseMs(DEFAULT_RETRY, this.#failures++))
     }
@@ -156,11 +156,11 @@ export class ShareConsumer {
     const [before, after] = [this.#assignment, assignment].map(each =>
       [...each].map(([id, indexes]) => [id, ...indexes])
     )
-    const isFirst = this.#topicId === '' && this.#refresh === null
+    const isFirst = this.#topicId === '' && this.#metadataRefresh === null
     if (!isFirst && String(before) === String(after)) return
     this.#assignment = assignment
     this.#options.onAssignment?.([...assignment.values()].flatMap(partitions => [...partitions]))
-    if (this.#refresh === null) void this.#lookUpLeaders()
+    if (this.#metadataRefresh === null) void this.#lookUpLeaders()
   }
 
   #isAssigned(partition: number): boolean {
@@ -169,25 +169,25 @@ export class ShareConsumer {
 
   #refreshAfter(delayMs: number): void {
     if (this.#state === 'stopped') return
-    this.#refresh ??= this.#options.cluster.clock.after(delayMs, () => void this.#lookUpLeaders())
+    this.#metadataRefresh ??= this.#options.cluster.clock.after(delayMs, () => void this.#lookUpLeaders())
   }
 
   async #lookUpLeaders(): Promise<void> {
     const { cluster, topic } = this.#options
-    this.#refresh = 'running'
+    this.#metadataRefresh = 'running'
     try {
       cluster.forget()
       const metadata = await cluster.topic(topic)
-      this.#refresh = null
-      if (this.#state !== 'stopped') this.#route(metadata)
+      this.#metadataRefresh = null
+      if (this.#state !== 'stopped') this.#assignToSessions(metadata)
     } catch (error) {
-      this.#refresh = null
+      this.#metadataRefresh = null
       this.#recover(error)
     }
   }
 
   /** Puts each partition that is assigned or has locks into its leader's session. */
-  #route({ topicId, partitions }: TopicMetadata): void {
+  #assignToSessions({ topicId, partitions }: TopicMetadata): void {
     this.#refreshedMs = this.#nowMs()
     if (topicId !== this.#topicId) this.#changeTopic(topicId)
     const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
@@ -241,7 +241,7 @@ export class ShareConsumer {
       topicId: this.#topicId,
       isAssigned: partition => this.#isAssigned(partition),
       locksOf: partition => this.#locksOf(partition),
-      onAcquired: (locks, acquired, terms) => this.#deliver(locks, acquired, terms),
+      onAcquired: (locks, response, terms) => this.#deliver(locks, response, terms),
       onProgress: isFilled => {
         // That leader may have more records, so end the other leaders' long polls to free their capacity.
         if (isFilled) for (const other of this.#sessions.values()) other.interrupt()
@@ -257,10 +257,10 @@ export class ShareConsumer {
     return session
   }
 
-  #deliver(locks: PartitionLocks, acquired: ShareFetchPartition, terms: LockTerms): number {
+  #deliver(locks: PartitionLocks, response: ShareFetchPartition, terms: LockTerms): number {
     const { topic, onDelivery, onRetry } = this.#options
     const deliveries: Delivery[] = []
-    walkAcquired(acquired, {
+    walkAcquired(response, {
       record: (record, deliveryCount) => deliveries.push(this.#lock(locks, record, deliveryCount, terms)),
       gap: (first, last) => locks.acknowledgeRange(first, last, AcknowledgeType.gap),
       unreadable: (first, last, cause) => {
@@ -306,7 +306,7 @@ export class ShareConsumer {
   #tick(): void {
     const { cluster } = this.#options
     const nowMs = this.#nowMs()
-    this.#ticker = cluster.clock.after(TICK_MS, () => this.#tick())
+    this.#tickTimer = cluster.clock.after(TICK_MS, () => this.#tick())
     for (const locks of this.#partitions.values()) locks.tick(nowMs)
     for (const session of this.#sessions.values()) {
       const connection = session.overdue(nowMs)

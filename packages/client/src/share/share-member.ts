@@ -91,7 +91,7 @@ export class ShareMember {
     if (!this.#isStopped) this.#timer = this.#options.cluster.clock.after(delayMs, () => void this.#heartbeat())
   }
 
-  /** Null if the member stopped while it connected. */
+  /** Sends a heartbeat. Resolves to null if the member was stopped while connecting. */
   async #send(): Promise<ShareGroupHeartbeatResponse | null> {
     const { cluster, groupId, memberId, topic } = this.#options
     if (!this.#connection?.isOpen) {
@@ -103,12 +103,12 @@ export class ShareMember {
       this.#connection.destroy()
       return null
     }
-    // A complete request makes Kafka repeat the assignment, which covers a lost response.
+    // Always send the subscription: Kafka then repeats the assignment, in case an earlier response was lost.
     const body = { groupId, memberId, memberEpoch: this.#epoch, subscribedTopicNames: [topic] }
     return this.#connection.send(shareGroupHeartbeatApi, body, { timeoutMs: HEARTBEAT_TIMEOUT_MS })
   }
 
-  /** Returns the delay of the next heartbeat. */
+  /** Applies a heartbeat response, and returns the delay until the next heartbeat. */
   #apply(response: ShareGroupHeartbeatResponse): number {
     if (REJOIN_ERRORS.has(response.errorCode)) this.#epoch = JOIN_EPOCH
     check(`group ${this.#options.groupId}`, response)

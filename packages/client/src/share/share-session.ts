@@ -25,7 +25,7 @@ export interface ShareSessionOptions extends ShareContext {
   readonly topicId: string
   readonly isAssigned: (partition: number) => boolean
   readonly locksOf: (partition: number) => PartitionLocks
-  /** Returns the number of records that it delivered. */
+  /** Delivers a partition's acquired records, and returns their count. */
   readonly onAcquired: (locks: PartitionLocks, acquired: ShareFetchPartition, terms: LockTerms) => number
   /** Called when the session opens and after each response. `isFilled`: a long poll returned MaxRecords records. */
   readonly onProgress: (isFilled: boolean) => void
@@ -48,7 +48,7 @@ const MISSING_RESULT: PartitionResult = {
   errorCode: Errors.UNKNOWN_SERVER_ERROR.code,
   errorMessage: 'the response has no result for its acknowledgements'
 }
-/** A second request in flight can end a long poll, or join the next commit while the first awaits its commit. */
+/** Two, so that a second request can interrupt a long poll, or send acknowledgements while the first is committing. */
 const IN_FLIGHT_MAX = 2
 /** Longer than a coordinator failover, during which a leader cannot commit. */
 const REQUEST_TIMEOUT_MS = 15_000
@@ -99,7 +99,7 @@ export class ShareSession implements Source {
   get canFetch(): boolean {
     const { isAssigned } = this.#options
     if (!this.#canSend || (this.reserved > 0 && !this.hasOutcomes)) return false
-    // An acknowledgement in a fetch would add its partition to the session.
+    // Acknowledging an unassigned partition in a ShareFetch would add that partition to the session.
     return !this.#somePartition(locks => locks.hasUnverified || (locks.hasOutcomes && !isAssigned(locks.partition)))
   }
 
@@ -134,7 +134,7 @@ export class ShareSession implements Source {
       .catch(error => this.#fail(error))
   }
 
-  /** Sends the queued acknowledgements of one kind, as far as the pipeline allows. */
+  /** Sends the queued acknowledgements of one kind, up to the limit of requests in flight. */
   flush(kind: 'renewals' | 'outcomes'): void {
     while (
       this.#canSend &&
@@ -144,7 +144,7 @@ export class ShareSession implements Source {
     }
   }
 
-  /** Ends a long poll. Apache Kafka handles the request only after the wait. */
+  /** Ends a long poll by sending a ShareAcknowledge. Apache Kafka handles that request only after the poll. */
   interrupt(): void {
     if (this.#canSend && (this.#requests.at(-1)?.grant?.maxWaitMs ?? 0) > 0) this.#acknowledge('outcomes')
   }
@@ -172,8 +172,8 @@ export class ShareSession implements Source {
     return this.isOpen && this.#requests.length < IN_FLIGHT_MAX
   }
 
-  #somePartition(test: (locks: PartitionLocks) => boolean): boolean {
-    for (const locks of this.partitions.values()) if (test(locks)) return true
+  #somePartition(predicate: (locks: PartitionLocks) => boolean): boolean {
+    for (const locks of this.partitions.values()) if (predicate(locks)) return true
     return false
   }
 

@@ -20,7 +20,7 @@ const openTask = signal<Task | null>(null)
 
 interface TaskButtonProps {
   readonly label: string
-  /** For screen readers, where `label` is repeated in every row. */
+  /** A distinct name for screen readers, for tables in which every row has the same `label`. */
   readonly name?: string
   readonly kind?: string
   readonly task: () => Task

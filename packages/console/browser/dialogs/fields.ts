@@ -10,7 +10,7 @@ export interface Task {
   readonly isDestructive?: boolean
   /** Without a form, the preview loads at once. */
   readonly form?: VNode
-  /** May throw FormProblem. */
+  /** Builds the change from the form's values. May throw FormProblem. */
   readonly change: (fields: Fields) => AdminChange
   /** Returns the password, which is sent with the apply request but not the preview. May throw FormProblem. */
   readonly password?: (fields: Fields) => string
@@ -42,7 +42,7 @@ export class Fields {
     return this.#data.getAll(name).filter(value => typeof value === 'string')
   }
 
-  /** For `<input type="number">`, which the browser validates. Null: empty. */
+  /** The value of an `<input type="number">`, which the browser validates. Null if the input is empty. */
   number(name: string): number | null {
     return this.text(name) === '' ? null : Number(this.text(name))
   }

@@ -23,7 +23,7 @@ export function PreviewPanel({ task, preview, isBusy, apply, children }: Preview
   const section = useRef<HTMLElement>(null)
   useLayoutEffect(() => section.current?.focus(), [])
   const onInput = (event: Event): void => setTypedText((event.currentTarget as HTMLInputElement).value)
-  // The second half of a double click on Preview lands on this button.
+  // Ignore the second click of a double click on Preview, which lands on this button.
   const onApply = (event: MouseEvent): void => void (event.detail > 1 || apply(preview))
   const isConfirmed = confirmation === undefined || typedText === confirmation
   const omittedCount = differenceCount - differences.length

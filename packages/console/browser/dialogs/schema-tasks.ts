@@ -13,7 +13,7 @@ export const FORMATS = [
 
 const LEVELS = ['BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE', 'NONE']
 
-/** `base`: the version to start from, with its schema formatted for editing. Null: the form asks for the subject. */
+/** `base` is the version to start from, formatted for editing. If it is null, the form has a subject field. */
 export function registerSchema(base: SchemaVersionFacts | null): Task {
   const references = base?.references.map(({ name, subject, version }) => `${name}=${subject}:${version}`).join('\n')
   return {

@@ -52,7 +52,7 @@ function Sections({ page }: { readonly page: Page }): VNode {
   return html`
     ${isOn ? html`<${AccessTest} page=${page} />` : html`<${NoAuthorizerNotice} />`}
     <${Section} title="ACLs" button=${isOn ? html`<${TaskButton} label="Add ACLs" task=${createAcls} />` : null}>
-      ${isOn ? html`<${Defaults} page=${page} />` : null}
+      ${isOn ? html`<${DefaultAccessNote} page=${page} />` : null}
       <${AclTable} rules=${rules} />
     <//>
     <${Section} title="SCRAM users" button=${html`<${TaskButton} label="Add user" task=${() => setPassword(null)} />`}>
@@ -155,7 +155,7 @@ function AccessTestResult({
   `
 }
 
-function Defaults({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
+function DefaultAccessNote({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
   const note = allowsUnruled
     ? 'Resources without any ACL are open to every principal.'
     : 'Operations that no ACL allows are denied.'

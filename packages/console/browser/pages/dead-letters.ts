@@ -34,21 +34,21 @@ interface Run {
 export function DeadLetters({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
   const { query } = route.value
   const [lastRun, setRun] = useState<Run | null>(null)
-  // A preview is valid only for its selection.
+  // Hide the last preview once the user selects other dead letters.
   const run = lastRun?.selection === selectionOf(topic) ? lastRun : null
-  const abort = useRef(new AbortController())
+  const abortController = useRef(new AbortController())
   useEffect(() => {
     setRun(null)
-    return () => abort.current.abort()
+    return () => abortController.current.abort()
   }, [topic, token.value])
-  const start = (ends: DeadLetterReport['ends'] | null): void => {
-    abort.current.abort()
-    abort.current = new AbortController()
-    const { signal } = abort.current
-    void runRedrive(selectionOf(topic), ends, signal, next => void (signal.aborted || setRun(next)))
+  const start = (endOffsets: DeadLetterReport['ends'] | null): void => {
+    abortController.current.abort()
+    abortController.current = new AbortController()
+    const { signal } = abortController.current
+    void runRedrive(selectionOf(topic), endOffsets, signal, next => void (signal.aborted || setRun(next)))
   }
   const stop = (): void => {
-    abort.current.abort()
+    abortController.current.abort()
     setRun(run && { ...run, isRunning: false })
   }
   const onSubmit = (event: Event): void => {
@@ -70,7 +70,7 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
       <${RecordFilter} partitions=${partitions} starts=${STARTS} />
       <form class="tools second" onSubmit=${onSubmit}>
         ${input('group', 'Share group')} ${input('source', 'Source topic')}
-        <${Until} until=${query.get('until')} />
+        <${EndOffsetInput} until=${query.get('until')} />
         <label>
           <input
             type="checkbox" checked=${isUnverifiedSent}
@@ -92,8 +92,8 @@ function selectionOf(topic: string): string {
   return parameters.toString()
 }
 
-/** The input for the end offset, which the link to a single dead letter sets. */
-function Until({ until }: { readonly until: string | null }): VNode {
+/** The input for the end offset. A link to a single dead letter presets this offset. */
+function EndOffsetInput({ until }: { readonly until: string | null }): VNode {
   const onChange = (event: Event): void => {
     const { value } = event.currentTarget as HTMLInputElement
     updateQuery({ until: value === '' ? '' : `offset:${value}` })
@@ -108,20 +108,20 @@ async function runRedrive(
   selection: string,
   ends: DeadLetterReport['ends'] | null,
   signal: AbortSignal,
-  show: (run: Run) => void
+  onProgress: (run: Run) => void
 ): Promise<void> {
   let run: Run = { selection, isDryRun: ends === null, isRunning: true, report: null, problem: null }
-  show(run)
+  onProgress(run)
   try {
     const response = await request(`dead-letters?${selection}&dry=${run.isDryRun ? 1 : 0}`, { signal, body: { ends } })
     for await (const line of linesOf<DeadLetterLine>(response)) {
       if ('problem' in line) throw new ResponseError(409, line.problem)
       run = { ...run, report: line }
-      show(run)
+      onProgress(run)
     }
-    show({ ...run, isRunning: false })
+    onProgress({ ...run, isRunning: false })
   } catch (error) {
-    show({ ...run, isRunning: false, problem: requestErrorOf(error) })
+    onProgress({ ...run, isRunning: false, problem: requestErrorOf(error) })
   }
 }
 

@@ -33,7 +33,7 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     <${LagGraphs} id=${id} />
     <h2>Partitions</h2>
     <${Offsets} group=${data} />
-    <${Uncommitted} uncommitted=${data.uncommitted} />
+    <${UncommittedPartitions} uncommitted=${data.uncommitted} />
     <h2>Members</h2>
     <${Consumers} group=${data} />
     <${ResetOffsets} group=${data} />
@@ -51,7 +51,7 @@ function NoGroup({ id, message }: { readonly id: string; readonly message: strin
 
 function Summary({ group }: { readonly group: Page }): VNode {
   const { reason, day, lag, state, members, protocol } = group
-  const span = spanOf([day])
+  const timeSpan = spanOf([day])
   const record = reason?.record ?? null
   const nextRecordUrl = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<div class="summary">
@@ -60,8 +60,8 @@ function Summary({ group }: { readonly group: Page }): VNode {
       <p class="soft">${lag === null ? 'lag' : `lag, ${counted(lag, 'record')}`}</p>
     </div>
     <div>
-      <${Sparkline} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
-      <p class="soft">${span.text}</p>
+      <${Sparkline} points=${day} span=${timeSpan} title=${`Time lag during the ${timeSpan.text}`} />
+      <p class="soft">${timeSpan.text}</p>
     </div>
     <div class="words">
       <p>${reason?.text ?? 'The group has no lag.'}</p>
@@ -106,7 +106,7 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
   </table>`
 }
 
-function Uncommitted({ uncommitted }: { readonly uncommitted: Page['uncommitted'] }): VNode | null {
+function UncommittedPartitions({ uncommitted }: { readonly uncommitted: Page['uncommitted'] }): VNode | null {
   if (uncommitted.length === 0) return null
   const names = uncommitted.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
   return html`<p class="soft">Assigned without a committed offset, so not included in the lag: ${names.join('; ')}.</p>`
@@ -179,14 +179,14 @@ export function LagGraphs({ id }: { readonly id: string }): VNode {
 
 function graphsOf({ lagSeconds, lag }: Data): VNode {
   const graphs = [
-    tile('Lag in seconds', lagSeconds, seconds => duration(seconds * 1000)),
-    tile('Lag in records', lag, formatCompact)
+    graphTile('Lag in seconds', lagSeconds, seconds => duration(seconds * 1000)),
+    graphTile('Lag in records', lag, formatCompact)
   ].filter(graph => graph !== null)
   if (graphs.length === 0) return html`<p class="empty">Not enough samples yet. Lag is sampled once a minute.</p>`
   return html`<div class="tiles halves">${graphs}</div>`
 }
 
-function tile(title: string, points: Points, format: (value: number) => string): VNode | null {
+function graphTile(title: string, points: Points, format: (value: number) => string): VNode | null {
   if (points.values.filter(value => value !== null).length < 2) return null
   const lines = [{ label: title, color: '--in', points }]
   return html`<article class="tile" key=${title}><${Graph} title=${title} lines=${lines} format=${format} /></article>`

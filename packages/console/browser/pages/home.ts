@@ -48,11 +48,11 @@ export function HomePage(): VNode {
       </div>
       <${GroupTable} groups=${home.groups} total=${home.counts.groups} isPartial=${isPartial} />
     </section>
-    <${About} home=${home} />
+    <${BrokerFooter} home=${home} />
   `
 }
 
-function About({ home: { broker, counts } }: { readonly home: Home }): VNode {
+function BrokerFooter({ home: { broker, counts } }: { readonly home: Home }): VNode {
   return html`<footer class="soft">
     Broker ${broker.id} of cluster <code>${broker.clusterId}</code>, StreamBus ${broker.version}, up for${' '}
     ${duration(broker.upMs)}. ${counted(counts.topics, 'topic')}, ${counted(counts.partitions, 'partition')}.
@@ -75,7 +75,7 @@ function Findings({ home }: { readonly home: Home }): VNode {
   </section>`
 }
 
-/** There are no findings, but groups may still lag. */
+/** Shown when the cluster has no problems, although groups may still lag. */
 function NoFindings({ home: { counts, groups } }: { readonly home: Home }): VNode {
   if (counts.topics === 0) {
     return html`<section class="well" aria-live="polite">
@@ -123,7 +123,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
   const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
   const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
-  const usage = home.disks.reduce((sum, each) => sum + each.used, 0)
+  const usedBytes = home.disks.reduce((sum, each) => sum + each.used, 0)
   const fullInText = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
   const freeText =
     disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${fullInText}; `
@@ -150,7 +150,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       format=${seconds}
     />`,
     html`<${Tile}
-      title="Disk" value=${atLeast + bytes(usage)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
+      title="Disk" value=${atLeast + bytes(usedBytes)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
       lines=${[{ label: 'used', color: '--in', points: series('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`
@@ -180,25 +180,25 @@ function Tile({ title, value, text, lines, format, steps }: TileProps): VNode {
 function useRates(home: Home | null): Totals | null {
   const lastResponse = useRef<Home | null>(null)
   const rates = useRef<Totals | null>(null)
-  const before = lastResponse.current
-  if (home !== null && home !== before) {
+  const previousResponse = lastResponse.current
+  if (home !== null && home !== previousResponse) {
     lastResponse.current = home
     // Totals over different sets of brokers cannot be compared.
-    const isComparable = home.hasMetrics && before?.missingBrokers.join() === home.missingBrokers.join()
-    rates.current = before !== null && isComparable ? ratesBetween(before, home) : null
+    const isComparable = home.hasMetrics && previousResponse?.missingBrokers.join() === home.missingBrokers.join()
+    rates.current = previousResponse !== null && isComparable ? ratesBetween(previousResponse, home) : null
   }
   return rates.current
 }
 
-function ratesBetween(before: Home, now: Home): Totals {
-  const seconds = Math.max(0.001, (now.nowMs - before.nowMs) / 1000)
+function ratesBetween(older: Home, newer: Home): Totals {
+  const seconds = Math.max(0.001, (newer.nowMs - older.nowMs) / 1000)
   // A restart resets the counters.
-  const rate = (name: keyof Totals): number => Math.max(0, now.totals[name] - before.totals[name]) / seconds
+  const rate = (name: keyof Totals): number => Math.max(0, newer.totals[name] - older.totals[name]) / seconds
   return {
     recordsIn: rate('recordsIn'),
     recordsOut: rate('recordsOut'),
     bytesIn: rate('bytesIn'),
     bytesOut: rate('bytesOut'),
-    connections: now.totals.connections
+    connections: newer.totals.connections
   }
 }

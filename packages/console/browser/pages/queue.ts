@@ -129,7 +129,7 @@ function noteOf({ name, value, isOwn }: NonNullable<Page['settings']>[number]): 
   return [readableConfigValue(name, value), isOwn ? null : 'default'].filter(Boolean).join(', ')
 }
 
-/** Overrides come first. */
+/** The queue's settings, with overrides first. */
 function Settings({ id, settings }: Page): VNode {
   if (settings === null)
     return html`<p class="empty">The ACLs do not allow you to describe the settings of this group.</p>`

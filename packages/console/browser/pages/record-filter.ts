@@ -82,7 +82,7 @@ export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFil
 /** The value of a datetime-local input, in the user's time zone. */
 function localTime(ms: number): string {
   const date = new Date(ms)
-  // The URL may contain any number.
+  // The timestamp comes from the URL, so it may be out of range.
   if (Number.isNaN(date.getTime())) return ''
   return new Date(ms - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19)
 }

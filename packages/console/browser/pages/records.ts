@@ -20,7 +20,7 @@ const isNarrow = signal(phoneQuery.matches)
 
 phoneQuery.addEventListener('change', () => void (isNarrow.value = phoneQuery.matches))
 
-const STARTS = [
+const START_POSITIONS = [
   ['', 'Newest first'],
   ['live', 'Live'],
   ['oldest', 'Oldest first'],
@@ -39,7 +39,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   const query = queryOf(topic, pageQuery)
   const stream = useRecords(query)
   return html`
-    <${RecordFilter} partitions=${partitions} starts=${STARTS} hasKinds />
+    <${RecordFilter} partitions=${partitions} starts=${START_POSITIONS} hasKinds />
     <${Status} stream=${stream} />
     <${Problems} stream=${stream} />
     <${ErrorNotice} problem=${stream.problem} />

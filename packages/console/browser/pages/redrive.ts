@@ -24,9 +24,9 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
   const [lastRun, setRun] = useState<Run | null>(null)
   const activeRun = useRef({ abort: new AbortController(), isStopping: false })
   const parameters = `${queryOf(topic, route.value.query)}&${new URLSearchParams({ to })}`
-  // A count is valid only for its selection. A started redrive stays until it is done or discarded.
+  // Hide a dry run's count when the selection changes. A started redrive is shown until it is done or discarded.
   const run = lastRun !== null && (isUnfinished(lastRun) || lastRun.parameters === parameters) ? lastRun : null
-  const control = (): RunControl => {
+  const newRunControl = (): RunControl => {
     activeRun.current.abort.abort()
     const runState = { abort: new AbortController(), isStopping: false }
     activeRun.current = runState
@@ -36,7 +36,7 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
   useEffect(() => {
     const storedRun = savedRun(topic)
     setRun(storedRun)
-    if (storedRun !== null) void countRecords(storedRun, control())
+    if (storedRun !== null) void countRecords(storedRun, newRunControl())
     return () => activeRun.current.abort.abort()
   }, [topic, token.value])
   useEffect(() => {
@@ -48,10 +48,10 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
     change((event.currentTarget as HTMLInputElement).value.trim())
   const onSubmit = (event: Event): void => {
     event.preventDefault()
-    void countRecords(newRun(parameters), control())
+    void countRecords(newRun(parameters), newRunControl())
   }
   const actions: Actions = {
-    send: skip => void (run && sendRecords(run, { rate, skip }, control())),
+    send: skip => void (run && sendRecords(run, { rate, skip }, newRunControl())),
     stop() {
       activeRun.current.isStopping = true
     },

@@ -33,14 +33,14 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
   const [problem, setProblem] = useState<ResponseError | null>(null)
   const latestRequestId = useRef(0)
   if (group.offsets.length === 0) return null
-  /** Discards the responses to earlier requests. */
-  const begin = (): number => {
+  /** Clears the preview and returns a new request id, so that responses to earlier requests are ignored. */
+  const beginRequest = (): number => {
     setPreview(null)
     setProblem(null)
     return ++latestRequestId.current
   }
   const send = (path: string, body: ResetPreviewRequest | ResetRequest, isDone: boolean): void => {
-    const requestId = begin()
+    const requestId = beginRequest()
     const isCurrent = (): boolean => requestId === latestRequestId.current
     void requestJson<OffsetReset[]>(path, { body }).then(
       moves => isCurrent() && setPreview({ moves, isDone }),
@@ -60,7 +60,7 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
     change((event.currentTarget as HTMLSelectElement).value)
   return html`
     <h2>Reset offsets</h2>
-    <form class="tools" onSubmit=${onSubmit} onInput=${begin}>
+    <form class="tools" onSubmit=${onSubmit} onInput=${beginRequest}>
       <select aria-label="Partition" value=${selectedId} onChange=${set(setSelectedId)}>
         ${group.offsets.map(each => html`<option key=${idOf(each)} value=${idOf(each)}>${each.topic} ${each.partition}</option>`)}
         <option key=${ALL_PARTITIONS} value=${ALL_PARTITIONS}>All partitions</option>

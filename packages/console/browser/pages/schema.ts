@@ -122,7 +122,7 @@ interface VersionsProps {
   readonly versions: readonly { readonly subject: string; readonly version: number; readonly name?: string }[]
 }
 
-/** Avro and JSON Schema are stored on one line. */
+/** Splits a schema into lines. Avro and JSON Schema are stored on one line, so they are pretty-printed first. */
 function linesOf({ schema, schemaType }: SchemaVersionFacts): string[] {
   if (schemaType === 'PROTOBUF') return schema.trimEnd().split('\n')
   try {

@@ -79,7 +79,7 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
   return html`<${Records} topic=${name} partitions=${partitions} bootstrap=${bootstrap} />`
 }
 
-/** A dead-letter topic of share groups opens with the redrive of jobs. */
+/** For a share group's dead-letter topic, this tab defaults to redriving jobs instead of copying records. */
 function RedriveTab({ topic: { name, partitions, settings } }: { readonly topic: Page }): VNode {
   const optIn = settings.find(setting => setting.name === 'errors.deadletterqueue.group.enable')
   const mode = route.value.query.get('mode') ?? (optIn?.value?.toLowerCase() === 'true' ? 'jobs' : 'copy')
@@ -161,7 +161,7 @@ function UnavailableTag({ leader, log }: Pick<Page['logs'][number], 'leader' | '
 
 type Setting = Page['settings'][number]
 
-/** Overrides come first. */
+/** The topic's settings, with overrides first. */
 function Settings({ name, settings }: Pick<Page, 'name' | 'settings'>): VNode {
   const ignoredSettings = settings.filter(({ text, isOwn }) => text.startsWith('No effect') && !isOwn)
   const activeSettings = settings.filter(setting => !ignoredSettings.includes(setting))

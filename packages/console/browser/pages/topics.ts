@@ -81,7 +81,7 @@ function Row({ topic, share, isPartial }: RowProps): VNode {
     </td>
     <td class="number strong">
       ${partialSum(bytes(size), topic)}
-      ${share === null ? null : html`<${Share} share=${share} />`}
+      ${share === null ? null : html`<${SizeShare} share=${share} />`}
     </td>
     <td class="number wide">${partialSum(formatInteger(records), topic)}</td>
     <td class="number wide">${formatInteger(partitions)}</td>
@@ -90,7 +90,7 @@ function Row({ topic, share, isPartial }: RowProps): VNode {
 }
 
 /** The topic's share of the size of all topics. */
-function Share({ share }: { readonly share: number }): VNode {
+function SizeShare({ share }: { readonly share: number }): VNode {
   const percent = share * 100
   return html`<span class="of-all">
     <i><b style=${{ width: `${percent}%` }}></b></i>

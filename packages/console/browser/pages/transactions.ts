@@ -1,4 +1,4 @@
-// Hanging transactions, then all transactional ids, the longest open first.
+// Lists hanging transactions, then all transactional ids, sorted by how long their transaction has been open.
 import type { VNode } from 'preact'
 import type { TransactionList, TransactionRow } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
@@ -41,13 +41,13 @@ function Lists({
 }): VNode {
   return html`
     <${MissingBrokers} ids=${missingBrokers} />
-    ${hanging.length === 0 ? null : html`<${Hanging} hanging=${hanging} />`}
+    ${hanging.length === 0 ? null : html`<${HangingTransactions} hanging=${hanging} />`}
     <${Table} transactions=${transactions} total=${total} missingBrokers=${missingBrokers} />
     <${MatchCount} shown=${transactions.length} found=${found} total=${total} />
   `
 }
 
-function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
+function HangingTransactions({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
   return html`<section aria-label="Hanging">
     <h2>${counted(hanging.length, 'hanging transaction')}</h2>
     <p>

@@ -26,7 +26,7 @@ interface ProduceResult {
 export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
   const { query } = route.value
   const isEdit = query.has('offset')
-  // Undefined until the broker responds: filling in the form later would overwrite the user's input.
+  // Undefined while the record loads. The form waits for it, so that it cannot overwrite the user's input.
   const [record, setRecord] = useState<RecordJson | null | undefined>(isEdit ? undefined : null)
   const [problem, setProblem] = useState<ResponseError | null>(null)
   useEffect(() => {

@@ -27,7 +27,7 @@ const STALE_PREVIEW_MESSAGE =
   'The cluster has changed since this preview, so nothing was applied. Preview the change again.'
 
 export interface AdminRequest extends ConsoleRequest {
-  /** False: the caller has logged in with a role below `admin`. */
+  /** False if the caller has logged in with a role below `admin`. */
   readonly isAdmin: boolean
 }
 
@@ -64,7 +64,7 @@ async function preview(request: AdminRequest, tasks: AdminTasks): Promise<Previe
   }
 }
 
-/** Plans again and compares, so the broker keeps no state between preview and apply. */
+/** Plans the change again and compares it with the preview, so the broker keeps no state between the two. */
 async function apply(request: AdminRequest, tasks: AdminTasks): Promise<Applied> {
   const body = bodyOf(request)
   const { fingerprint, password = '' } = body
@@ -80,7 +80,7 @@ function bodyOf({ body }: AdminRequest): Readonly<Record<string, unknown>> {
   try {
     value = JSON.parse(body)
   } catch {
-    // The parser's message quotes the body, which may contain a password.
+    // Discard the parser's message: it quotes the body, which may contain a password.
   }
   if (!isObject(value)) throw new ChangeRejected('The request body is not a JSON object.', 400)
   return value

@@ -27,7 +27,7 @@ export interface ResetSources {
   ) => Promise<readonly (string | null)[]>
 }
 
-/** Null: there is no such group. A string is an error message. */
+/** The resets, an error message, or null if the group does not exist. */
 export type ResetResult = readonly OffsetReset[] | string | null
 
 export async function previewReset(
@@ -101,14 +101,14 @@ function offsetTargetOf(target: Target): OffsetTarget {
   return { kind: target.kind === 'oldest' ? 'earliest' : 'latest' }
 }
 
-/** Null: the body is invalid. */
+/** Returns null if the body is invalid. */
 export function readPreviewRequest(text: string): ResetPreviewRequest | null {
   const { id, partition = null, target } = parseJsonObject<ResetPreviewRequest>(text)
   if (typeof id !== 'string' || !isTarget(target)) return null
   return partition === null || isPartition(partition) ? { id, partition, target } : null
 }
 
-/** Null: the body is invalid. */
+/** Returns null if the body is invalid. */
 export function readResetRequest(text: string): ResetRequest | null {
   const { id, moves } = parseJsonObject<ResetRequest>(text)
   if (typeof id !== 'string' || !Array.isArray(moves)) return null

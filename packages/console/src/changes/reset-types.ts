@@ -10,7 +10,7 @@ export type Target =
 /** Requests a preview. */
 export interface ResetPreviewRequest {
   readonly id: string
-  /** Null: all partitions with a committed offset. */
+  /** The partition to reset. Null selects all partitions with a committed offset. */
   readonly partition: { readonly topic: string; readonly partition: number } | null
   readonly target: Target
 }
@@ -26,6 +26,6 @@ export interface OffsetReset {
   readonly partition: number
   readonly from: number
   readonly to: number
-  /** Why the offset was not or cannot be reset; null: no error. */
+  /** Why the offset was not or cannot be reset. Null if there is no error. */
   readonly problem: string | null
 }

@@ -38,9 +38,9 @@ export interface DeadLetterRedrive {
 }
 
 /**
- * Yields the progress, and finally the result. A problem with a source topic is part of the result, because any
- * producer of the dead-letter topic can name one. Other errors are thrown, after a report with the exact counts.
- * `onEnd` gets those counts however the run ends.
+ * Yields progress reports, and finally the result. An unusable source topic is reported in the result and not thrown,
+ * because any producer can write a dead letter that names such a topic. Other errors are thrown, after a report with
+ * the exact counts. `onEnd` receives those counts however the run ends.
  */
 export async function* redriveDeadLetters(
   request: DeadLetterRedrive,
@@ -113,7 +113,7 @@ class Run {
     return { letters: [...this.#counts.values()], done: this.#scannedOffsets, total: sizeOf(ranges), ends, isAll }
   }
 
-  /** Yields between reads. */
+  /** Runs the redrive, and yields between reads so that the caller can report progress. */
   async *steps(): AsyncGenerator<void, void> {
     for (const [partition, first, end] of this.#plan.ranges) {
       for (let offset = first; offset < end; ) {

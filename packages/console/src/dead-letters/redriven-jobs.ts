@@ -1,6 +1,6 @@
-// Finds out which jobs of a source partition have been redriven. The partition itself is the record of that: a
-// redriven job follows its original, and names it in a header. So a redrive keeps no state, and any run sees the writes
-// of every other, even of one that crashed.
+// Finds the jobs of a source partition that were already redriven, by scanning that partition: a redriven job is
+// appended after its original, and names the original in a header. A redrive therefore needs no state of its own, and
+// sees the writes of all other runs, including crashed ones.
 import {
   type DeadLetterOrigin,
   ORIGIN_HEADER,
@@ -68,7 +68,7 @@ export class RedrivenJobs {
   }
 
   async *#read(fromOffset: number, untilOffset: number): AsyncGenerator<void, void> {
-    // Not read_committed: an open transaction would hide the jobs that follow it.
+    // Read uncommitted, because with read_committed an open transaction would hide all later jobs.
     const visit = { untilOffset, find: ORIGIN_HEADER, kind: 'all', onRecord: this.#trackRecord.bind(this) } as const
     for (let next = fromOffset; next < untilOffset; ) {
       next = await visitNext(this.#store, this.#source, { ...visit, fromOffset: next })
@@ -86,7 +86,10 @@ export class RedrivenJobs {
     return true
   }
 
-  /** A copy made by the plain record redrive has the dead letter as its origin, so its DLQ headers are read instead. */
+  /**
+   * The id of the job that this record is a redriven copy of, or null. The plain record redrive names the dead letter
+   * as the origin, so for its copies the job is taken from the DLQ headers.
+   */
   #originalOf({ headers }: RecordView): JobId | null {
     const text = headers.findLast(({ key }) => key === ORIGIN_HEADER)?.value?.toString()
     if (text === undefined) return null

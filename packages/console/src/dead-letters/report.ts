@@ -2,30 +2,30 @@
 import type { RecordPosition } from '../records/record-json.ts'
 
 /**
- * `sent`: in a dry run, would be sent. `redriven`: the job was already redriven. `unverified`: the source topic has
- * deleted the records that would show that. `gone`: neither the letter nor the source topic has the job. `invalid`: the
- * record is not a dead letter.
+ * `sent`: the job was sent, or would be in a dry run. `redriven`: it was already redriven. `unverified`: the source
+ * topic has deleted the records that would show an earlier redrive. `gone`: neither the dead letter nor the source
+ * topic has the job's data. `invalid`: the record is not a dead letter.
  */
 export type LetterOutcome = 'sent' | 'redriven' | 'unverified' | 'gone' | 'failed' | 'invalid'
 
-/** The letters of one source topic that have the same outcome. */
+/** The number of dead letters from one source topic with the same outcome. */
 export interface LetterCount {
-  /** Null for `invalid`. */
+  /** The source topic. Null for the outcome `invalid`. */
   readonly topic: string | null
   readonly outcome: LetterOutcome
   /** Why the jobs were not sent. Null for `sent` and `redriven`. */
   readonly reason: string | null
   readonly count: number
-  /** One of these letters, in the dead-letter topic. */
+  /** The position of one such dead letter in the dead-letter topic. */
   readonly example: RecordPosition
 }
 
 export interface DeadLetterReport {
   readonly letters: readonly LetterCount[]
-  /** `done` of the `total` selected offsets of the dead-letter topic have been read. */
+  /** How many of the `total` selected offsets in the dead-letter topic have been read. */
   readonly done: number
   readonly total: number
-  /** The end of each selected range. A redrive with these `ends` reads no letter that its dry run has not seen. */
+  /** The end offset of each selected range. Passing a dry run's `ends` to a redrive excludes newer dead letters. */
   readonly ends: readonly (readonly [partition: number, end: number])[]
   readonly isAll: boolean
 }

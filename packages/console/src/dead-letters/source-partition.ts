@@ -24,7 +24,7 @@ export interface Letter extends RecordPosition {
   readonly job: NewRecord | null
 }
 
-/** Null: the headers do not name a job in another topic. */
+/** Parses a dead letter. Returns null if its headers do not name a job in another topic. */
 export function readLetter(record: RecordView, topic: string, partition: number): Letter | null {
   const { offset, key, value, headers } = record
   const origin = readDeadLetterOrigin(headers)
@@ -42,9 +42,9 @@ function redrivenJob({ key, value, headers }: NewRecord, original: string): NewR
   return { key, value, headers: [...jobHeaders, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
 }
 
-const HINT = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
-const DELETED_REASON = `The letter has no copy of its job, and the source topic has no committed record there. ${HINT}`
-const RECREATED_REASON = `The letter has no copy of its job, and the source topic has been recreated. ${HINT}`
+const COPY_RECORD_HINT = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
+const DELETED_REASON = `The letter has no copy of its job, and the source topic has no committed record there. ${COPY_RECORD_HINT}`
+const RECREATED_REASON = `The letter has no copy of its job, and the source topic has been recreated. ${COPY_RECORD_HINT}`
 const UNVERIFIED_REASON =
   'The source topic has deleted the records that would show whether the job was redriven before.'
 
@@ -64,7 +64,7 @@ export class SourcePartition {
   readonly #redrivenJobs: RedrivenJobs
   readonly #writer: CopyWriter | null
   readonly #pendingLetters = new Set<Letter>()
-  /** After a failure no later job is sent, so that the next run keeps the order. */
+  /** The first error. No job is sent after it, so that the next run can send the rest in order. */
   #failure: string | null = null
 
   constructor(options: SourceOptions, name: SourceName) {
@@ -88,7 +88,7 @@ export class SourcePartition {
     } catch (error) {
       this.#failure = (error as Error).message
     }
-    for (const letter of this.#pendingLetters) this.#settle(letter, 'failed', this.#failure)
+    for (const letter of this.#pendingLetters) this.#report(letter, 'failed', this.#failure)
   }
 
   async *#redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
@@ -101,21 +101,21 @@ export class SourcePartition {
       this.#isRetained(letter, log) ? letter.origin.offset + 1 : log.logStartOffset
     )
     yield* this.#redrivenJobs.scan(Math.min(...scanStarts), log.highWatermark)
-    const lettersToSend = letters.filter(letter => this.#isSelected(letter, log))
+    const lettersToSend = letters.filter(letter => this.#shouldSend(letter, log))
     const offsets = new Set(lettersToSend.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
     let originals = { records: new Map<number, NewRecord>(), until: 0 }
     let jobs: Job[] = []
     for (const letter of lettersToSend) {
       const { offset } = letter.origin
       if (letter.job === null && offset >= originals.until) {
-        // Sending first keeps only one read in memory.
+        // Send the pending jobs before reading more, so that only one read's records are in memory.
         await this.#send(jobs)
         jobs = []
         originals = await this.#readOriginals(offset, offsets, log)
         yield
       }
       const record = letter.job ?? originals.records.get(offset)
-      if (record === undefined) this.#settle(letter, 'gone', DELETED_REASON)
+      if (record === undefined) this.#report(letter, 'gone', DELETED_REASON)
       else jobs.push(this.#jobOf(letter, record))
     }
     await this.#send(jobs)
@@ -128,14 +128,14 @@ export class SourcePartition {
   }
 
   /** Whether the job must be sent. If not, reports the dead letter's outcome. */
-  #isSelected(letter: Letter, log: PartitionOffsets): boolean {
+  #shouldSend(letter: Letter, log: PartitionOffsets): boolean {
     const { origin, job } = letter
-    if (this.#redrivenJobs.has(this.#redrivenJobs.idOf(origin))) this.#settle(letter, 'redriven', null)
+    if (this.#redrivenJobs.has(this.#redrivenJobs.idOf(origin))) this.#report(letter, 'redriven', null)
     else if (this.#isRetained(letter, log)) return true
     else if (job === null)
-      this.#settle(letter, 'gone', this.#redrivenJobs.isRecreated(origin) ? RECREATED_REASON : DELETED_REASON)
+      this.#report(letter, 'gone', this.#redrivenJobs.isRecreated(origin) ? RECREATED_REASON : DELETED_REASON)
     else if (this.#options.includesUnverified) return true
-    else this.#settle(letter, 'unverified', UNVERIFIED_REASON)
+    else this.#report(letter, 'unverified', UNVERIFIED_REASON)
     return false
   }
 
@@ -170,31 +170,31 @@ export class SourcePartition {
   async #send(jobs: readonly Job[]): Promise<void> {
     const idOf = ({ letter }: Job): string => this.#redrivenJobs.idOf(letter.origin)
     const byId = Map.groupBy(jobs, idOf)
-    const settle = (job: Job, outcome: LetterOutcome, reason: string | null): void => {
+    const report = (job: Job, outcome: LetterOutcome, reason: string | null): void => {
       for (const [index, { letter }] of (byId.get(idOf(job)) ?? []).entries())
-        this.#settle(letter, index > 0 && outcome === 'sent' ? 'redriven' : outcome, reason)
+        this.#report(letter, index > 0 && outcome === 'sent' ? 'redriven' : outcome, reason)
     }
     let pendingJobs = [...byId.values()].map(([first]) => first as Job)
-    for (const job of pendingJobs.filter(each => this.#redrivenJobs.has(idOf(each)))) settle(job, 'redriven', null)
+    for (const job of pendingJobs.filter(each => this.#redrivenJobs.has(idOf(each)))) report(job, 'redriven', null)
     pendingJobs = pendingJobs.filter(each => !this.#redrivenJobs.has(idOf(each)))
     while (pendingJobs.length > 0) {
       const [failure] = (await this.#writer?.write(pendingJobs)) ?? []
       const sentCount = failure === undefined ? pendingJobs.length : pendingJobs.indexOf(failure.copies[0] as Job)
       for (const job of pendingJobs.slice(0, sentCount)) {
         this.#redrivenJobs.add(idOf(job))
-        settle(job, 'sent', null)
+        report(job, 'sent', null)
       }
       if (failure === undefined) return
       const { topic, partition } = this.#name
       const result = failure.kind === 'unconfirmed' ? 'is not confirmed' : 'failed'
       const problem = `The write to partition ${partition} of ${topic} ${result}: ${failure.reason}.`
       if (failure.kind !== 'invalid') throw new Error(`${problem} Repeat the redrive once the partition is available.`)
-      settle(pendingJobs[sentCount] as Job, 'failed', `${problem} Change the topic's settings to accept the job.`)
+      report(pendingJobs[sentCount] as Job, 'failed', `${problem} Change the topic's settings to accept the job.`)
       pendingJobs = pendingJobs.slice(sentCount + 1)
     }
   }
 
-  #settle(letter: Letter, outcome: LetterOutcome, reason: string | null): void {
+  #report(letter: Letter, outcome: LetterOutcome, reason: string | null): void {
     this.#pendingLetters.delete(letter)
     this.#options.settle(letter, outcome, reason)
   }

@@ -26,13 +26,13 @@ export interface Visit {
   /** Batches without this text are skipped. */
   readonly find: string
   readonly kind: Visibility
-  /** The record's bytes are valid only during the call. False: stop after this record. */
+  /** Returns false to stop after this record. The record's bytes are valid only during the call. */
   readonly onRecord: (record: RecordView, status: TransactionStatus | null) => boolean
-  /** The scan continues with the next batch unless this throws. */
+  /** Called for a batch that cannot be decoded. The scan continues with the next batch unless this throws. */
   readonly onUndecodable: (problem: string) => void
 }
 
-/** Returns the offset of the next read, at most `untilOffset`; or why the read has made no progress. */
+/** Returns the next offset to read, at most `untilOffset`, or an error message if the read made no progress. */
 export function visitBatches(read: Batches, visit: Visit): number | string {
   const { fromOffset, untilOffset, find, kind } = visit
   if (read.nextOffset <= fromOffset) return `its leader has no committed record at offset ${fromOffset}`
@@ -57,7 +57,7 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
   return stoppedAt ?? Math.min(untilOffset, read.nextOffset)
 }
 
-/** A batch belongs to one transaction at most. */
+/** The transaction status of all records in a batch. Null if they are committed or not transactional. */
 function transactionStatusOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): TransactionStatus | null {
   if (isControl(batch, 0)) return 'marker'
   if (!isTransactional(batch, 0)) return null

@@ -15,7 +15,7 @@ export interface Copy extends RecordPosition {
 export interface WriteFailure {
   readonly kind: 'invalid' | 'failed' | 'unconfirmed' | 'out-of-sequence'
   readonly reason: string
-  /** The batch that failed; one record if it is `invalid`. */
+  /** The records of the failed batch. If `kind` is `invalid`, there is exactly one. */
   readonly copies: readonly [Copy, ...Copy[]]
 }
 

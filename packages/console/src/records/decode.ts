@@ -13,7 +13,7 @@ export interface Decoders {
 }
 
 /** The magic byte and schema id that Confluent's serializers put before the data. */
-const SCHEMA_BYTES = 5
+const SCHEMA_PREFIX_BYTES = 5
 const LONG_BYTES = 8
 const HEX_DUMP_BYTES = 64
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
@@ -22,7 +22,7 @@ const MSGPACK_CONTAINER = /^(8|9|dc|dd|de|df)/
 /** Up to this size a value is decoded with a schema or as MessagePack, even if the result is truncated. */
 const DECODED_BYTES_MAX = 64 * 1024
 
-/** Text is truncated to `bytesMax`. */
+/** Decodes a key, value or header for display, and truncates the text to `bytesMax`. */
 export function decodeField(bytes: Buffer | null, bytesMax: number, decoders: Decoders): Field | null {
   if (bytes === null) return null
   const isCut = bytes.length > bytesMax
@@ -30,18 +30,18 @@ export function decodeField(bytes: Buffer | null, bytesMax: number, decoders: De
   const size = { bytes: bytes.length, isCut }
   const text = asText(prefix)
   if (text !== null) return { kind: isJson(text) ? 'json' : 'text', text, ...size }
-  const hasSchema = bytes.length > SCHEMA_BYTES && bytes[0] === 0
+  const hasSchema = bytes.length > SCHEMA_PREFIX_BYTES && bytes[0] === 0
   const schema = hasSchema ? bytes.readUInt32BE(1) : 0
   const isDecodable = bytes.length <= Math.max(bytesMax, DECODED_BYTES_MAX)
   const truncate = (json: string): Pick<Field, 'text' | 'bytes' | 'isCut'> => {
     return { text: json.slice(0, bytesMax), bytes: bytes.length, isCut: json.length > bytesMax }
   }
-  const schemaJson = hasSchema && isDecodable ? decoders.withSchema(schema, bytes.subarray(SCHEMA_BYTES)) : null
+  const schemaJson = hasSchema && isDecodable ? decoders.withSchema(schema, bytes.subarray(SCHEMA_PREFIX_BYTES)) : null
   if (schemaJson !== null) return { kind: 'json', schema, ...truncate(schemaJson) }
   const number = asNumber(bytes)
   if (number !== null) return { kind: 'number', text: number, ...size }
   if (hasSchema && bytes.length !== LONG_BYTES) {
-    const payloadText = asText(prefix.subarray(SCHEMA_BYTES))
+    const payloadText = asText(prefix.subarray(SCHEMA_PREFIX_BYTES))
     if (payloadText !== null && isJson(payloadText)) return { kind: 'json', text: payloadText, schema, ...size }
     const { schemaProblem } = decoders
     return {
@@ -59,7 +59,7 @@ export function decodeField(bytes: Buffer | null, bytesMax: number, decoders: De
   return { kind: 'binary', text: hexDump(bytes), ...size }
 }
 
-/** Text has no control characters except tabs and line breaks. */
+/** Decodes UTF-8. Null if it is invalid, or has control characters other than tabs and line breaks. */
 function asText(bytes: Buffer): string | null {
   if (!isUtf8(bytes)) return null
   const text = bytes.toString('utf8')
@@ -100,7 +100,7 @@ function jsonReplacer(_name: string, value: unknown): unknown {
 
 function hexDump(bytes: Buffer): string {
   let hexText = HEX[bytes[0] ?? 0] ?? ''
-  for (let at = 1; at < Math.min(HEX_DUMP_BYTES, bytes.length); at++) hexText += ` ${HEX[bytes[at] ?? 0]}`
+  for (let index = 1; index < Math.min(HEX_DUMP_BYTES, bytes.length); index++) hexText += ` ${HEX[bytes[index] ?? 0]}`
   return bytes.length > HEX_DUMP_BYTES ? `${hexText} …` : hexText
 }
 

@@ -13,7 +13,7 @@ import type {
 const READ_BYTES = 256 * 1024
 
 export interface ReadBatches {
-  /** Whole batches, the first of which contains the requested offset; null: there is nothing to read. */
+  /** Whole batches, the first of which contains the requested offset. Null if there is nothing to read. */
   readonly buffer: Buffer | null
   readonly nextOffset: number
   release(): void
@@ -28,15 +28,15 @@ export interface PartitionLog {
   readonly stableOffset: number
   /** The aborted and open transactions with records in [fromOffset, untilOffset). */
   uncommitted(fromOffset: number, untilOffset: number): readonly UncommittedTransaction[]
-  /** The first offset at or after a time; null: there is none. */
+  /** The first offset at or after a time, or null if there is none. */
   offsetAt(timeMs: number): number | null
   read(fromOffset: number, bytesMax: number): ReadBatches
 }
 
 export interface LogSource {
-  /** Null: there is no such topic. */
+  /** Null if the topic does not exist. */
   partitionCount(topic: string): number | null
-  /** A string is the reason why the partition is unavailable. */
+  /** Returns the partition's log, or the reason why the partition is unavailable. */
   partition(topic: string, index: number): PartitionLog | string
   /** Resolves with the offset once the record is committed. */
   append(topic: string, index: number, record: NewRecord): Promise<number>
@@ -85,10 +85,10 @@ async function append(
 ): Promise<AppendResult> {
   let lastOffset = -1
   try {
-    for (const [at, record] of records.entries()) {
+    for (const [recordIndex, record] of records.entries()) {
       lastOffset = await source.append(topic, partition, record)
       if (producer === null) continue
-      const position = { lastSequence: producer.baseSequence + at, lastOffset }
+      const position = { lastSequence: producer.baseSequence + recordIndex, lastOffset }
       positions.set(`${producer.producerId} ${topic} ${partition}`, position)
     }
   } catch (error) {

@@ -69,11 +69,11 @@ export function positionText(position: Position): string {
 
 /** Parses 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
 function startOf(text: string): Start | string {
-  const [first = '', rest = 'end'] = text.split(';')
+  const [first = '', defaultText = 'end'] = text.split(';')
   const [kind = '', value = ''] = first.split(':')
   if (kind === '' || kind === 'newest') return { kind: 'newest', before: offsetsOf(value) }
   if (kind !== 'cursor') return positionOf(first)
-  const others = positionOf(rest)
+  const others = positionOf(defaultText)
   return typeof others === 'string' ? others : { kind, at: offsetsOf(value), others }
 }
 

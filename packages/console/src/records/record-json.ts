@@ -43,7 +43,7 @@ export interface RecordJson {
   readonly partition: number
   readonly offset: number
   readonly timeMs: number
-  /** Null for a committed or non-transactional record. */
+  /** The record's transaction status. Null for a committed or non-transactional record. */
   readonly fate: TransactionStatus | null
   readonly key: Field | null
   readonly value: Field | null

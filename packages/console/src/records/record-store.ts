@@ -10,7 +10,7 @@ export interface NewRecord {
 export interface UncommittedTransaction {
   readonly producerId: number
   readonly firstOffset: number
-  /** The offset of its abort marker; null: it is open. */
+  /** The offset of the abort marker. Null while the transaction is open. */
   readonly abortedAt: number | null
 }
 
@@ -18,7 +18,7 @@ export interface PartitionOffsets {
   readonly logStartOffset: number
   readonly highWatermark: number
   readonly lastStableOffset: number
-  /** The first offset at or after `timeMs`. Null: there is none, or no time was requested. */
+  /** The first offset at or after `timeMs`. Null if there is none, or no time was requested. */
   readonly timestampOffset: number | null
 }
 
@@ -44,7 +44,7 @@ export interface AppendRequest {
   readonly partition: number
   /** Written as one batch. */
   readonly records: readonly NewRecord[]
-  /** Null: the write is not idempotent, so it is not retried once it may have arrived. */
+  /** Null for a non-idempotent write, which is not retried once it may have reached the leader. */
   readonly producer: { readonly producerId: number; readonly baseSequence: number } | null
   /** Whether to compress the batch. Default: false. */
   readonly isCompressed?: boolean
@@ -65,9 +65,9 @@ export interface ProducerPosition {
 }
 
 export interface RecordStore {
-  /** Null: there is no such topic. */
+  /** Null if the topic does not exist. */
   partitionCount(topic: string): number | null
-  /** Null: there is no such topic. Default: topics have no ids. */
+  /** Null if the topic does not exist. A store without topic ids omits this method. */
   topicId?(topic: string): string | null
   /** One result for each partition, in order. */
   offsets(
@@ -76,11 +76,11 @@ export interface RecordStore {
     options?: { readonly timeMs?: number | null; readonly timeoutMs?: number | undefined }
   ): Promise<readonly (PartitionOffsets | string)[]>
   read(request: ReadRequest): Promise<Batches | string>
-  /** Null: the metadata quorum is unavailable. */
+  /** Resolves to null if the metadata quorum is unavailable. */
   newProducerId(): Promise<number | null>
   /** Appends the records with acks=all. */
   append(request: AppendRequest): Promise<AppendResult>
-  /** One result for each partition, in order. Null: the partition does not know the producer. */
+  /** One result for each partition, in order. A result is null if the partition has no state for the producer. */
   producerPositions(
     topic: string,
     partitions: readonly number[],

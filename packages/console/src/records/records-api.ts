@@ -52,7 +52,7 @@ export interface RecordsSources extends ScanSources, ChangeAudit {
   readonly topicRefusal?: (operation: 'READ' | 'WRITE', topic: string) => string | null
   /** Records in the audit log that the caller has read the topic. */
   readonly recordsRead?: (caller: Caller, topic: string) => void
-  /** Decodes data that was written with a schema; null: there are no schemas. */
+  /** The decoder for data that was written with a schema. Null if there are no schemas. */
   readonly schemas: () => Promise<SchemaDecoder | null>
 }
 
@@ -160,7 +160,7 @@ export function streamLines(
         if (signal.aborted || host.monotonicMs() > untilMs) return
       }
     } catch (error) {
-      // After a shutdown the page continues with its last cursor.
+      // Report no error during a shutdown: the page resumes from its last cursor.
       if (host.facts.status() !== 'running') return
       yield `${JSON.stringify({ problem: (error as Error).message })}\n`
     }
@@ -169,7 +169,7 @@ export function streamLines(
   return { status: 200, contentType, text: '', stream: lines(), headers: STREAM_HEADERS, route }
 }
 
-/** The cursor is in the body or in `from`. A string is an error message. */
+/** Parses a redrive request, or returns an error message. The cursor is in the body or in the `from` parameter. */
 function readRedrive(parameters: URLSearchParams, body: Partial<RedriveBody>): RedriveRequest | string {
   const from = parameters.get('from') ?? ''
   const { cursor = from.startsWith(CURSOR_PREFIX) ? from : undefined, skip = null, durationMs = RESPONSE_MS_MAX } = body

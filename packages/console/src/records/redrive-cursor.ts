@@ -1,4 +1,4 @@
-// The checkpoint of a redrive, and its text form. Brokers keep no state of a redrive but their producer state.
+// The checkpoint of a redrive, and its text form (the cursor). Brokers store only the redrive's producer state.
 import { isNonNegativeInteger } from '../http.ts'
 import type { RecordPosition } from './record-json.ts'
 
@@ -7,7 +7,7 @@ export const CURSOR_PREFIX = 'redrive:'
 export type Range = readonly [partition: number, next: number, end: number]
 
 export interface Checkpoint {
-  /** The source, the target and the filter: the cursor is valid for no others. */
+  /** Identifies the source topic, target topic and filter for which the cursor is valid. */
   readonly selection: string
   /** The source and target topic ids: offsets and sequences are invalid in a recreated topic. */
   readonly topicIds: readonly (string | null)[]

@@ -11,7 +11,7 @@ export class RedriveTarget extends CopyWriter {
   readonly #store: RecordStore
   readonly #topic: string
   readonly #producerId: number
-  /** For partitions that are ahead of the checkpoint: their last copy, and their sequence in the checkpoint. */
+  /** Per target partition written after the checkpoint: its last record's source position and checkpointed sequence. */
   readonly #partitionsAhead = new Map<number, { readonly last: RecordPosition; readonly sequence: number }>()
 
   constructor(store: RecordStore, topic: string, { producerId, sequences }: Checkpoint) {

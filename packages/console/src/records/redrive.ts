@@ -28,14 +28,14 @@ export interface RedriveRequest {
   readonly perSecond: number
   /** A dry run only counts. Resuming from the cursor of its first line sends the counted records. */
   readonly isDryRun: boolean
-  /** Null: a new redrive. */
+  /** The checkpoint to resume from. Null starts a new redrive. */
   readonly resume: Checkpoint | null
   readonly skip: RecordPosition | null
   /** The response ends at the first checkpoint after this time. */
   readonly durationMs: number
 }
 
-/** Called once at the end, however the response ends, with the writes of this response. */
+/** Called once when the response ends, even after an error, with the record counts of this response. */
 export type OnFinished = (written: number, unconfirmed: number) => void
 
 /** Yields progress, first before any write. Before throwing a user-facing error, it yields the exact counts. */
@@ -71,7 +71,7 @@ class RedriveRun {
   #writtenEarlier = 0
   #dryRunCount = 0
   #rejectedRecord: RecordPosition | null = null
-  #conflicts = 0
+  #conflictCount = 0
   #lastWriteMs: number
   unconfirmed = 0
 
@@ -130,7 +130,7 @@ class RedriveRun {
     }
   }
 
-  /** The copies of one read that the target does not have yet. */
+  /** Reads once from the source, and returns copies of the records that the target does not have yet. */
   async #read([partition, next, end]: Range): Promise<{ readonly copies: Copy[]; readonly nextOffset: number }> {
     const { topic, find, place } = this.#request.query
     const throwUnreadable = (reason: string): never => {
@@ -164,7 +164,7 @@ class RedriveRun {
     return { copies, nextOffset }
   }
 
-  /** False: another request has written meanwhile, so the source must be read again from the checkpoint. */
+  /** Resolves to false after a sequence conflict with another request. The caller then rereads from the checkpoint. */
   async #write(copies: readonly Copy[]): Promise<boolean> {
     const host = this.#host
     // Pause before the write, so that a series of short requests also keeps the rate limit.
@@ -175,7 +175,7 @@ class RedriveRun {
     requireSameTopics(this.#request, this.#checkpoint, this.#store)
     const failures = await this.#target.write(copies)
     if (failures.length === 0) return true
-    if (failures.some(({ kind }) => kind !== 'out-of-sequence') || ++this.#conflicts > CONFLICTS_MAX)
+    if (failures.some(({ kind }) => kind !== 'out-of-sequence') || ++this.#conflictCount > CONFLICTS_MAX)
       this.#fail(failures)
     const target = new RedriveTarget(this.#store, this.#request.to, this.#checkpoint)
     await target.recover(this.#checkpoint.targetCount)
@@ -202,8 +202,8 @@ class RedriveRun {
 
   /** Moves the checkpoint within the first range. */
   #advance(offset: number): void {
-    const [[partition, , end], ...others] = this.#checkpoint.ranges as readonly [Range, ...Range[]]
-    const ranges: readonly Range[] = offset < end ? [[partition, offset, end], ...others] : others
+    const [[partition, , end], ...laterRanges] = this.#checkpoint.ranges as readonly [Range, ...Range[]]
+    const ranges: readonly Range[] = offset < end ? [[partition, offset, end], ...laterRanges] : laterRanges
     this.#checkpoint = { ...this.#checkpoint, ranges }
     if (this.#request.isDryRun) return
     const { sequences, isCurrent } = this.#target.sequencesAt({ partition, offset })

@@ -4,17 +4,17 @@ import { READS_MAX, type RecordMapper, type Scanner, type Span } from './scanner
 
 /** Offsets of a partition that one round of a search covers. */
 const SEARCH_WINDOW_OFFSETS = 50_000
-/** Records in memory at a time, over all partitions. */
+/** The maximum number of matching records in memory, over all partitions. */
 const CANDIDATES_MAX = 5_000
 
 interface Candidate<T> {
   readonly offset: number
-  /** At most the timestamp of the next candidate, so that a round always takes a suffix of its partition. */
+  /** The timestamp, capped at that of later records, so that sorting by time preserves a partition's offset order. */
   timeMs: number
   readonly item: T
 }
 
-interface Progress {
+interface PartitionProgress {
   readonly partition: number
   readonly from: number
   readonly to: number
@@ -24,7 +24,7 @@ interface Progress {
 
 /** The offset range that one round of the scan reads from a partition. */
 interface Window<T> extends Span {
-  readonly progress: Progress
+  readonly progress: PartitionProgress
   /** The matching records, in offset order. */
   readonly candidates: Candidate<T>[]
   /** All matches from this offset on are among the candidates. */
@@ -34,23 +34,24 @@ interface Window<T> extends Span {
 export async function* scanBack<T>(
   scanner: Scanner,
   partitions: readonly number[],
-  before: ReadonlyMap<number, number>,
+  cursorOffsets: ReadonlyMap<number, number>,
   mapRecord: RecordMapper<T>
 ): AsyncGenerator<ScanResult<T>, void> {
   const { find, limit } = scanner.query
-  const states = Array.from(await scanner.offsets(partitions), ([partition, offsets]): Progress => {
+  const states = Array.from(await scanner.offsets(partitions), ([partition, offsets]): PartitionProgress => {
     const end = scanner.endOf(offsets)
-    const to = Math.max(offsets.logStartOffset, Math.min(end, before.get(partition) ?? end))
+    const to = Math.max(offsets.logStartOffset, Math.min(end, cursorOffsets.get(partition) ?? end))
     return { partition, from: offsets.logStartOffset, to, upper: to }
   })
   const report = (records: readonly T[]): ScanResult<T> =>
-    scanner.report({ records, skipped: 0, ...totals(states, before) })
-  const isOpen = ({ partition, upper, from }: Progress): boolean => upper > from && scanner.isAvailable(partition)
+    scanner.report({ records, skipped: 0, ...scanProgress(states, cursorOffsets) })
+  const hasOlderRecords = ({ partition, upper, from }: PartitionProgress): boolean =>
+    upper > from && scanner.isAvailable(partition)
   const isUnread = ({ partition, next, end }: Span): boolean => next < end && scanner.isAvailable(partition)
   const perPartition = Math.min(limit, Math.max(1, Math.floor(CANDIDATES_MAX / Math.max(1, states.length))))
   let remainingCount = limit
   do {
-    const windows = states.filter(isOpen).map((progress): Window<T> => {
+    const windows = states.filter(hasOlderRecords).map((progress): Window<T> => {
       const low = Math.max(progress.from, progress.upper - (find === '' ? perPartition : SEARCH_WINDOW_OFFSETS))
       return { progress, partition: progress.partition, next: low, end: progress.upper, low, candidates: [] }
     })
@@ -63,12 +64,12 @@ export async function* scanBack<T>(
       })
       if (scanner.isReportDue && windows.some(isUnread)) yield report([])
     }
-    // A window that failed midway lacks its newest records, so its partition stays where it was.
+    // Skip a window whose read failed midway: it lacks its newest records, so its position must not move.
     const readWindows = windows.filter(({ next, end }) => next >= end)
     const records = takeNewest(readWindows, remainingCount)
     remainingCount -= records.length
     yield report(records)
-  } while (remainingCount > 0 && states.some(isOpen))
+  } while (remainingCount > 0 && states.some(hasOlderRecords))
 }
 
 /** Takes up to `count` records, newest first, and moves each partition's position back past the taken records. */
@@ -91,12 +92,12 @@ function takeNewest<T>(windows: readonly Window<T>[], count: number): readonly T
   return newestEntries.map(({ candidate }) => candidate.item)
 }
 
-/** An unavailable partition keeps the offset that it had in the request's cursor. */
-function totals(
-  states: readonly Progress[],
-  before: ReadonlyMap<number, number>
+/** The scan's progress and cursor. An unavailable partition keeps its offset from the request's cursor. */
+function scanProgress(
+  states: readonly PartitionProgress[],
+  cursorOffsets: ReadonlyMap<number, number>
 ): Pick<ScanResult<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
-  const offsets = new Map([...before, ...states.map(({ partition, upper }) => [partition, upper] as const)])
+  const offsets = new Map([...cursorOffsets, ...states.map(({ partition, upper }) => [partition, upper] as const)])
   return {
     done: states.reduce((sum, { to, upper }) => sum + to - upper, 0),
     total: states.reduce((sum, { to, from }) => sum + to - from, 0),

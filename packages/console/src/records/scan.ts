@@ -18,7 +18,7 @@ export interface ScanSources extends TimeSliceHost {
   readonly wallMs: () => number
 }
 
-interface Progress extends Span {
+interface PartitionProgress extends Span {
   readonly first: number
 }
 
@@ -41,10 +41,10 @@ export function scan<T>(
 class ForwardScan<T> {
   readonly #scanner: Scanner
   readonly #mapRecord: RecordMapper<T>
-  readonly #spans = new Map<number, Progress>()
+  readonly #spans = new Map<number, PartitionProgress>()
   /** The next offsets from the request's cursor. */
   readonly #cursor: ReadonlyMap<number, number>
-  /** Where the partitions without a span and without a cursor offset start. */
+  /** The start position for partitions that have neither been read yet nor have a cursor offset. */
   #defaultStart: Position
   #records: T[] = []
 
@@ -65,7 +65,7 @@ class ForwardScan<T> {
     const scanner = this.#scanner
     const { query } = scanner
     const startedMs = host.wallMs()
-    await this.#refresh(partitions)
+    await this.#updateRanges(partitions)
     // A partition that comes back, or is added, shows the records since the tail began.
     if (query.isLive && this.#defaultStart.kind === 'end') this.#defaultStart = { kind: 'time', timeMs: startedMs }
     let remainingCount = query.limit
@@ -76,16 +76,16 @@ class ForwardScan<T> {
     while (query.isLive) {
       await host.pause(LIVE_POLL_MS)
       const previousProblems = JSON.stringify(scanner.unavailable)
-      await this.#refresh(partitionsOf(query, store.partitionCount(query.topic)), LIVE_TIMEOUT_MS)
+      await this.#updateRanges(partitionsOf(query, store.partitionCount(query.topic)), LIVE_TIMEOUT_MS)
       const skipped = query.find === '' ? this.#skipBacklog() : 0
       const hasChanges = this.#unreadSpans().length > 0 || JSON.stringify(scanner.unavailable) !== previousProblems
-      yield* this.#readRound(always, always, LIVE_TIMEOUT_MS)
+      yield* this.#readRound(alwaysTrue, alwaysTrue, LIVE_TIMEOUT_MS)
       if (hasChanges || skipped > 0 || scanner.msSinceReport >= LIVE_HEARTBEAT_MS) yield this.#report(skipped)
     }
   }
 
   /** Adds an offset range for each new partition, and extends the existing ranges to the end of their logs. */
-  async #refresh(partitions: readonly number[], timeoutMs?: number): Promise<void> {
+  async #updateRanges(partitions: readonly number[], timeoutMs?: number): Promise<void> {
     const scanner = this.#scanner
     const hasOffset = (partition: number): boolean => this.#spans.has(partition) || this.#cursor.has(partition)
     const newPartitions = partitions.filter(partition => !hasOffset(partition))
@@ -112,9 +112,9 @@ class ForwardScan<T> {
     timeoutMs?: number
   ): AsyncGenerator<ScanResult<T>, void> {
     const unreadSpans = this.#unreadSpans()
-    for (let at = 0; at < unreadSpans.length && wantsMore(); at += READS_MAX) {
+    for (let index = 0; index < unreadSpans.length && wantsMore(); index += READS_MAX) {
       await this.#scanner.read(
-        unreadSpans.slice(at, at + READS_MAX),
+        unreadSpans.slice(index, index + READS_MAX),
         ({ partition }, record, status) => {
           this.#records.push(this.#mapRecord(record, partition, status))
           return afterMatch()
@@ -125,7 +125,7 @@ class ForwardScan<T> {
     }
   }
 
-  #unreadSpans(): Progress[] {
+  #unreadSpans(): PartitionProgress[] {
     return [...this.#spans.values()].filter(span => span.next < span.end && this.#scanner.isAvailable(span.partition))
   }
 
@@ -157,6 +157,6 @@ class ForwardScan<T> {
   }
 }
 
-function always(): boolean {
+function alwaysTrue(): boolean {
   return true
 }

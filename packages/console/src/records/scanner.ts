@@ -1,4 +1,4 @@
-// What forward and backward scans share: concurrent reads, time slicing, and the problems of their partitions.
+// The reader for forward and backward scans: concurrent reads, time slicing, and tracking of partition errors.
 import type { RecordView } from '@streambus/protocol/records'
 import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
@@ -122,7 +122,7 @@ export class Scanner {
   }
 }
 
-/** The offset of a position, before it is clamped to the log. `offsets` must have been requested with its time. */
+/** Resolves a position to an unclamped offset. For a time position, `offsets` must be requested with that time. */
 export function offsetAt(position: Position, offsets: PartitionOffsets): number {
   if (position.kind === 'offset') return position.offset
   if (position.kind === 'time') return offsets.timestampOffset ?? offsets.highWatermark

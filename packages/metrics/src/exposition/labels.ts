@@ -25,7 +25,7 @@ function escapeControls(value: string): string {
   })
 }
 
-/** `a="1",b="2"`; empty without labels. */
+/** Formats labels as `a="1",b="2"`. Empty if there are none. */
 export function labelText(labels: Readonly<Record<string, string>>): string {
   let text = ''
   for (const name in labels) text += `${text === '' ? '' : ','}${name}="${escapeLabel(labels[name] as string)}"`

@@ -12,7 +12,7 @@ const NO_LABELS: Readonly<Record<string, string>> = {}
 /** One metric at one moment. */
 export interface MetricSnapshot {
   readonly definition: Definition
-  /** Each entry owns the next elements of `values`, one for each line that its cell renders. */
+  /** The series, in the order of `values`. Each has one value per output line, so a histogram has several. */
   readonly series: readonly Child<Cell>[]
   readonly values: readonly number[]
   /** The exemplars by index in `values`; null if there are none. */
@@ -41,12 +41,12 @@ export class Snapshots {
   }
 
   #seriesOf(key: MetricKey, definition: Definition): readonly Child<Cell>[] {
-    const holder: Cell | Family<Cell> = this.#cells[key]
-    if (holder instanceof Family && holder.size > 0) return [...holder.children()]
-    if (holder instanceof Family && definition.whenEmpty === null) return []
+    const metric: Cell | Family<Cell> = this.#cells[key]
+    if (metric instanceof Family && metric.size > 0) return [...metric.children()]
+    if (metric instanceof Family && definition.whenEmpty === null) return []
     let child = this.#singleSeries.get(key)
     if (child === undefined) {
-      child = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
+      child = metric instanceof Family ? zeroSeriesOf(definition) : { labels: NO_LABELS, cell: metric, prefixes: null }
       this.#singleSeries.set(key, child)
     }
     return [child]
@@ -54,7 +54,7 @@ export class Snapshots {
 }
 
 /** The placeholder series of an empty family, so that queries return zero instead of no data. */
-function zeroOf({ name, labels, whenEmpty, buckets: bucketSet }: Definition): Child<Cell> {
+function zeroSeriesOf({ name, labels, whenEmpty, buckets: bucketSet }: Definition): Child<Cell> {
   assert(labels.length === whenEmpty?.length, `${name}: one value per label`)
   const pairs = Object.fromEntries(labels.map((label, index) => [label, whenEmpty[index] as string]))
   const cell = bucketSet === null ? new Gauge() : new Histogram(buckets[bucketSet])
@@ -86,7 +86,7 @@ function addHistogram(cell: Histogram, values: number[], exemplars: Map<number, 
 /** A placeholder that gives every series its type. The values are in `Listing.values`. */
 const GAUGE = new Gauge()
 
-/** The series of a gauge that is computed for a single response, and therefore has no cells. */
+/** A snapshot of a gauge that is computed for a single response, and not stored between scrapes. */
 export class Listing implements MetricSnapshot {
   readonly definition: Definition
   readonly series: Child<Cell>[] = []
@@ -98,7 +98,7 @@ export class Listing implements MetricSnapshot {
     this.definition = definition
   }
 
-  /** `labelValues`: one for each label name. */
+  /** Adds a series. `labelValues` has one value for each label name. */
   add(labelValues: readonly string[], value: number): void {
     const { name, labels: names } = this.definition
     assert(labelValues.length === names.length, `${name}: one value per label`)

@@ -16,16 +16,16 @@ const RANGES_MAX = 32
 
 /** Selects OpenMetrics only if the header prefers a supported version of it. The default is text, which suits curl. */
 export function negotiate(accept: string | undefined): Format {
-  let openmetrics = 0
-  let text = -1
+  let openMetricsQuality = 0
+  let textQuality = -1
   for (const range of (accept ?? '').split(',', RANGES_MAX)) {
     const [type = '', ...parameters] = range.split(';').map(part => part.trim().toLowerCase())
     const quality = qualityOf(parameters)
     if (type === 'application/openmetrics-text' && isSupportedVersion(parameters))
-      openmetrics = Math.max(openmetrics, quality)
-    else if (type === 'text/plain') text = Math.max(text, quality)
+      openMetricsQuality = Math.max(openMetricsQuality, quality)
+    else if (type === 'text/plain') textQuality = Math.max(textQuality, quality)
   }
-  return openmetrics > 0 && openmetrics > text ? 'openmetrics' : 'text'
+  return openMetricsQuality > 0 && openMetricsQuality > textQuality ? 'openmetrics' : 'text'
 }
 
 function isSupportedVersion(parameters: readonly string[]): boolean {

@@ -1,5 +1,5 @@
-// Decompresses large batches part by part, so that they neither fill the memory nor block the event loop. gzip and
-// zstd work in the thread pool, lz4 and snappy here, a block at a time.
+// Decompresses large batches in chunks, so that they neither fill the memory nor block the event loop. gzip and zstd
+// run in the thread pool; lz4 and snappy run on the calling thread, one block at a time.
 import type { Transform } from 'node:stream'
 import type { CodecName } from './codec.ts'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'

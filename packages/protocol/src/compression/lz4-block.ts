@@ -27,7 +27,7 @@ export function nativeLz4(): Lz4Blocks {
     uncompressSync(bytes: Buffer): Buffer
   }
   return {
-    // The package puts the uncompressed length in front; frames do not have it.
+    // Strip the length prefix that lz4-napi adds, because blocks in an LZ4 frame do not have it.
     compress: bytes => native.compressSync(bytes).subarray(4),
     decompress: (block, outputBytesMax) => {
       const sizePrefixedBlock = Buffer.allocUnsafe(block.length + 4)
@@ -49,31 +49,30 @@ export function javascriptLz4(): Lz4Blocks {
 }
 
 /**
- * Decompresses `block` into `output` from `at`, not beyond `limit`; matches may reach back before `at`, into earlier
- * blocks of the same frame. Returns the end of what was written. Throws RangeError on bad input, OutputFull on more
- * output.
+ * Decompresses `block` into `output` from `start`, and returns the end position. Matches may refer to earlier blocks of
+ * the frame, before `start`. Throws RangeError for invalid input, and OutputFull if the output exceeds `limit`.
  */
-export function decompressBlock(block: Buffer, output: Buffer, at: number, limit: number): number {
+export function decompressBlock(block: Buffer, output: Buffer, start: number, limit: number): number {
   const end = block.length
   let from = 0
-  let to = at
+  let to = start
   while (from < end) {
     const token = block[from++] as number
-    let literals = token >>> 4
-    if (literals === 15) {
+    let literalCount = token >>> 4
+    if (literalCount === 15) {
       let byte = 255
       while (byte === 255) {
         if (from >= end) throw new RangeError('truncated length field')
         byte = block[from++] as number
-        literals += byte
+        literalCount += byte
       }
     }
-    if (from + literals > end) throw new RangeError('literals beyond the block')
-    if (to + literals > limit) throw new OutputFull()
-    if (literals > LOOP_COPY_BYTES_MAX) block.copy(output, to, from, from + literals)
-    else for (let index = 0; index < literals; index++) output[to + index] = block[from + index] as number
-    to += literals
-    from += literals
+    if (from + literalCount > end) throw new RangeError('literals beyond the block')
+    if (to + literalCount > limit) throw new OutputFull()
+    if (literalCount > LOOP_COPY_BYTES_MAX) block.copy(output, to, from, from + literalCount)
+    else for (let index = 0; index < literalCount; index++) output[to + index] = block[from + index] as number
+    to += literalCount
+    from += literalCount
     if (from === end) return to
     if (from + 2 > end) throw new RangeError('truncated offset field')
     const offset = (block[from] as number) | ((block[from + 1] as number) << 8)
@@ -94,7 +93,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
   throw new RangeError('the block does not end in literals')
 }
 
-/** Matches may overlap what they write: offset 1 repeats a byte. */
+/** Copies an LZ4 match. Its source and destination may overlap: offset 1 repeats one byte. */
 function copyMatch(output: Buffer, to: number, offset: number, count: number): number {
   if (offset >= count && count > LOOP_COPY_BYTES_MAX) {
     output.copyWithin(to, to - offset, to - offset + count)
@@ -113,7 +112,7 @@ const HASH_MULTIPLIER = 0x9e3779b1
 
 /** Compresses at most 4 MiB greedily, with one match candidate per position, like the reference's fast mode. */
 function compressBlock(bytes: Buffer): Buffer {
-  // Incompressible bytes grow by one in 255 and a token.
+  // In the worst case, the output grows by one byte per 255 input bytes, plus a token.
   const output = Buffer.allocUnsafe(bytes.length + Math.ceil(bytes.length / 255) + 16)
   const positions = new Int32Array(1 << HASH_BITS).fill(-1)
   const matchStartMax = bytes.length - LAST_MATCH_START
@@ -150,20 +149,20 @@ interface Sequence {
 
 function endOfMatch(bytes: Buffer, matchPosition: number, inputPosition: number): number {
   const end = bytes.length - LAST_LITERALS
-  let at = inputPosition
+  let position = inputPosition
   let from = matchPosition
-  while (at < end && bytes[at] === bytes[from]) {
-    at++
+  while (position < end && bytes[position] === bytes[from]) {
+    position++
     from++
   }
-  return at
+  return position
 }
 
 function writeSequence(output: Buffer, start: number, bytes: Buffer, sequence: Sequence): number {
-  const literals = sequence.at - sequence.anchor
+  const literalCount = sequence.at - sequence.anchor
   const match = sequence.matchBytes - MIN_MATCH
-  output[start] = (Math.min(literals, 15) << 4) | Math.min(match, 15)
-  let to = writeLength(output, start + 1, literals)
+  output[start] = (Math.min(literalCount, 15) << 4) | Math.min(match, 15)
+  let to = writeLength(output, start + 1, literalCount)
   to += bytes.copy(output, to, sequence.anchor, sequence.at)
   output[to++] = sequence.offset & 0xff
   output[to++] = sequence.offset >>> 8
@@ -171,9 +170,9 @@ function writeSequence(output: Buffer, start: number, bytes: Buffer, sequence: S
 }
 
 function writeLastLiterals(output: Buffer, start: number, bytes: Buffer, anchor: number): number {
-  const literals = bytes.length - anchor
-  output[start] = Math.min(literals, 15) << 4
-  const to = writeLength(output, start + 1, literals)
+  const literalCount = bytes.length - anchor
+  output[start] = Math.min(literalCount, 15) << 4
+  const to = writeLength(output, start + 1, literalCount)
   return to + bytes.copy(output, to, anchor)
 }
 

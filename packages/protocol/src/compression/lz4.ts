@@ -31,8 +31,8 @@ let cachedCodec: Lz4Blocks | undefined
 /** Compresses into a single frame, in the format that Java clients write. */
 export function lz4Compress(bytes: Buffer, blocks = loadLz4()): Buffer {
   const parts: Buffer[] = [JAVA_FRAME_HEADER]
-  for (let at = 0; at < bytes.length; at += JAVA_BLOCK_BYTES) {
-    const input = bytes.subarray(at, at + JAVA_BLOCK_BYTES)
+  for (let start = 0; start < bytes.length; start += JAVA_BLOCK_BYTES) {
+    const input = bytes.subarray(start, start + JAVA_BLOCK_BYTES)
     const block = blocks.compress(input)
     const isStored = block.length >= input.length
     parts.push(uint32(isStored ? (input.length | STORED_BIT) >>> 0 : block.length), isStored ? input : block)
@@ -86,50 +86,50 @@ class FrameReader {
   }
 
   *blocksOfFrame(): Generator<Buffer, void> {
-    if (!isLz4Frame(this.#bytes, this.#take(4))) throw corrupt('no frame begins at byte 0')
+    if (!isLz4Frame(this.#bytes, this.#consume(4))) throw dataError('no frame begins at byte 0')
     const header = this.#header()
     for (let block = this.#nextBlock(header); block !== null; block = this.#nextBlock(header)) {
       yield block.isStored ? block.bytes : this.#decompressIndependent(block.bytes, header)
     }
-    if (header.hasContentChecksum) this.#take(4)
+    if (header.hasContentChecksum) this.#consume(4)
     while (!this.isAtEnd) this.readFrame()
   }
 
   readFrame(): void {
-    const frameAt = this.#take(4)
+    const frameAt = this.#consume(4)
     if (isSkippableFrame(this.#bytes, frameAt)) {
-      this.#take(this.#uint32())
+      this.#consume(this.#uint32())
       return
     }
-    if (!isLz4Frame(this.#bytes, frameAt)) throw corrupt(`no frame begins at byte ${frameAt}`)
+    if (!isLz4Frame(this.#bytes, frameAt)) throw dataError(`no frame begins at byte ${frameAt}`)
     const header = this.#header()
     const start = this.#output.length
     while (this.#readBlock(header, start)) continue
     const contentBytes = this.#output.length - start
     if (header.contentBytes >= 0 && header.contentBytes !== contentBytes) {
-      throw corrupt(`the frame declares ${header.contentBytes} bytes, but contains ${contentBytes}`)
+      throw dataError(`the frame declares ${header.contentBytes} bytes, but contains ${contentBytes}`)
     }
     if (!header.hasContentChecksum) return
     const checksum = this.#uint32()
-    if (checksum !== xxhash32(this.#output.bytes, start, this.#output.length)) throw corrupt('wrong content checksum')
+    if (checksum !== xxhash32(this.#output.bytes, start, this.#output.length)) throw dataError('wrong content checksum')
   }
 
   #header(): FrameHeader {
     const start = this.#position
-    const flags = this.#bytes[this.#take(1)] as number
-    const sizes = this.#bytes[this.#take(1)] as number
+    const flags = this.#bytes[this.#consume(1)] as number
+    const sizes = this.#bytes[this.#consume(1)] as number
     if ((flags & 0xc0) !== VERSION_BITS || (flags & Lz4Flags.RESERVED) !== 0)
-      throw corrupt(`unknown frame flags ${flags}`)
+      throw dataError(`unknown frame flags ${flags}`)
     const blockSizeId = sizes >>> 4
-    if (blockSizeId < 4 || blockSizeId > 7 || (sizes & 0x0f) !== 0) throw corrupt(`unknown block size ${sizes}`)
-    if ((flags & Lz4Flags.DICTIONARY) !== 0) throw corrupt('the frame needs a dictionary')
+    if (blockSizeId < 4 || blockSizeId > 7 || (sizes & 0x0f) !== 0) throw dataError(`unknown block size ${sizes}`)
+    if ((flags & Lz4Flags.DICTIONARY) !== 0) throw dataError('the frame needs a dictionary')
     let contentBytes = -1
     if ((flags & Lz4Flags.CONTENT_SIZE) !== 0) {
       contentBytes = this.#uint32() + this.#uint32() * 2 ** 32
       if (contentBytes > this.#output.bytesLeft) this.#output.reserve(contentBytes)
     }
     const expectedChecksum = (xxhash32(this.#bytes, start, this.#position) >>> 8) & 0xff
-    if (this.#bytes[this.#take(1)] !== expectedChecksum) throw corrupt('wrong header checksum')
+    if (this.#bytes[this.#consume(1)] !== expectedChecksum) throw dataError('wrong header checksum')
     return {
       isIndependent: (flags & Lz4Flags.INDEPENDENT) !== 0,
       hasBlockChecksums: (flags & Lz4Flags.BLOCK_CHECKSUM) !== 0,
@@ -150,15 +150,16 @@ class FrameReader {
 
   /** Returns null at the frame's EndMark. */
   #nextBlock(header: FrameHeader): { readonly bytes: Buffer; readonly isStored: boolean } | null {
-    const word = this.#uint32()
-    if (word === 0) return null
-    const isStored = word >= STORED_BIT
-    const length = isStored ? word - STORED_BIT : word
+    const lengthField = this.#uint32()
+    if (lengthField === 0) return null
+    const isStored = lengthField >= STORED_BIT
+    const length = isStored ? lengthField - STORED_BIT : lengthField
     if (length > header.blockBytesMax)
-      throw corrupt(`block of ${length} bytes in a frame of at most ${header.blockBytesMax}`)
-    const from = this.#take(length)
+      throw dataError(`block of ${length} bytes in a frame of at most ${header.blockBytesMax}`)
+    const from = this.#consume(length)
     const block = this.#bytes.subarray(from, from + length)
-    if (header.hasBlockChecksums && this.#uint32() !== xxhash32(block, 0, length)) throw corrupt('wrong block checksum')
+    if (header.hasBlockChecksums && this.#uint32() !== xxhash32(block, 0, length))
+      throw dataError('wrong block checksum')
     return { bytes: block, isStored }
   }
 
@@ -170,7 +171,7 @@ class FrameReader {
       this.#decompressDependent(block, boundOf(block, header), frameStart)
     } catch (error) {
       if (error instanceof DecompressedTooLarge) throw error
-      throw corrupt(error instanceof Error ? error.message : 'unreadable block', error)
+      throw dataError(error instanceof Error ? error.message : 'unreadable block', error)
     }
   }
 
@@ -178,18 +179,19 @@ class FrameReader {
     try {
       return this.#blocks.decompress(block, boundOf(block, header))
     } catch (error) {
-      throw corrupt(error instanceof Error ? error.message : 'unreadable block', error)
+      throw dataError(error instanceof Error ? error.message : 'unreadable block', error)
     }
   }
 
-  /** Matches of the block may reach back up to 64 KiB into the frame's earlier blocks, so it is written behind them. */
+  /** Decompresses directly after the frame's earlier output, because matches may refer up to 64 KiB back into it. */
   #decompressDependent(block: Buffer, boundBytes: number, frameStart: number): void {
     const output = this.#output
     const capacityBytes = Math.min(boundBytes, output.bytesLeft)
     output.reserve(capacityBytes)
-    const at = output.length - frameStart
+    const start = output.length - frameStart
     try {
-      output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + capacityBytes)
+      output.length =
+        frameStart + decompressBlock(block, output.bytes.subarray(frameStart), start, start + capacityBytes)
     } catch (error) {
       // The block exceeded the caller's limit, not the frame's, so make `reserve` throw DecompressedTooLarge.
       if (error instanceof OutputFull && capacityBytes < boundBytes) output.reserve(boundBytes)
@@ -198,15 +200,15 @@ class FrameReader {
   }
 
   #uint32(): number {
-    return this.#bytes.readUInt32LE(this.#take(4))
+    return this.#bytes.readUInt32LE(this.#consume(4))
   }
 
   /** Consumes `count` bytes and returns their start position. */
-  #take(count: number): number {
-    const at = this.#position
-    if (at + count > this.#bytes.length) throw corrupt(`truncated at byte ${this.#bytes.length}`)
-    this.#position = at + count
-    return at
+  #consume(count: number): number {
+    const start = this.#position
+    if (start + count > this.#bytes.length) throw dataError(`truncated at byte ${this.#bytes.length}`)
+    this.#position = start + count
+    return start
   }
 }
 
@@ -221,6 +223,6 @@ function uint32(value: number): Buffer {
   return bytes
 }
 
-function corrupt(reason: string, cause?: unknown): CorruptCompressedData {
+function dataError(reason: string, cause?: unknown): CorruptCompressedData {
   return new CorruptCompressedData('lz4', reason, cause)
 }

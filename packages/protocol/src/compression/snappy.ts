@@ -117,7 +117,8 @@ function xerialBlocks(bytes: Buffer): Buffer[] {
       continue
     }
     const length = position + 4 <= bytes.length ? bytes.readInt32BE(position) : -1
-    if (length <= 0 || position + 4 + length > bytes.length) throw corrupt(`block length ${length} at byte ${position}`)
+    if (length <= 0 || position + 4 + length > bytes.length)
+      throw dataError(`block length ${length} at byte ${position}`)
     blocks.push(bytes.subarray(position + 4, position + 4 + length))
     position += 4 + length
   }
@@ -129,9 +130,9 @@ function decompressBlock(block: Buffer, blocks: SnappyBlocks): Buffer {
   try {
     output = blocks.decompress(block)
   } catch (error) {
-    throw corrupt(error instanceof Error ? error.message : 'unreadable', error)
+    throw dataError(error instanceof Error ? error.message : 'unreadable', error)
   }
-  if (output.length !== uncompressedLength(block)) throw corrupt('the block does not have its declared length')
+  if (output.length !== uncompressedLength(block)) throw dataError('the block does not have its declared length')
   return output
 }
 
@@ -139,10 +140,10 @@ function decompressBlock(block: Buffer, blocks: SnappyBlocks): Buffer {
 function uncompressedLength(block: Buffer): number {
   const { length } = blockLength(block)
   if (length <= block.length * RATIO_MAX) return length
-  throw corrupt(`${block.length} bytes cannot hold the declared length ${length}`)
+  throw dataError(`${block.length} bytes cannot hold the declared length ${length}`)
 }
 
-/** The varint in front of a raw block, and where the block itself begins. */
+/** Reads a raw block's prefix. Returns the uncompressed length, and the position of the compressed data. */
 function blockLength(block: Buffer): { length: number; from: number } {
   let length = 0
   for (let index = 0; index < 5; index++) {
@@ -151,14 +152,14 @@ function blockLength(block: Buffer): { length: number; from: number } {
     length += (byte & 0x7f) * 2 ** (7 * index)
     if (byte < 0x80) return { length, from: index + 1 }
   }
-  throw corrupt('no length in front of the block')
+  throw dataError('no length in front of the block')
 }
 
 function checkOutput(outputBytes: number, outputBytesMax: number): void {
   if (outputBytes > outputBytesMax) throw new DecompressedTooLarge('snappy', outputBytesMax)
 }
 
-function corrupt(reason: string, cause?: unknown): CorruptCompressedData {
+function dataError(reason: string, cause?: unknown): CorruptCompressedData {
   return new CorruptCompressedData('snappy', reason, cause)
 }
 

@@ -6,7 +6,7 @@ export class FrameError extends Error {
   readonly length: number
 
   constructor(length: number, lengthMax: number) {
-    super(`frame length ${length} is not within 1 … ${lengthMax} bytes${hint(length)}`)
+    super(`frame length ${length} is not within 1 … ${lengthMax} bytes${wrongProtocolHint(length)}`)
     this.length = length
   }
 }
@@ -14,7 +14,7 @@ export class FrameError extends Error {
 const HTTP_METHODS = ['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'HTTP']
 
 /** Recognizes HTTP or TLS bytes that were read as a length prefix. */
-function hint(length: number): string {
+function wrongProtocolHint(length: number): string {
   const bytes = Buffer.alloc(4)
   bytes.writeInt32BE(length)
   if (HTTP_METHODS.includes(bytes.toString('latin1'))) return ': the peer speaks HTTP, which belongs on the admin port'
@@ -58,7 +58,7 @@ export class Framer {
   /** Adds a received chunk and returns the frames that it completes, without length prefixes. Throws FrameError. */
   push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = []
-    let rest = this.#pendingBytes === 0 ? chunk : this.#complete(chunk, frames)
+    let rest = this.#pendingBytes === 0 ? chunk : this.#completeFrame(chunk, frames)
     while (rest.length >= FRAME_LENGTH_BYTES) {
       const length = this.#lengthAt(rest)
       const end = FRAME_LENGTH_BYTES + length
@@ -71,22 +71,22 @@ export class Framer {
   }
 
   /** Uses `chunk` to finish the pending frame; returns the rest of the chunk. */
-  #complete(chunk: Buffer, frames: Buffer[]): Buffer {
+  #completeFrame(chunk: Buffer, frames: Buffer[]): Buffer {
     let rest = chunk
     if (this.#frameBytes === -1) {
-      rest = this.#take(rest, FRAME_LENGTH_BYTES - this.#pendingBytes)
+      rest = this.#appendUpTo(rest, FRAME_LENGTH_BYTES - this.#pendingBytes)
       if (this.#pendingBytes < FRAME_LENGTH_BYTES) return rest
-      this.#frameBytes = this.#lengthAt(this.#join())
+      this.#frameBytes = this.#lengthAt(this.#concatPending())
     }
     const total = FRAME_LENGTH_BYTES + this.#frameBytes
-    rest = this.#take(rest, total - this.#pendingBytes)
+    rest = this.#appendUpTo(rest, total - this.#pendingBytes)
     if (this.#pendingBytes < total) return rest
-    frames.push(this.#join().subarray(FRAME_LENGTH_BYTES))
+    frames.push(this.#concatPending().subarray(FRAME_LENGTH_BYTES))
     this.#clear()
     return rest
   }
 
-  #take(chunk: Buffer, byteCount: number): Buffer {
+  #appendUpTo(chunk: Buffer, byteCount: number): Buffer {
     this.#append(chunk.subarray(0, byteCount))
     return chunk.subarray(byteCount)
   }
@@ -96,7 +96,7 @@ export class Framer {
     if (this.#pendingBytes === 0 && bytes.length >= FRAME_LENGTH_BYTES) this.#frameBytes = bytes.readInt32BE(0)
     this.#pendingBytes += bytes.length
     if (bytes.length < COALESCE_BELOW_BYTES) return this.#coalesce(bytes)
-    this.#seal()
+    this.#endCoalescing()
     this.#pendingChunks.push(bytes)
   }
 
@@ -107,7 +107,7 @@ export class Framer {
       this.#coalescedBytes === -1 ||
       this.#coalescedBytes + bytes.length > lastChunk.length
     ) {
-      this.#seal()
+      this.#endCoalescing()
       const buffer = Buffer.allocUnsafe(COALESCE_BUFFER_BYTES)
       this.#pendingChunks.push(buffer)
       bytes.copy(buffer)
@@ -119,15 +119,15 @@ export class Framer {
   }
 
   /** Trims the coalescing buffer to its used length. */
-  #seal(): void {
+  #endCoalescing(): void {
     if (this.#coalescedBytes === -1) return
     const lastChunk = this.#pendingChunks.pop() as Buffer
     this.#pendingChunks.push(lastChunk.subarray(0, this.#coalescedBytes))
     this.#coalescedBytes = -1
   }
 
-  #join(): Buffer {
-    this.#seal()
+  #concatPending(): Buffer {
+    this.#endCoalescing()
     return this.#pendingChunks.length === 1
       ? (this.#pendingChunks[0] as Buffer)
       : Buffer.concat(this.#pendingChunks, this.#pendingBytes)

@@ -71,7 +71,7 @@ export function encodeResponseAround(
   return withLength(writer.chunks(), length)
 }
 
-/** Decodes a frame's body (without its length bytes) to the last byte. Throws DecodeError. */
+/** Decodes a response frame without its length prefix. Throws DecodeError, also for trailing bytes. */
 export function decodeResponse<Res>(
   api: ApiSchema<unknown, Res>,
   version: number,
@@ -91,8 +91,8 @@ export function isApiVersionsAboveMax(header: RequestHeader): boolean {
 }
 
 /**
- * Encodes the response to such a request: v0, UNSUPPORTED_VERSION, and only the version range of ApiVersions itself.
- * Clients then retry within that range (KIP-511). franz-go rejects any other partial list.
+ * Encodes the response to an ApiVersions request that is too new: v0, UNSUPPORTED_VERSION, and only the version range
+ * of ApiVersions itself. Clients then retry within that range (KIP-511). franz-go rejects any other partial list.
  */
 export function encodeApiVersionsFallback(correlationId: number): Buffer[] {
   const { key, versions } = apiVersionsApi

@@ -81,7 +81,7 @@ const FORMATS: { readonly [Kind in GroupRecord['kind']]: Format } = {
   'share-member': format(10, tables.memberKey, tables.shareMemberValue),
   'share-group': format(11, tables.groupKey, tables.shareGroupValue),
   'share-assignment': format(14, tables.memberKey, tables.shareAssignmentValue),
-  // Far from the types that Kafka assigns, so that its tools skip these records.
+  // These type numbers are far above Kafka's, so that Kafka's tools skip the records.
   'share-progress': format(30_000, tables.shareProgressKey, tables.shareProgressValue),
   'share-page': format(30_001, tables.sharePageKey, tables.sharePageValue)
 }
@@ -92,7 +92,7 @@ const KINDS = new Map<number, GroupRecord['kind']>([
   ...Object.entries(FORMATS).map(([kind, { type }]) => [type, kind as GroupRecord['kind']] as const)
 ])
 
-/** Key and value as they are stored. Throws EncodeError for a value that the format cannot hold. */
+/** Encodes a record's key and value. Throws EncodeError for a value that the format cannot hold. */
 export function encodeGroupRecord(record: GroupRecord): { key: Buffer; value: Buffer | null } {
   const { type, key, value, version } = FORMATS[record.kind]
   return {

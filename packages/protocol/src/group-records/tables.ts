@@ -18,7 +18,7 @@ import {
 const GROUP = fields(string('groupId'))
 const MEMBER = fields(string('groupId'), string('memberId'))
 const TOPIC_PARTITIONS = fields(uuid('topicId'), array('partitions', 'int32'))
-/** The assignment epochs in which the member got the partitions, in the same order. */
+/** A topic's assigned partitions. `assignmentEpochs[i]` is the epoch in which the member got `partitions[i]`. */
 const ASSIGNED_PARTITIONS = fields(
   uuid('topicId'),
   array('partitions', 'int32'),
@@ -75,7 +75,7 @@ export const classicGroupValue = message({
 })
 export type ClassicGroupValue = Message<typeof classicGroupValue>
 
-/** The metadata of a consumer protocol group (KIP-848). The hash is only compared with ours, which are below 2^53. */
+/** A consumer group's metadata (KIP-848). The hash may be clamped: it is only compared with ours, all below 2^53. */
 export const consumerGroupValue = message({
   name: 'ConsumerGroupMetadataValue',
   versions: '0',

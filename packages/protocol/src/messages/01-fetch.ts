@@ -101,7 +101,7 @@ export const fetchResponse = responseTo(fetchRequest, [
         since: 12,
         tag: 2
       }),
-      // Not Kafka's: sent to StreamBus followers only. The tag is far above those that Kafka assigns.
+      // A StreamBus extension, sent only to StreamBus followers. The tag is far above those that Kafka assigns.
       struct(
         'compaction',
         [

@@ -22,7 +22,7 @@ export const listOffsetsRequest = message({
 })
 export type ListOffsetsRequest = Message<typeof listOffsetsRequest>
 
-/** Offset −1 without an error means: there is no such record. */
+/** Offset −1 without an error means that no record matches the timestamp. */
 export const listOffsetsResponse = responseTo(listOffsetsRequest, [
   int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
   array('topics', [

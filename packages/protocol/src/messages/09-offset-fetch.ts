@@ -47,7 +47,7 @@ export const offsetFetchRequest = message({
 })
 export type OffsetFetchRequest = Message<typeof offsetFetchRequest>
 
-/** Offset −1 with no error: nothing is committed. */
+/** Offset −1 without an error means that the partition has no committed offset. */
 export const offsetFetchResponse = responseTo(offsetFetchRequest, [
   int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
   array(

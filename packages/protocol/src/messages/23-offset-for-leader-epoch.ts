@@ -20,7 +20,7 @@ export const offsetForLeaderEpochRequest = message({
 })
 export type OffsetForLeaderEpochRequest = Message<typeof offsetForLeaderEpochRequest>
 
-/** Epoch and end offset −1 without an error: nothing is known about that epoch. */
+/** An epoch and end offset of −1, without an error, mean that the requested epoch is unknown. */
 export const offsetForLeaderEpochResponse = responseTo(offsetForLeaderEpochRequest, [
   int32('throttleTimeMs', { fallback: 0, ignorable: true }),
   array('topics', [

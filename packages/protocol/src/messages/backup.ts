@@ -46,7 +46,7 @@ export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 
 export const exportMetadataApi = api(1000, exportMetadataRequest, exportMetadataResponse)
 
-/** Begins or releases a hold on the commit markers of one transaction coordinator. The client chooses `holdId`. */
+/** Pauses or resumes a transaction coordinator's commit markers. The client names the pause with `holdId`. */
 const holdCommitsRequest = message({
   name: 'HoldCommitsRequest',
   versions: '0',
@@ -55,7 +55,7 @@ const holdCommitsRequest = message({
 })
 export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
 
-/** `shards`: the partitions of `__transaction_state` that this broker had loaded when the hold began. */
+/** `shards` lists the `__transaction_state` partitions that this broker had loaded when it paused commit markers. */
 const holdCommitsResponse = responseTo(holdCommitsRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode'),

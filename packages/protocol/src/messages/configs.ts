@@ -111,7 +111,7 @@ export const listConfigResourcesRequest = message({
 })
 export type ListConfigResourcesRequest = Message<typeof listConfigResourcesRequest>
 
-/** The type is left out in version 0, where it is always 16. */
+/** Version 0 omits the resource type, which is always 16 (client metrics). */
 export const listConfigResourcesResponse = responseTo(listConfigResourcesRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode'),

@@ -35,7 +35,7 @@ export const alterPartitionReassignmentsApi = api(
   alterPartitionReassignmentsResponse
 )
 
-/** Null topics mean all. */
+/** Null `topics` selects all reassignments in progress. */
 export const listPartitionReassignmentsRequest = message({
   name: 'ListPartitionReassignmentsRequest',
   versions: '0',

@@ -1,7 +1,7 @@
 // Message tables of SaslHandshake (17) and SaslAuthenticate (36).
 import { api, array, bytes, int16, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
-/** SASL tokens follow a v0 handshake without Kafka headers, and a v1 handshake in SaslAuthenticate (KIP-152). */
+/** After a v0 handshake, SASL tokens are sent without Kafka headers; after v1, in SaslAuthenticate (KIP-152). */
 export const saslHandshakeRequest = message({
   name: 'SaslHandshakeRequest',
   versions: '0-1',

@@ -10,7 +10,7 @@ export const describeProducersRequest = message({
 })
 export type DescribeProducersRequest = Message<typeof describeProducersRequest>
 
-/** Offset −1: the producer has no transaction open in this partition. */
+/** The transaction start offset is −1 if the producer has no open transaction in the partition. */
 export const describeProducersResponse = responseTo(describeProducersRequest, [
   int32('throttleTimeMs'),
   array('topics', [

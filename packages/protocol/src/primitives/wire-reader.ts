@@ -58,49 +58,49 @@ export class WireReader {
   }
 
   int8(): number {
-    return ((this.#buffer[this.#take(1)] as number) << 24) >> 24
+    return ((this.#buffer[this.#consume(1)] as number) << 24) >> 24
   }
 
   int16(): number {
-    const position = this.#take(2)
+    const position = this.#consume(2)
     return (((this.#buffer[position] as number) << 24) >> 16) | (this.#buffer[position + 1] as number)
   }
 
   uint16(): number {
-    const position = this.#take(2)
+    const position = this.#consume(2)
     return ((this.#buffer[position] as number) << 8) | (this.#buffer[position + 1] as number)
   }
 
   int32(): number {
-    return readInt32(this.#buffer, this.#take(4))
+    return readInt32(this.#buffer, this.#consume(4))
   }
 
   uint32(): number {
-    return readInt32(this.#buffer, this.#take(4)) >>> 0
+    return readInt32(this.#buffer, this.#consume(4)) >>> 0
   }
 
-  /** A number within ±(2^53 − 1); anything else is rejected. */
+  /** Reads an int64, and rejects values outside ±(2^53 − 1). */
   int64(): number {
-    return readInt64(this.#buffer, this.#take(8))
+    return readInt64(this.#buffer, this.#consume(8))
   }
 
   /** Reads an int64 and clamps it to ±(2^53 − 1). */
   clampedInt64(): number {
-    return readClampedInt64(this.#buffer, this.#take(8))
+    return readClampedInt64(this.#buffer, this.#consume(8))
   }
 
   float64(): number {
-    return this.#buffer.readDoubleBE(this.#take(8))
+    return this.#buffer.readDoubleBE(this.#consume(8))
   }
 
   /** Any byte but zero is true, as in Kafka. */
   boolean(): boolean {
-    return this.#buffer[this.#take(1)] !== 0
+    return this.#buffer[this.#consume(1)] !== 0
   }
 
   /** Reads a UUID as 22 characters of base64url. */
   uuid(): string {
-    const position = this.#take(UUID_BYTES)
+    const position = this.#consume(UUID_BYTES)
     const buffer = this.#buffer
     let index = position
     while (index < position + UUID_BYTES && buffer[index] === 0) index++
@@ -117,8 +117,8 @@ export class WireReader {
 
   /** Reads a zig-zag varint, −2^31 … 2^31 − 1. */
   varint(): number {
-    const raw = this.#varint32()
-    return (raw >>> 1) ^ -(raw & 1)
+    const zigzag = this.#varint32()
+    return (zigzag >>> 1) ^ -(zigzag & 1)
   }
 
   /** Reads a zig-zag varlong of at most 10 bytes, within ±(2^53 − 1). */
@@ -127,7 +127,7 @@ export class WireReader {
     let low = 0
     let high = 0
     for (let shift = 0; shift < 70; shift += 7) {
-      const byte = this.#buffer[this.#take(1)] as number
+      const byte = this.#buffer[this.#consume(1)] as number
       const bits = byte & 0x7f
       if (shift < 32) low |= bits << shift
       if (shift > 25) high |= shift < 32 ? bits >>> (32 - shift) : bits << (shift - 32)
@@ -209,7 +209,7 @@ export class WireReader {
     return this.#chargeObjects(this.unsignedVarint() - 1, elementBytesMin)
   }
 
-  /** The byte in front of a nullable structure: negative for null. Writers put −1 or 1. */
+  /** Reads the marker byte of a nullable structure. Any negative value means null; writers use −1 and 1. */
   structPresent(): boolean {
     return this.int8() >= 0
   }
@@ -242,7 +242,7 @@ export class WireReader {
   }
 
   skip(byteCount: number): void {
-    this.#take(byteCount)
+    this.#consume(byteCount)
   }
 
   /** Skips a whole section of tagged fields, keeping none. */
@@ -263,11 +263,11 @@ export class WireReader {
 
   #varint32(): number {
     const start = this.#offset
-    const first = this.#buffer[this.#take(1)] as number
+    const first = this.#buffer[this.#consume(1)] as number
     if (first < 0x80) return first
     let value = first & 0x7f
     for (let shift = 7; shift < 35; shift += 7) {
-      const byte = this.#buffer[this.#take(1)] as number
+      const byte = this.#buffer[this.#consume(1)] as number
       value |= (byte & 0x7f) << shift
       if (byte < 0x80) {
         if (shift === 28 && byte > 0x0f) break
@@ -282,14 +282,14 @@ export class WireReader {
       throw new DecodeError(`string of ${length} bytes, at most ${STRING_BYTES_MAX} are allowed`, this.#offset)
     }
     const buffer = this.#buffer
-    const start = this.#take(length)
+    const start = this.#consume(length)
     const end = start + length
     let index = start
     while (index < end && (buffer[index] as number) < 0x80) index++
     if (index === end) return buffer.toString('latin1', start, end)
     const text = buffer.toString('utf8', start, end)
-    // Invalid UTF-8 becomes U+FFFD, as in Java, which is longer. The string must still fit in a response that echoes
-    // it.
+    // As in Java, invalid UTF-8 is replaced by U+FFFD, which can lengthen the string. The result must still fit in a
+    // response that echoes it.
     if (length > STRING_BYTES_MAX / REPLACEMENT_BYTES && Buffer.byteLength(text) > STRING_BYTES_MAX) {
       throw new DecodeError(
         'string is not valid UTF-8, and would exceed the length limit with replacement characters',
@@ -300,7 +300,7 @@ export class WireReader {
   }
 
   #view(length: number): Buffer {
-    const start = this.#take(length)
+    const start = this.#consume(length)
     return this.#buffer.subarray(start, start + length)
   }
 
@@ -329,7 +329,7 @@ export class WireReader {
     }
   }
 
-  #take(byteCount: number): number {
+  #consume(byteCount: number): number {
     const start = this.#offset
     const next = start + byteCount
     if (byteCount < 0 || next > this.#end) this.#requireBytes(byteCount)

@@ -41,7 +41,7 @@ export class WireWriter {
     return this.#flushedBytes + this.#offset - this.#start
   }
 
-  /** Everything written so far, in order. Ends in a flush, so call it once, at the end. */
+  /** Flushes the scratch buffer and returns the message's parts in order. Call it once, at the end. */
   parts(): MessagePart[] {
     this.#flush()
     return this.#parts
@@ -108,7 +108,7 @@ export class WireWriter {
     else this.#scratch.write(value, position, UUID_BYTES, 'base64url')
   }
 
-  /** 0 … 2^31 − 1 */
+  /** Accepts values from 0 to 2^31 − 1. */
   unsignedVarint(value: number): void {
     if ((value & 0x7fffffff) !== value) throw outOfRange(value, 'unsigned varint, 0 … 2^31 − 1')
     this.#varint32(value)
@@ -159,17 +159,17 @@ export class WireWriter {
     this.compactRecords(value)
   }
 
-  /** `int32` length and the bytes. Several buffers count as one value. */
+  /** Writes the bytes with an int32 length prefix. Several buffers are written as one value. */
   records(value: RecordBytes | null): void {
     if (value === null) return this.int32(-1)
     this.int32(byteLengthOf(value))
-    this.#raw(value)
+    this.#writeRecordBytes(value)
   }
 
   compactRecords(value: RecordBytes | null): void {
     if (value === null) return this.#varint32(0)
     this.unsignedVarint(byteLengthOf(value) + 1)
-    this.#raw(value)
+    this.#writeRecordBytes(value)
   }
 
   /** Element count of an array, −1 for null. */
@@ -181,8 +181,8 @@ export class WireWriter {
     this.unsignedVarint(count + 1)
   }
 
-  structPresent(present: boolean): void {
-    this.int8(present ? 1 : -1)
+  structPresent(isPresent: boolean): void {
+    this.int8(isPresent ? 1 : -1)
   }
 
   /** Writes bytes without a length prefix. Large buffers are passed through without copying. */
@@ -195,7 +195,7 @@ export class WireWriter {
     this.#passThrough(bytes)
   }
 
-  #raw(value: RecordBytes): void {
+  #writeRecordBytes(value: RecordBytes): void {
     if (Buffer.isBuffer(value)) return this.raw(value)
     if ('next' in value) return this.#passThrough(value)
     for (const part of value) this.raw(part)
@@ -223,14 +223,14 @@ export class WireWriter {
     this.#offset = position
   }
 
-  #text(value: string, compact: boolean): void {
+  #text(value: string, isCompact: boolean): void {
     const length = value.length
     if (length <= ASCII_LOOP_CHARACTERS) {
       // The length fits in one compact byte. Write optimistically as ASCII, and rewind on any other character.
       const position = this.#reserve(length + 2)
       const scratch = this.#scratch
       let next = position
-      if (compact) scratch[next++] = length + 1
+      if (isCompact) scratch[next++] = length + 1
       else {
         scratch[next++] = 0
         scratch[next++] = length
@@ -247,16 +247,16 @@ export class WireWriter {
       }
       this.#offset = position
     }
-    this.#longText(value, compact)
+    this.#longText(value, isCompact)
   }
 
-  #longText(value: string, compact: boolean): void {
+  #longText(value: string, isCompact: boolean): void {
     const byteLength = Buffer.byteLength(value, 'utf8')
     if (byteLength > STRING_BYTES_MAX) {
       throw new EncodeError(`string of ${byteLength} bytes, at most ${STRING_BYTES_MAX} are allowed`)
     }
     if (!value.isWellFormed()) throw new EncodeError('string contains an unpaired surrogate, which UTF-8 cannot encode')
-    if (compact) this.unsignedVarint(byteLength + 1)
+    if (isCompact) this.unsignedVarint(byteLength + 1)
     else this.int16(byteLength)
     const position = this.#reserve(byteLength)
     this.#scratch.write(value, position, byteLength, 'utf8')
@@ -319,7 +319,7 @@ export function varintSize(value: number): number {
 
 /** Bytes that an integer within ±(2^53 − 1) takes as a varlong. */
 export function varlongSize(value: number): number {
-  // Zig-zag doubles, so only the bits of the magnitude count: ~value for negative numbers is −value − 1.
+  // Zig-zag encodes a sign bit and a magnitude, which is −value − 1 for a negative value.
   let magnitude = value < 0 ? -(value + 1) : value
   let size = 1
   // 6 bits of magnitude fit into the first byte beside the sign bit, 7 into each further one.

@@ -125,7 +125,7 @@ export interface EndMarker {
   readonly isCommit: boolean
   readonly coordinatorEpoch: number
   readonly timestamp: number
-  /** The producer's next transaction begins with this epoch (KIP-890). This flag is not stored in the marker. */
+  /** Whether the producer's next transaction begins with the marker's epoch (KIP-890). Not stored in the marker. */
   readonly endsEpoch?: boolean
 }
 

@@ -3,11 +3,10 @@ import { crc32c } from '@streambus/base'
 import { type CodecName, codecName } from '../compression/codec.ts'
 
 /**
- * Kafka's record batch, format 2 (magic 2): where its fields are and how to read and stamp them in place. Accessors
- * take the buffer and the position `at` where the batch begins, need HEADER_BYTES bytes there, and never throw or
- * allocate, even for invalid bytes. 64-bit fields come back exact within ±(2^53 − 1); outside of it (hostile or corrupt
- * bytes only) they are rounded to the nearest double, still on the right side of every limit, and `validateBatch`
- * rejects them by name.
+ * The field positions of Kafka's record batch (magic 2). Accessors take a buffer and the batch's start position `at`,
+ * need HEADER_BYTES bytes there, and never throw or allocate, even for invalid bytes. 64-bit fields are exact within
+ * ±(2^53 − 1). Other values occur only in malicious or corrupt data. They are rounded to the nearest double, which does
+ * not affect range checks, and `validateBatch` rejects them with the field's name.
  */
 export const BASE_OFFSET_AT = 0
 /** The position of the batch length field, whose value is the batch size minus PREFIX_BYTES. */
@@ -136,7 +135,7 @@ export function readNextSequence(buffer: Buffer, at: number): number {
   return (readBaseSequence(buffer, at) + readLastOffsetDelta(buffer, at) + 1) % SEQUENCE_MODULUS
 }
 
-/** Assigns the offset of the first record and the leader's epoch. Neither is under the CRC. */
+/** Sets the base offset and the leader epoch. The CRC covers neither field. */
 export function stampOffsetAndEpoch(buffer: Buffer, at: number, baseOffset: number, leaderEpoch: number): void {
   writeInt64(buffer, at + BASE_OFFSET_AT, baseOffset)
   buffer.writeInt32BE(leaderEpoch, at + LEADER_EPOCH_AT)

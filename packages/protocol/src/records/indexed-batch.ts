@@ -13,7 +13,7 @@ export class IndexedBatch {
   /** Where each record starts, and where the last one ends. */
   readonly #recordBoundaries = [header.RECORDS_START]
 
-  /** `select` computes a new CRC, so check the old one first. Throws MalformedRecords or InvalidRecordError. */
+  /** The caller must verify the CRC, as `select` computes a new one. Throws MalformedRecords or InvalidRecordError. */
   constructor(batch: Buffer) {
     const count = header.readRecordCount(batch, 0)
     const baseOffset = header.readBaseOffset(batch, 0)
@@ -49,10 +49,10 @@ export class IndexedBatch {
   select(positions: readonly number[]): Buffer {
     if (positions.length === this.offsets.length) return this.#originalBatch
     const source = this.#uncompressed
-    const batch = Buffer.allocUnsafe(positions.reduce((sum, at) => sum + this.sizeOf(at), header.HEADER_BYTES))
+    const batch = Buffer.allocUnsafe(positions.reduce((sum, index) => sum + this.sizeOf(index), header.HEADER_BYTES))
     let length = source.copy(batch, 0, 0, header.HEADER_BYTES)
-    for (const at of positions)
-      length += source.copy(batch, length, this.#recordBoundaries[at], this.#recordBoundaries[at + 1])
+    for (const index of positions)
+      length += source.copy(batch, length, this.#recordBoundaries[index], this.#recordBoundaries[index + 1])
     batch.writeInt32BE(length - header.PREFIX_BYTES, header.LENGTH_AT)
     batch.writeInt32BE(positions.length, header.RECORD_COUNT_AT)
     header.recomputeCrc(batch, 0, length)

@@ -7,12 +7,12 @@ export function murmur2(bytes: Uint8Array): number {
   const length = bytes.length
   const blocksEnd = length & ~3
   let hash = SEED ^ length
-  for (let at = 0; at < blocksEnd; at += 4) {
+  for (let index = 0; index < blocksEnd; index += 4) {
     let word =
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24)
+      (bytes[index] as number) |
+      ((bytes[index + 1] as number) << 8) |
+      ((bytes[index + 2] as number) << 16) |
+      ((bytes[index + 3] as number) << 24)
     word = Math.imul(word, MULTIPLIER)
     word ^= word >>> 24
     hash = Math.imul(hash, MULTIPLIER) ^ Math.imul(word, MULTIPLIER)

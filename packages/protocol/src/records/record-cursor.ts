@@ -21,7 +21,7 @@ export class RecordCursor {
   readonly bytes: Buffer
   readonly end: number
   at: number
-  /** The record being read, for errors only. */
+  /** The index of the current record, which is used only in errors. */
   index = -1
 
   constructor(bytes: Buffer, start: number, end: number) {

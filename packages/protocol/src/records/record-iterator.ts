@@ -24,8 +24,8 @@ export interface ReadLimits {
 }
 
 /**
- * One record of a batch. The same object stands for each record in turn, so that looking for an offset or a timestamp
- * allocates nothing: it is valid until the visitor returns. Buffers are views into the (decompressed) batch.
+ * A view of one record, valid only until the visitor returns. The object is reused for every record, so a search by
+ * offset or timestamp allocates nothing. Buffers are views into the (decompressed) batch.
  */
 export class RecordView {
   offset = 0

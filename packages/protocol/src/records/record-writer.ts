@@ -33,7 +33,7 @@ export class RecordWriter {
     const bodyBytes = recordBodyBytes(record, timestampDelta, offsetDelta)
     this.#reserve(bodyBytes + 5)
     this.#writeVarint(bodyBytes)
-    // Attributes: none are defined.
+    // The record's attributes byte, which is unused.
     this.#buffer[this.#position++] = 0
     this.#writeVarlong(timestampDelta)
     this.#writeVarint(offsetDelta)

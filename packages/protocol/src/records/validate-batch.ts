@@ -28,8 +28,8 @@ export interface BatchRules {
   /** The result of `checkLargeBatch`. If it is set, the records are not validated again. */
   readonly checkedMaxTimestamp?: number
   /**
-   * `compression.type` of the topic. A batch of another codec is checked but not stamped, because it is about to be
-   * rebuilt.
+   * The topic's `compression.type`. A batch with another codec is validated, but its timestamp and CRC are not updated,
+   * because it will be recompressed.
    */
   readonly targetCodec: 'producer' | CodecName
   /** The maximum decompressed size of the batch's records. */
@@ -54,9 +54,9 @@ export interface BatchSummary {
 }
 
 /**
- * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp, timestamp
- * type and CRC are corrected in place where the topic or the records demand it; the records stay as they are. Throws
- * `InvalidRecordError`, and then has changed nothing.
+ * Validates a produced batch, which must span exactly `start` to `end`. If necessary, corrects the header's maximum
+ * timestamp, timestamp type and CRC in place; the records are never modified. Throws `InvalidRecordError` without
+ * changing the buffer.
  */
 export function validateBatch(buffer: Buffer, start: number, end: number, rules: BatchRules): BatchSummary {
   const codec = checkHeader(buffer, start, end, rules)
@@ -154,7 +154,7 @@ function checkMaxTimestamp(maxTimestamp: number, rules: BatchRules): void {
   throw new InvalidRecordError(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
 }
 
-/** Clamped, because the settings go up to 2^63 − 1 but timestamps must be safe integers. */
+/** The lowest allowed timestamp. It is clamped to a safe integer, because the setting goes up to 2^63 − 1. */
 function timestampMin(rules: BatchRules): number {
   return Math.max(rules.nowMs - rules.timestampBeforeMaxMs, Number.MIN_SAFE_INTEGER)
 }

@@ -7,27 +7,27 @@ import { HEADER_BYTES, readRecordCount, readSizeInBytes } from './batch-header.t
  * batches. Returns the position after the last batch visited.
  */
 export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: number) => boolean | void): number {
-  let at = 0
-  while (at + HEADER_BYTES <= buffer.length) {
-    const sizeBytes = readSizeInBytes(buffer, at)
-    if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break
-    const shouldContinue = visit(at, sizeBytes)
-    at += sizeBytes
+  let position = 0
+  while (position + HEADER_BYTES <= buffer.length) {
+    const sizeBytes = readSizeInBytes(buffer, position)
+    if (sizeBytes < HEADER_BYTES || position + sizeBytes > buffer.length) break
+    const shouldContinue = visit(position, sizeBytes)
+    position += sizeBytes
     if (shouldContinue === false) break
   }
-  return at
+  return position
 }
 
 /** Sums the record counts in the headers of the complete batches in `buffer`. */
 export function countRecords(buffer: Buffer): number {
   let count = 0
-  let at = 0
+  let position = 0
   // Avoids the callback of `walkBatches`, because this runs for every Fetch response.
-  while (at + HEADER_BYTES <= buffer.length) {
-    const sizeBytes = readSizeInBytes(buffer, at)
-    if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break
-    count += readRecordCount(buffer, at)
-    at += sizeBytes
+  while (position + HEADER_BYTES <= buffer.length) {
+    const sizeBytes = readSizeInBytes(buffer, position)
+    if (sizeBytes < HEADER_BYTES || position + sizeBytes > buffer.length) break
+    count += readRecordCount(buffer, position)
+    position += sizeBytes
   }
   return count
 }
@@ -42,17 +42,17 @@ export class RecordCounter {
   /** Returns the total record count of the batches whose header ends in `chunk`. */
   add(chunk: Buffer): number {
     let count = 0
-    let at = 0
-    while (at < chunk.length) {
+    let position = 0
+    while (position < chunk.length) {
       if (this.#bytesToSkip > 0) {
-        const skippedBytes = Math.min(this.#bytesToSkip, chunk.length - at)
+        const skippedBytes = Math.min(this.#bytesToSkip, chunk.length - position)
         this.#bytesToSkip -= skippedBytes
-        at += skippedBytes
+        position += skippedBytes
         continue
       }
-      const copiedBytes = chunk.copy(this.#header, this.#headerBytes, at)
+      const copiedBytes = chunk.copy(this.#header, this.#headerBytes, position)
       this.#headerBytes += copiedBytes
-      at += copiedBytes
+      position += copiedBytes
       if (this.#headerBytes < HEADER_BYTES) break
       this.#headerBytes = 0
       this.#bytesToSkip = Math.max(0, readSizeInBytes(this.#header, 0) - HEADER_BYTES)

@@ -42,7 +42,7 @@ export interface FieldSpec {
   readonly fallback: unknown
   /** If true, versions without the field drop its value. If false, they throw for any value but the fallback. */
   readonly ignorable: boolean
-  /** int64 only: a value beyond ±(2^53 − 1) decodes to the nearest end of that range; otherwise it is rejected. */
+  /** For int64 fields: whether decoding clamps a value beyond ±(2^53 − 1) instead of rejecting it. */
   readonly clamped: boolean
 }
 

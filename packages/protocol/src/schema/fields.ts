@@ -67,8 +67,8 @@ export const uuid = primitive('uuid')
 export const bytes = primitive('bytes')
 
 /**
- * Record batches: decodes to a view into the frame, encodes one buffer or several without copying them, or leaves them
- * where they are until they are sent.
+ * Declares a field of record batches. Decoding returns a view into the frame. Encoding accepts buffers, which it does
+ * not copy, or a ByteSource, which is read when the message is sent.
  */
 export function records<const Name extends string, const O extends FieldOptions<never> = FieldOptions<never>>(
   name: Name,
@@ -77,7 +77,7 @@ export function records<const Name extends string, const O extends FieldOptions<
   return field(name, { kind: 'records' }, options ?? {}) as never
 }
 
-/** A structure inside a structure. Its fallback is all fields' fallbacks, or null when `fallback: null`. */
+/** Declares a nested structure. Its default consists of its fields' defaults, or is null with `fallback: null`. */
 export function struct<
   const Name extends string,
   const F extends readonly AnyField[],
@@ -140,7 +140,7 @@ function zeroValueOf(type: ValueType): unknown {
   return type.kind === 'struct' ? structFallback(type.fields) : ZERO_VALUES[type.kind]
 }
 
-/** The structure with every field at its fallback. */
+/** Builds a structure in which every field has its default value. */
 export function structFallback(members: readonly { readonly name: string; readonly fallback: unknown }[]): object {
   return Object.freeze(Object.fromEntries(members.map(member => [member.name, member.fallback])))
 }

@@ -15,13 +15,13 @@ export interface MessageCodec<T> {
   /** First flexible version, Infinity when there is none. */
   readonly flexibleFrom: number
   /**
-   * Every field is present in the result, those the version lacks with their fallback. Does not call `finish`.
-   * Throws DecodeError; RangeError for a version outside `versions`.
+   * Decodes a message. Fields that the version lacks get their default value. Does not check for trailing bytes. Throws
+   * DecodeError, or RangeError for an unsupported version.
    */
   decode(reader: WireReader, version: number): T
   /**
-   * Fields left out take their fallback. Throws EncodeError for a value out of range and for a field that the
-   * version lacks, that is not ignorable and differs from its fallback; RangeError for a version outside `versions`.
+   * Encodes a message, with defaults for omitted fields. Throws EncodeError for a value out of range, or a non-default
+   * value in a non-ignorable field that the version lacks. Throws RangeError for an unsupported version.
    */
   encode(writer: WireWriter, value: Input<T>, version: number): void
   /** Like `encode`, but yields after each element of a top-level array. `value` must not change meanwhile. */

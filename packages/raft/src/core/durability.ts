@@ -30,7 +30,7 @@ export class Durability {
   #writtenIndex: number
   #restartSnapshot: SnapshotInfo | null = null
   /** Counts the changes of term or vote that were made, submitted for writing, and made durable. */
-  #votes = { made: 0, written: 0, durable: 0 }
+  #voteChanges = { made: 0, written: 0, durable: 0 }
   #sequence = 0
   #pending: PendingWrite[] = []
 
@@ -40,11 +40,11 @@ export class Durability {
   }
 
   get isVoteDurable(): boolean {
-    return this.#votes.durable === this.#votes.made
+    return this.#voteChanges.durable === this.#voteChanges.made
   }
 
   voteChanged(): void {
-    this.#votes.made++
+    this.#voteChanges.made++
   }
 
   /** Records a truncation of the log. A write in flight then confirms only the entries that remain. */
@@ -64,24 +64,24 @@ export class Durability {
 
   /** Returns the next write, or null if there is nothing to write. */
   take(log: RaftLog, vote: VoteState): Write | null {
-    const isVoteNew = this.#votes.written < this.#votes.made
+    const isVoteNew = this.#voteChanges.written < this.#voteChanges.made
     if (!isVoteNew && this.#restartSnapshot === null && this.#writtenIndex === log.lastIndex) return null
     const entries = log.slice(this.#writtenIndex + 1, log.lastIndex + 1)
     const write = { sequence: ++this.#sequence, vote: isVoteNew ? vote : null, restart: this.#restartSnapshot, entries }
-    this.#votes.written = this.#votes.made
+    this.#voteChanges.written = this.#voteChanges.made
     this.#restartSnapshot = null
     this.#writtenIndex = log.lastIndex
-    this.#pending.push({ sequence: write.sequence, votes: this.#votes.made, lastIndex: log.lastIndex })
+    this.#pending.push({ sequence: write.sequence, votes: this.#voteChanges.made, lastIndex: log.lastIndex })
     return write
   }
 
-  /** The write with this sequence is durable, and so are all before it. */
+  /** Records that all writes up to and including `sequence` are durable. */
   persisted(sequence: number): void {
     assert(sequence <= this.#sequence, 'only what was handed out can be durable')
     while (this.#pending[0] !== undefined && this.#pending[0].sequence <= sequence) {
       const { lastIndex, votes } = this.#pending.shift() as PendingWrite
       this.durableIndex = Math.max(this.durableIndex, lastIndex)
-      this.#votes.durable = votes
+      this.#voteChanges.durable = votes
     }
   }
 }

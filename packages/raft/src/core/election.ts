@@ -55,7 +55,7 @@ export class Election {
   tick(): boolean {
     this.#elapsedTicks++
     if (this.#elapsedTicks < this.#timeoutTicks) return false
-    // Campaigning clears the leader. A node that cannot campaign would otherwise keep a stale leader forever.
+    // Forget the timed-out leader here, because a node that never campaigns would otherwise keep it forever.
     if (!this.canCampaign) this.#state.leader = null
     return this.canCampaign
   }

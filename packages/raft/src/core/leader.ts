@@ -73,7 +73,7 @@ export class Leader {
     this.#tick++
     const { heartbeatTicks, electionTicks } = this.#state.limits
     if (this.#transferTarget !== null && this.#tick >= this.#transferTarget.untilTick) this.#transferTarget = null
-    if (this.#tick % heartbeatTicks === 0) this.#heartbeat()
+    if (this.#tick % heartbeatTicks === 0) this.#sendHeartbeats()
     const lastContactTick = this.#quorumValue(this.#tick, follower => follower.lastContactTick)
     return this.#tick - lastContactTick <= electionTicks * CHECK_QUORUM_FACTOR
   }
@@ -137,7 +137,7 @@ export class Leader {
     if (this.#reads.needsRound && this.hasCommittedInTerm) {
       this.#round++
       this.#reads.begin(this.#round, this.#state.commitIndex)
-      this.#heartbeat()
+      this.#sendHeartbeats()
     }
     return this.#reads.confirmed(this.#quorumValue(this.#round, follower => follower.ackedRound))
   }
@@ -182,7 +182,7 @@ export class Leader {
     this.#state.send(follower.id, { kind: 'timeout-now' })
   }
 
-  #heartbeat(): void {
+  #sendHeartbeats(): void {
     for (const follower of this.#followers.values()) {
       const commitIndex = Math.min(follower.matchIndex, this.#state.commitIndex)
       this.#state.send(follower.id, { kind: 'heartbeat', commitIndex, round: this.#round })
