@@ -41,7 +41,7 @@ export interface RaftNodeOptions<Result> {
   readonly transportLimits?: Partial<TransportLimits>
   /** The tick interval, which is the unit of the timeouts in `limits`. Default: 100. */
   readonly tickMs?: number
-  /** Default: plain TCP. See `tlsSockets`. */
+  /** The socket factory, such as `tlsSockets`. Default: plain TCP. */
   readonly sockets?: Sockets
   /** Called when this node is leader and has applied all entries of earlier terms. */
   readonly onLeading?: (term: number) => void

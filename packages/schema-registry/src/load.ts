@@ -2,7 +2,7 @@
 // package at once would block a broker's event loop, and with it every producer.
 import type * as Package from './index.ts'
 
-/** Dependencies first, so that each stage adds only a few modules. */
+/** The imports in dependency order, so that each stage loads only a few modules. */
 const STAGES: readonly (() => Promise<unknown>)[] = [
   () => import('./log/records.ts'),
   () => import('./registry/settings.ts'),
@@ -20,7 +20,7 @@ const STAGES: readonly (() => Promise<unknown>)[] = [
   () => import('./registry/register.ts')
 ]
 
-/** `pause` must let the event loop poll for I/O. */
+/** Loads the package, and awaits `pause` between stages. `pause` must let the event loop poll for I/O. */
 export async function loadRegistry(pause: () => Promise<void>): Promise<typeof Package> {
   for (const stage of STAGES) {
     await stage()

@@ -84,7 +84,7 @@ export class RegistryState {
     )
   }
 
-  /** All versions that have an id, in one context. */
+  /** The versions in a context that have this schema id. */
   byId(context: string, id: number): readonly SchemaVersion[] {
     return [...(this.#ids.get(context)?.versions.get(id)?.values() ?? [])]
   }
@@ -106,7 +106,7 @@ export class RegistryState {
     return [...(this.#referrers.get(referenceKey(subject, version)) ?? [])]
   }
 
-  /** Undefined if the subject has no config of its own. A null subject is the default context. */
+  /** The config set directly on a subject, if any. A null subject means the default context. */
   config(subject: string | null): JsonObject | undefined {
     return this.#configs.get(subject)
   }
@@ -136,7 +136,7 @@ export class RegistryState {
       case 'schema':
         return record.value === null
           ? this.#remove(record.subject, record.version)
-          : this.#put({
+          : this.#putVersion({
               ...record.value,
               subject: record.subject,
               version: record.version,
@@ -149,7 +149,7 @@ export class RegistryState {
         return setOrDelete(this.#modes, record.subject, record.value)
       case 'delete-subject':
         for (const version of this.versions(record.subject)) {
-          if (version.version <= record.version && !version.isDeleted) this.#put({ ...version, isDeleted: true })
+          if (version.version <= record.version && !version.isDeleted) this.#putVersion({ ...version, isDeleted: true })
         }
         return
       case 'clear-subject':
@@ -166,7 +166,7 @@ export class RegistryState {
     }
   }
 
-  #put(schema: SchemaVersion): void {
+  #putVersion(schema: SchemaVersion): void {
     const { subject, version, id, guid } = schema
     const ids = this.#idsOf(contextOf(subject))
     const [idOwner] = ids.versions.get(id)?.values() ?? []

@@ -7,7 +7,7 @@ export const ALL_CONTEXTS = ':*:'
 
 export interface SubjectName {
   readonly context: string
-  /** Empty when the whole context is meant. */
+  /** The subject without its context, or '' if the name refers to a whole context. */
   readonly subject: string
 }
 
@@ -44,7 +44,7 @@ export function relativeTo(parent: string, subject: string): string {
   return name.context === DEFAULT_CONTEXT ? subjectText({ ...name, context: contextOf(parent) }) : subjectText(name)
 }
 
-/** `staging`, `.staging` and `:.staging:` are the same context. Null for an invalid name. */
+/** Parses a context name written as `staging`, `.staging` or `:.staging:`. Returns null if it is invalid. */
 export function parseContext(text: string): string | null {
   const name = text.replace(/^:/, '').replace(/:$/, '')
   if (name.includes(':')) return null

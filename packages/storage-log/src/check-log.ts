@@ -17,7 +17,7 @@ export interface CheckedLog {
   readonly checkedMs: number
 }
 
-/** Throws LogCorrupt and DiskError as `Log.open` does. */
+/** Recovers a log and closes it again. Throws LogCorrupt and DiskError as `Log.open` does. */
 export function checkLog(options: LogOptions): CheckedLog {
   const startedMs = options.clock.monotonicMs()
   const log = Log.open(options)
@@ -25,7 +25,7 @@ export function checkLog(options: LogOptions): CheckedLog {
     log.saveCaches()
     if (log.activeSegment.sizeBytes > REPLAY_BYTES_MAX) log.snapshotProducers()
   } catch (error) {
-    // If the caches cannot be written, the next open scans the segment instead.
+    // If the indexes or the producer snapshot cannot be written, the next open scans the segment instead.
     if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   } finally {
     log.closeUnclean()

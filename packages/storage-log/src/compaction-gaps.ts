@@ -3,7 +3,7 @@ import type { Disk } from '@streambus/base'
 import { readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTION_GAPS_FILE } from './file-names.ts'
 
-/** A data file of `sizeBytes` holds all records that remain of [baseOffset, endOffset). */
+/** A compacted segment's offset range [baseOffset, endOffset), and the size of its data file. */
 export interface SegmentExtent {
   readonly baseOffset: number
   readonly sizeBytes: number
@@ -19,7 +19,7 @@ export class CompactionGaps {
   readonly path: string
   /** Why the file was ignored at open; null when it was intact or missing. */
   readonly problem: string | null
-  /** False for a log that was never compacted, or only by a release without this file. */
+  /** Whether the file existed at open. It does not if the log was never compacted, or only by an older release. */
   readonly hadFile: boolean
   readonly #disk: Disk
   #extents: readonly SegmentExtent[]
@@ -43,7 +43,7 @@ export class CompactionGaps {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
 
-  /** Whether the latest entry for this segment's base offset describes another file. */
+  /** Whether compaction has replaced this segment: the latest entry that covers it has another size or base offset. */
   isReplaced({ baseOffset, sizeBytes }: SegmentExtent): boolean {
     const latestExtent = this.#extents.findLast(
       extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset
@@ -60,7 +60,7 @@ export class CompactionGaps {
     this.#write(extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset })))
   }
 
-  /** After a truncation, new segments may reuse the base offsets above `endOffset`. Durable when it returns. */
+  /** Durably removes the entries that end above `endOffset`, because new segments may reuse their base offsets. */
   truncateFromEnd(endOffset: number): void {
     const retainedExtents = this.#extents.filter(extent => extent.endOffset <= endOffset)
     if (retainedExtents.length < this.#extents.length) this.#write(retainedExtents)

@@ -1,5 +1,5 @@
 // Settings of one log, and their defaults.
-/** The names in brackets are the topic settings of Kafka that they come from. */
+/** The settings of one log. The names in brackets are the corresponding Kafka topic settings. */
 export interface LogConfig {
   /** Roll when the next batch would pass this size [segment.bytes]. At most 2^31 − 1: indexes hold 32-bit positions. */
   readonly segmentBytes: number

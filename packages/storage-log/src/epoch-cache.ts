@@ -101,7 +101,7 @@ export class EpochCache {
     this.#markSaved()
   }
 
-  /** The epoch that wrote `offset`; −1 when it is older than the first pair. */
+  /** The leader epoch that wrote `offset`, or −1 if the offset is before the first cached epoch. */
   epochOf(offset: number): number {
     let i = this.#startOffsets.length - 1
     while (i >= 0 && (this.#startOffsets[i] as number) > offset) i--
@@ -176,7 +176,7 @@ export class EpochCache {
   }
 
   #entriesWith(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
-    // An epoch that never wrote a record has no range of its own.
+    // Drop the epochs that start at or after `startOffset`, because they never wrote a record.
     const retainedCount = this.#countBelow(startOffset)
     return {
       epochs: [...this.#epochs.slice(0, retainedCount), epoch],
@@ -208,10 +208,10 @@ export class EpochCache {
   }
 
   /** Updates memory only after the write, so that a change that failed on a full disk is retried. */
-  #persist(epochs: readonly number[], starts: readonly number[]): void {
-    writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, starts))
+  #persist(epochs: readonly number[], startOffsets: readonly number[]): void {
+    writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, startOffsets))
     this.#epochs = epochs
-    this.#startOffsets = starts
+    this.#startOffsets = startOffsets
     this.#markSaved()
   }
 
@@ -222,9 +222,9 @@ export class EpochCache {
   }
 }
 
-function rowsOf(epochs: readonly number[], starts: readonly number[]): string[] {
-  assert(epochs.length === starts.length, 'epochs and their starts are pairs')
-  return epochs.map((epoch, i) => `${epoch} ${starts[i]}`)
+function rowsOf(epochs: readonly number[], startOffsets: readonly number[]): string[] {
+  assert(epochs.length === startOffsets.length, 'epochs and their starts are pairs')
+  return epochs.map((epoch, i) => `${epoch} ${startOffsets[i]}`)
 }
 
 /** Whether a file is empty or all zeros, as a new, unsynced file can be after a power loss. */
@@ -237,22 +237,20 @@ export interface EpochStart {
   readonly baseOffset: number
 }
 
-/** Returns no epochs if the file is missing or corrupt. Same format as `leader-epoch-checkpoint`. Throws DiskError. */
+/** Reads `compacted-epochs`, in the epoch checkpoint format. Empty if it is missing or corrupt. Throws DiskError. */
 export function readCompactedEpochs(disk: Disk, directory: string): EpochStart[] {
   const { rows } = readCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, 2)
   return rows.map(([epoch, offset]) => ({ leaderEpoch: Number(epoch), baseOffset: Number(offset) }))
 }
 
-/**
- * Call before compaction removes batches. Writes only after a leader change. Durable when it returns. Throws DiskError.
- */
+/** Durably saves the epochs if they have changed. Call it before compaction removes batches. Throws DiskError. */
 export function saveCompactedEpochs(disk: Disk, directory: string, epochs: readonly EpochStart[]): void {
   const rows = epochs.map(rowOf)
   if (readCompactedEpochs(disk, directory).map(rowOf).join() === rows.join()) return
   writeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, rows)
 }
 
-/** Call before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
+/** Durably removes the epochs that start at or after `endOffset`. Call it before the truncation. Throws DiskError. */
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
   const savedEpochs = readCompactedEpochs(disk, directory)
   const retainedEpochs = savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)

@@ -1,7 +1,7 @@
 // Errors of the log, such as AppendError, OffsetOutOfRange and LogCorrupt.
 import { DiskError } from '@streambus/base'
 
-/** Error names of the protocol that an append can fail with; `@streambus/protocol` has their codes. */
+/** The Kafka errors that an append can fail with. `@streambus/protocol` has their codes. */
 export type AppendErrorName =
   | 'CORRUPT_MESSAGE'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
@@ -14,7 +14,7 @@ export type AppendErrorName =
 
 /** The batch was not appended and nothing changed. */
 export class AppendError extends Error {
-  // Callers may match on this released name.
+  // Differs from the class name for backward compatibility, because callers may match on it.
   override readonly name = 'AppendRefused'
   readonly errorName: AppendErrorName
 

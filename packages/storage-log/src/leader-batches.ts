@@ -18,7 +18,7 @@ import {
 import { AppendError } from './errors.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
-/** The most offsets that one filler batch can span, because the last offset delta is an int32. */
+/** The most offsets that one empty gap-filling batch can span, because the last offset delta is an int32. */
 const GAP_MAX = 2 ** 31 - 1
 
 export interface RunLimits {
@@ -28,7 +28,7 @@ export interface RunLimits {
   readonly leaderEpoch: number
   /** Leader epoch of the preceding batch. */
   readonly latestEpoch: number
-  /** The maximum size of a run of batches. Its first batch may exceed it. */
+  /** The maximum total size of the batches appended in one write. The first batch may exceed it. */
   readonly bytesMax: number
   readonly offsetMax: number
 }

@@ -42,7 +42,7 @@ export class LogCopy {
     for (const segment of this.#segments.all) {
       const bytes = this.#validCopy(logFileName(segment.baseOffset, 'log'), segment)?.sizeBytes ?? 0
       const offsetCount = segment.endOffset - segment.baseOffset
-      // Interpolated, because the copy may end inside a batch.
+      // Interpolate the offset, because the copied bytes may end inside a batch.
       if (bytes < segment.sizeBytes)
         endOffset ??= segment.baseOffset + Math.floor((offsetCount * bytes) / segment.sizeBytes)
       sizeBytes += bytes
@@ -50,7 +50,7 @@ export class LogCopy {
     return { sizeBytes, endOffset: endOffset ?? this.#segments.all.at(-1)?.endOffset ?? 0 }
   }
 
-  /** Yields the size of each chunk. The log may change between chunks. */
+  /** Copies what was written since the last pass, and yields each chunk's size. The log may change between chunks. */
   *pass(chunkBytesMax: () => number = () => CHUNK_BYTES): Generator<number, void> {
     this.#removeOutdated()
     for (const segment of this.#segments.all.slice()) {
@@ -58,7 +58,7 @@ export class LogCopy {
       if (segment.isActive) continue
       for (const name of INDEX_KINDS.map(kind => logFileName(segment.baseOffset, kind))) {
         const sizeBytes = this.#disk.sizeOf(`${this.#sourceDirectory}/${name}`)
-        // An index is rewritten, not appended to, when it is rebuilt.
+        // Copy the whole index again if its size has changed, because a rebuild rewrites the file.
         if (this.#copiedFiles.get(name)?.sizeBytes !== sizeBytes) this.#copiedFiles.delete(name)
         if (sizeBytes !== null && this.#isInLog(segment)) yield this.#copyIndex(segment, name)
       }

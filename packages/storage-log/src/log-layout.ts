@@ -42,9 +42,9 @@ export class LogLayout {
   readonly snapshots: SnapshotFiles
   readonly lost: LostRanges
   producers: ProducerState
-  /** A truncation has begun to change the files and has not finished, so this object may not match them. */
+  /** True while a truncation is unfinished, so that this object may not match the files. */
   isPartlyTruncated = false
-  readonly #gaps: CompactionGaps
+  readonly #compactionGaps: CompactionGaps
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
   readonly #logStart: LogStart
@@ -54,16 +54,16 @@ export class LogLayout {
   /** A lower bound of the active segment's bytes that the latest producer snapshot covers. */
   #snapshotBytes = 0
 
-  constructor(context: SegmentContext, recovered: RecoveredLog, options: LogLayoutOptions) {
+  constructor(context: SegmentContext, recoveredLog: RecoveredLog, options: LogLayoutOptions) {
     this.#context = context
     this.#options = options
-    this.segments = new SegmentList(recovered.segments, options.clock)
-    this.epochs = recovered.epochs
-    this.snapshots = recovered.snapshots
-    this.producers = recovered.producers
-    this.lost = recovered.lost
-    this.#gaps = recovered.gaps
-    this.#logStart = new LogStart(context.disk, context.directory, recovered.logStartOffset)
+    this.segments = new SegmentList(recoveredLog.segments, options.clock)
+    this.epochs = recoveredLog.epochs
+    this.snapshots = recoveredLog.snapshots
+    this.producers = recoveredLog.producers
+    this.lost = recoveredLog.lost
+    this.#compactionGaps = recoveredLog.gaps
+    this.#logStart = new LogStart(context.disk, context.directory, recoveredLog.logStartOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
   }
 
@@ -223,7 +223,7 @@ export class LogLayout {
     this.segments.reset(createSegment(this.#context, offset, nowMs))
     this.#logStart.reset(offset)
     if (raisesLogStart) this.lost.truncateFromStart(offset)
-    // The records that come next may be of an earlier epoch than those that were dropped.
+    // Clear the epoch cache, because the next records may have an earlier epoch than the deleted ones.
     this.epochs.truncateFromEnd(0)
     this.#finishTruncation(nowMs)
   }
@@ -236,7 +236,7 @@ export class LogLayout {
     const { disk, directory } = this.#context
     const replacedSegments = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
-    this.#gaps.record([group], this.segments.all)
+    this.#compactionGaps.record([group], this.segments.all)
     const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
     const epochStarts = earlierEpochs.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
     saveCompactedEpochs(disk, directory, epochStarts)
@@ -292,7 +292,7 @@ export class LogLayout {
     const oldSegment = this.active
     const hasGap = oldSegment.endOffset < offset
     oldSegment.endOffset = offset
-    if (hasGap) this.#gaps.record([oldSegment], this.segments.all)
+    if (hasGap) this.#compactionGaps.record([oldSegment], this.segments.all)
     if (oldSegment.aborted === null) this.loadAborted(oldSegment, nowMs)
     oldSegment.saveIndexes(true)
     this.epochs.save()
@@ -304,7 +304,7 @@ export class LogLayout {
     const { endOffset } = this.active
     this.#snapshotBytes = 0
     this.epochs.truncateFromEnd(endOffset)
-    this.#gaps.truncateFromEnd(endOffset)
+    this.#compactionGaps.truncateFromEnd(endOffset)
     this.snapshots.dropAbove(endOffset)
     const replay = this.#replayOptions(nowMs)
     this.producers = loadProducerState(replay, endOffset)

@@ -3,7 +3,7 @@ import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type Membership, type Position, type SnapshotInfo } from './entry.ts'
 import { MembershipHistory } from './membership.ts'
 
-/** The number of compacted slots that may stay in the array. Removing them copies all other entries. */
+/** How many emptied array elements may remain after compaction, because removing them copies the whole array. */
 const COMPACTED_SLOTS_MAX = 1_024
 
 /**
@@ -12,14 +12,14 @@ const COMPACTED_SLOTS_MAX = 1_024
  */
 export class RaftLog {
   #entries: (Entry | undefined)[] = []
-  /** The array position of the first entry. Earlier slots were compacted. */
+  /** The array position of the first entry. Compaction has emptied the elements before it. */
   #head = 0
   /** The position right before the first entry. */
   #base: Position
   #members: MembershipHistory
   #bytes = 0
 
-  /** `entries` follow the snapshot or overlap with it. */
+  /** `entries` must start right after the snapshot's last index, or earlier. */
   constructor(snapshot: SnapshotInfo, entries: readonly Entry[]) {
     const first = entries[0]
     assert(first === undefined || first.index <= snapshot.index + 1, 'no entries are missing behind the snapshot')
@@ -68,8 +68,8 @@ export class RaftLog {
   }
 
   /**
-   * The last entry at or before `position.index` whose term is not above `position.term`: the most that this log can
-   * have in common with one that ends at `position`. So a conflict costs a round trip per term, not per entry.
+   * Finds the last entry that this log may share with a log that ends at `position`, by skipping entries with a higher
+   * index or term. Resolving a conflict therefore costs one round trip per term instead of one per entry.
    */
   lastPossibleMatch(position: Position): Position {
     let index = Math.min(position.index, this.lastIndex)
@@ -110,7 +110,7 @@ export class RaftLog {
   compactTo(index: number): void {
     const term = this.termAt(index)
     if (index <= this.#base.index || term === null) return
-    for (let at = this.#base.index; at < index; at++) {
+    for (let entryIndex = this.#base.index; entryIndex < index; entryIndex++) {
       this.#bytes -= entryBytes(this.#entries[this.#head] as Entry)
       this.#entries[this.#head++] = undefined
     }

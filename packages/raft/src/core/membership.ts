@@ -93,7 +93,7 @@ export class MembershipHistory {
     while (this.#memberships.length > 1 && this.#last.index >= index) this.#memberships.pop()
   }
 
-  /** The membership in force at `index`, for a snapshot there. */
+  /** The membership in effect at `index`, which a snapshot at that index must store. */
   at(index: number): Membership {
     return (
       (this.#memberships.findLast(step => step.index <= index) ?? this.#memberships[0])?.membership ?? EMPTY_MEMBERSHIP
@@ -111,7 +111,7 @@ export function majorityOf(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1
 }
 
-/** The largest value that a majority has reached; −1 without voters. */
+/** Given one value per voter, returns the largest that a majority has reached, or −1 if there are no voters. */
 export function quorumValue(values: readonly number[]): number {
   const sortedValues = values.toSorted((a, b) => b - a)
   return sortedValues[majorityOf(values.length) - 1] ?? -1

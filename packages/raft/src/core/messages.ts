@@ -61,7 +61,7 @@ export interface AppendEntriesResponse {
 export interface Heartbeat {
   readonly kind: 'heartbeat'
   readonly commitIndex: number
-  /** The follower echoes this number, which proves that the sender was still leader after the round began. */
+  /** The heartbeat round. A follower echoes it to confirm that the sender was still leader after the round began. */
   readonly round: number
 }
 

@@ -82,7 +82,7 @@ export class Progress {
   /** Lowers `nextIndex` after a rejection, unless it is stale. The logs can match at most up to `commonIndex`. */
   rejected(previousIndex: number, commonIndex: number): void {
     if (this.state === 'snapshot' || previousIndex <= this.matchIndex) return
-    // The current probe has the previous index `nextIndex - 1`. Any other rejection is stale.
+    // Only a rejection of the current probe counts, and that probe's previous index is `nextIndex - 1`.
     if (this.state === 'probing' && previousIndex !== this.nextIndex - 1) return
     this.nextIndex = Math.max(Math.min(previousIndex, commonIndex + 1), this.matchIndex + 1)
     this.#transitionTo('probing')

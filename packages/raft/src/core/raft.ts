@@ -1,4 +1,4 @@
-// The Raft algorithm of one node: messages, ticks and proposals in, a Ready out. No clock, no I/O.
+// The Raft algorithm of one node, without clock or I/O. It turns messages, ticks and proposals into actions (`Ready`).
 import { assert, type Prng } from '@streambus/base'
 import type { Write } from './durability.ts'
 import { Election } from './election.ts'
@@ -71,7 +71,7 @@ export interface Ready {
   /** The entries to apply, in order. They are committed, and durable on this node. */
   readonly committed: readonly Entry[]
   readonly reads: readonly ReadState[]
-  /** A snapshot to fetch, store and pass to `snapshotInstalled`. It is repeated until it is no longer needed. */
+  /** A snapshot to fetch, store and pass to `snapshotInstalled`. The core repeats this request while it applies. */
   readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
 }
 
@@ -217,7 +217,7 @@ export class Raft {
     if (rejection !== null) return rejection
     const { log, commitIndex } = this.#state
     if (log.membershipIndex > commitIndex) return 'change-pending'
-    // Without a commit in this term, the changes of two successive leaders could have disjoint majorities.
+    // A leader must first commit in its own term, or its change and an earlier leader's could have disjoint majorities.
     if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'
     const membership = applyChange(log.membership, change)
     if (membership === null) return 'senseless'
@@ -242,7 +242,7 @@ export class Raft {
     return this.#leader.transferLeadership(to) ? null : 'senseless'
   }
 
-  /** The write with this sequence, and all before it, are durable. */
+  /** Reports that all writes up to and including this sequence number are durable. */
   persisted(sequence: number): void {
     this.#state.durability.persisted(sequence)
     if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#becomeLeader()
@@ -360,7 +360,7 @@ export class Raft {
     this.#election.resetToFollower()
   }
 
-  /** Unlike other messages, a pre-vote response from an earlier term counts. */
+  /** Handles a pre-vote response. Unlike other messages, it is valid even if it has an earlier term. */
   #handlePreVoteResponse(message: Message<PreVoteResponse>): void {
     // A delayed response with a higher term must not disrupt an established leader.
     if (this.role !== 'pre-candidate') return

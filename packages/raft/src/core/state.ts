@@ -49,7 +49,7 @@ export class State {
     return isVoter(this.log.membership, this.id)
   }
 
-  /** Whether this node is a voter, or its removal is uncommitted: it may then have the only log that can win. */
+  /** True for a voter, and for one whose removal is uncommitted, because its log may be the only up-to-date one. */
   get isElectable(): boolean {
     const { log, commitIndex } = this
     const isRemoving = log.membershipIndex > commitIndex

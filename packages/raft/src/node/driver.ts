@@ -1,4 +1,4 @@
-// Executes the core's Ready actions synchronously and in a safe order, and retries membership changes.
+// Executes the actions that the Raft core requests (`Ready`) in a safe order, and retries membership changes.
 import type { Clock, Prng } from '@streambus/base'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
 import type { MembershipChange } from '../core/membership.ts'
@@ -42,9 +42,9 @@ export interface DriverOptions<Result> {
   readonly onMembership?: (membership: Membership) => void
   /** Called when the role, term or leader changes. */
   readonly onStanding?: (state: RoleState) => void
-  /** Called for each snapshot piece sent to a follower. */
+  /** Called for each snapshot chunk sent to a follower. */
   readonly onPieceSent?: (to: NodeId, piece: SnapshotPiece) => void
-  /** Schedules the processing of Readys, to batch the events of one event loop turn. Default: run immediately. */
+  /** Schedules the core's pending actions, to batch the events of one event loop turn. Default: run immediately. */
   readonly defer?: (run: () => void) => void
 }
 
@@ -122,7 +122,7 @@ export class Driver<Result> {
     this.work()
   }
 
-  /** Schedules the processing of pending Readys. Call it after any direct use of `raft`. */
+  /** Schedules the execution of the core's pending actions. Call it after any direct use of `raft`. */
   work(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
@@ -215,7 +215,7 @@ export class Driver<Result> {
       this.#isSaving = false
       this.#bytesAtFailure = isSaved ? 0 : this.raft.bytesSinceSnapshot
       if (!isSaved || this.#isStopped) return
-      // Compact only now: until the snapshot was read back, the log was the only copy.
+      // Compact only after the snapshot is verified, because until then the log is the only copy of the state.
       this.raft.snapshotTaken(snapshot, keepEntries)
       storage.dropPrefix(Math.min(snapshot.index, this.raft.log.firstIndex - 1))
       this.work()
@@ -243,7 +243,7 @@ export class Driver<Result> {
 }
 
 const RETRY_MS_MAX = 50
-/** Rejections that clear quickly on a leader. Excludes `not-caught-up`, because a learner may lag indefinitely. */
+/** Rejections that a quick retry can resolve. Excludes `not-caught-up`, because a learner may lag indefinitely. */
 const TRANSIENT_REJECTIONS: ReadonlySet<Rejection> = new Set(['change-pending', 'not-ready', 'busy'])
 
 /**

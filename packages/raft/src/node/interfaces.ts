@@ -19,7 +19,7 @@ export interface StateMachine<Result = unknown> {
   restore(pieces: readonly Uint8Array[]): void
 }
 
-/** Requests one piece of a snapshot. The follower fetches them in order, so it can resume after an interruption. */
+/** Requests one chunk of a snapshot. The follower fetches them in order, so it can resume after an interruption. */
 export interface SnapshotRequest {
   readonly kind: 'snapshot-request'
   readonly snapshot: Position
@@ -65,11 +65,11 @@ export interface RaftStorage {
   write(write: Write, onDurable: () => void): void
   /** Records that a leader has resent the lost entries, so that this node may also vote after a restart. */
   recovered(): void
-  /** True if some state exists in only one snapshot. The driver then takes another, however short the log is. */
+  /** True if a second snapshot is needed for redundancy. The driver then takes one, however short the log is. */
   readonly lacksSnapshot?: boolean
   /** Calls `done(true)` once the snapshot is durable and was read back. After `done(false)`, nothing has changed. */
   saveSnapshot(snapshot: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void
-  /** Entries up to `index` are no longer needed. */
+  /** Allows the storage to delete the entries up to `index`. */
   dropPrefix(index: number): void
   /** Reads one piece of a snapshot. `done` receives null if the piece no longer exists or is unreadable. */
   readPiece(snapshot: Position, piece: number, done: (storedPiece: FoundPiece | null) => void): void
@@ -85,7 +85,7 @@ export interface RaftStorage {
   ): void
 }
 
-/** A piece of a snapshot. An empty snapshot has no bytes and the count 0. */
+/** A stored snapshot chunk. For an empty snapshot, `bytes` is empty and `pieceCount` is 0. */
 export interface FoundPiece {
   readonly bytes: Uint8Array
   readonly pieceCount: number

@@ -1,4 +1,4 @@
-// Fetches a snapshot from the leader in pieces, and resumes after an interruption.
+// Fetches a snapshot from the leader in pieces (the Raft paper's chunks), and resumes after an interruption.
 import { isSamePosition, type NodeId, type SnapshotInfo } from '../core/entry.ts'
 import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.ts'
 
@@ -7,7 +7,7 @@ interface FetchState {
   from: NodeId
   /** The number of the requested piece. A response with any other piece is a duplicate. */
   requestedPiece: number
-  /** Whether a piece has arrived since the last offer. If not, a request or its response was lost. */
+  /** Whether a chunk has arrived since the leader's last `SnapshotOffer`. If not, a request or response was lost. */
   hasProgressed: boolean
   isCompleting: boolean
 }
@@ -57,7 +57,7 @@ export class SnapshotFetch {
     fetch.isCompleting = true
     storage.completeReceived(fetch.snapshot, pieceCount, pieces => {
       this.#fetch = null
-      // A corrupt snapshot is fetched again at the next offer.
+      // A corrupt snapshot is fetched again when the leader sends its next `SnapshotOffer`.
       if (pieces !== null) this.#options.installed(fetch.snapshot, pieces)
     })
   }

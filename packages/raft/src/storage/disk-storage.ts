@@ -32,7 +32,7 @@ export interface DiskStorageOptions {
   readonly makeRoom?: () => boolean
   /** Called when durable data is corrupt. The node fetches lost entries again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
-  /** The files are from a backup, which has no durable mark. The caller must not run a node on them. */
+  /** True if the files are from a backup, which omits the `DurableMark` file. No node may run on them. */
   readonly isBackup?: boolean
   /** Receives the entry log's events, for metrics and logging. */
   readonly probe?: LogProbe
@@ -161,7 +161,7 @@ export class DiskStorage implements RaftStorage {
     await this.#snapshots.close()
   }
 
-  /** Supports a downgrade: the release before clustering requires the vote file's term to be at least the log's. */
+  /** Writes the term to the vote file, because releases without clustering reject a log with a higher term. */
   #saveTermForDowngrade(): void {
     if (this.#hasFailed || !this.#isTermInLog || !this.#voteFile.exists) return
     try {
@@ -196,7 +196,7 @@ export class DiskStorage implements RaftStorage {
     this.#runOrFail(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
   }
 
-  /** Whether a single voter's trimmed entries exist only in its one snapshot. */
+  /** Whether a single voter has trimmed its log but has only one snapshot, so that it needs a second as a fallback. */
   get lacksSnapshot(): boolean {
     return this.#vote.isAlone && this.#oldestSnapshotIndex === 0 && this.#log.firstIndex > FIRST_POSITION.index
   }
@@ -233,7 +233,7 @@ export class DiskStorage implements RaftStorage {
     this.#enqueue(() => this.#snapshots.complete(info, pieceCount), done)
   }
 
-  /** Writes the queue in order. On a full disk it retries later, and no later write is issued or confirmed before. */
+  /** Performs the queued writes in order. If the disk is full, the write is retried later and blocks the queue. */
   #writeQueued(): void {
     this.#runOrFail(() => {
       try {
@@ -277,7 +277,7 @@ export class DiskStorage implements RaftStorage {
   #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
     const currentVote = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
-    // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
+    // A recovering node may refetch old entries that list it as the only voter, so it must not trust them.
     const isStillSoleVoter =
       membership === undefined
         ? currentVote.isAlone
@@ -346,9 +346,9 @@ function bootstrapLog({ founding, identity }: DiskStorageOptions, { log, recover
 
 function recoveredVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: InitialState): StoredVote {
   const last = entries.at(-1) ?? snapshot
-  const isSingle = recoverTo === null && isSoleVoter(vote.id, membershipIn(entries) ?? snapshot.membership)
+  const isAlone = recoverTo === null && isSoleVoter(vote.id, membershipIn(entries) ?? snapshot.membership)
   // The log's term may exceed the vote file's on a single voter, and on a new member that kept its old log.
-  return { ...vote, recoverTo, isAlone: isSingle, term: Math.max(vote.term, last.term, term) }
+  return { ...vote, recoverTo, isAlone, term: Math.max(vote.term, last.term, term) }
 }
 
 interface VoteRecovery {
@@ -357,7 +357,7 @@ interface VoteRecovery {
   readonly isNew: boolean
 }
 
-/** Writes the recovered vote if it changed. Throws VoteUnreadable if a candidate may have counted a lost vote. */
+/** Saves the recovered vote if it changed. Throws VoteUnreadable if a node with peers has lost its stored vote. */
 function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: VoteRecovery): void {
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)

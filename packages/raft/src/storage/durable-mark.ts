@@ -2,16 +2,15 @@
 import { type Clock, crc32c, type Disk, type DiskError, type DiskFile, type Timer } from '@streambus/base'
 
 const SLOT_COUNT = 2
-/** Each slot has its own sector, so a torn write corrupts only one. */
+/** The file stores the offset in two slots. Each fills a disk sector, so a torn write corrupts only one. */
 const SLOT_BYTES = 512
 const VALUE_BYTES = 8
 /** The delay before the background fsync, which covers all writes since the last fsync. Commits do not wait for it. */
 const SYNC_DELAY_MS = 1_000
 
 /**
- * The durable mark is a file with the log's durable end offset. It has two slots, written alternately. After a kill the
- * mark is exact. After a power loss it may lack the writes since its last fsync, and is then too low. It is never above
- * what was durable.
+ * The durable mark is a file with the log's durable end offset, written alternately to two slots. It is exact after a
+ * process crash. After a power loss it may be too low, because recent writes are missing, but it is never too high.
  */
 export class DurableMark {
   readonly #file: DiskFile
@@ -20,7 +19,7 @@ export class DurableMark {
   #syncTimer: Timer | null = null
   #isClosed = false
   readonly offset: number
-  /** The file is new, or both slots are corrupt. */
+  /** Whether the file had no valid offset when it was opened, because it is new or corrupt. */
   readonly isBlank: boolean
 
   constructor(disk: Disk, path: string) {
@@ -46,7 +45,7 @@ export class DurableMark {
     })
   }
 
-  /** Sets both slots, so it can also lower the mark before a truncation. Durable when it returns. */
+  /** Writes `offset` to both slots and fsyncs. Unlike `write`, this can lower the mark, as a truncation requires. */
   reset(offset: number): void {
     for (let slot = 0; slot < SLOT_COUNT; slot++) this.#writeSlot(slot, offset)
     this.#file.syncNow()

@@ -26,7 +26,7 @@ interface EntryRecord {
   readonly value: Uint8Array | null
 }
 
-/** An entry's position, and the location of its batch. */
+/** An entry's index and term, and the byte range of its batch. */
 export interface BatchPosition extends Position {
   readonly at: number
   readonly sizeBytes: number

@@ -21,7 +21,7 @@ const READ_BYTES = 1024 * 1024
 const BATCH_OVERHEAD_BYTES = 128
 
 /** Size limits and retention must not affect entries. Segments are small, so that a snapshot soon frees space. */
-const CONFIG: LogConfig = {
+const ENTRY_LOG_CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
   maxMessageBytes: 64 * 1024 * 1024,
   segmentBytes: 16 * 1024 * 1024,
@@ -34,7 +34,7 @@ export interface EntryLogOptions extends Pick<LogOptions, 'disk' | 'clock' | 'di
   readonly probe?: LogProbe
   /** The first index, if the log has to be created. */
   readonly beginsAt: number
-  /** The log copy. While it is active, it also receives every entry. */
+  /** A single voter's redundant copy of the log. While the copy is active, every entry is also written to it. */
   readonly copy: LogCopy
 }
 
@@ -65,7 +65,7 @@ export class EntryLog {
     try {
       this.#log = Log.open({
         ...options,
-        config: CONFIG,
+        config: ENTRY_LOG_CONFIG,
         probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE, tail => this.#markIfCorrupt(tail)),
         cleanStart: false,
         storesLostRanges: false,
@@ -78,7 +78,7 @@ export class EntryLog {
       })
       isOpen = true
       this.#checkEndOffset()
-      // Recovery has fsynced the entries it accepted. A new mark is fsynced, so a blank one always means corruption.
+      // Recovery has fsynced the log. Fsync a new durable mark too, so that a blank mark later implies corruption.
       if (this.#durableMark.isBlank) this.#durableMark.reset(this.#log.logEndOffset)
       else this.#durableMark.write(this.#log.logEndOffset)
     } catch (error) {
@@ -141,11 +141,11 @@ export class EntryLog {
       const read = this.#log.read({ fromOffset: nextIndex, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
       try {
         const bytes = read.buffer ?? Buffer.alloc(0)
-        for (let at = 0; at < bytes.length || at === 0; ) {
-          const batch = this.#batches.validateAt(bytes, at)
+        for (let position = 0; position < bytes.length || position === 0; ) {
+          const batch = this.#batches.validateAt(bytes, position)
           if (batch?.index !== nextIndex) throw this.#corruptionError(`entry ${nextIndex} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))
-          at += batch.sizeBytes
+          position += batch.sizeBytes
           nextIndex++
         }
       } finally {
@@ -241,7 +241,7 @@ export class EntryLog {
     for (const waiter of this.#syncWaiters) waiter.endOffset = Math.min(waiter.endOffset, logEndOffset)
   }
 
-  /** Runs before recovery truncates the tail, so that the evidence of a lost entry survives another crash. */
+  /** Raises the durable mark above a corrupt tail before its truncation, so that a restart still detects the loss. */
   #markIfCorrupt(tail: TornTail): void {
     if (!isCorruptTail(this.#options.disk, tail)) return
     this.#expectedEndOffset = tail.fromOffset + 1
@@ -262,8 +262,8 @@ export class EntryLog {
 }
 
 /**
- * Filters two false alarms from a probe. Preallocated zeros are not a torn tail, so only saved tail bytes are reported.
- * A gap from offset 0 is normal, because the log starts after a snapshot; `LogRecovery` checks that the two connect.
+ * Hides two harmless events from a probe: the truncation of preallocated zeros, which are not a torn tail, and an
+ * offset gap from 0, because the log starts after a snapshot (`LogRecovery` checks that no entry is missing between).
  */
 function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
   let savedTailBytes = 0
@@ -276,13 +276,13 @@ function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): 
     },
     recovered: (scannedBytes, truncatedBytes) =>
       probe.recovered(scannedBytes, Math.min(truncatedBytes, savedTailBytes)),
-    holeFound(hole) {
-      if (hole.fromOffset > 0) probe.holeFound(hole)
+    holeFound(gap) {
+      if (gap.fromOffset > 0) probe.holeFound(gap)
     }
   }
 }
 
-/** The mark is outside the log's directory, so that it stays when the log is quarantined. */
+/** The durable mark's path. It is outside the log's directory, so that it stays when the log is quarantined. */
 function markPath(directory: string): string {
   return `${directory}.durable`
 }
@@ -293,8 +293,8 @@ const SECTOR_BYTES = 512
 const TRAILING_ZEROS_MAX = 16
 
 /**
- * Whether the first batch of a tail that recovery is about to truncate had reached the disk completely. A sector that
- * a power loss dropped reads as zeros, so an invalid batch without such a sector was corrupted later. Throws DiskError.
+ * Whether a tail that recovery is about to truncate is corrupt rather than torn. A sector lost in a power failure reads
+ * as zeros, so an invalid first batch without such a sector was written fully and corrupted later. Throws DiskError.
  */
 function isCorruptTail(disk: Disk, { path, hasBatches }: TornTail): boolean {
   if (hasBatches) return false
@@ -311,7 +311,7 @@ function isCorruptTail(disk: Disk, { path, hasBatches }: TornTail): boolean {
   return sizeBytes <= bytes.length
 }
 
-/** Ignores the length field, which the checksum does not cover and which may be the corrupt part. */
+/** Checks the first batch's CRC without its length field, which the CRC does not cover and which may be corrupt. */
 function hasValidChecksum(bytes: Buffer): boolean {
   const dataEnd = Math.max(bytes.findLastIndex(byte => byte !== 0) + 1, HEADER_BYTES)
   for (let end = dataEnd; end <= Math.min(dataEnd + TRAILING_ZEROS_MAX, bytes.length); end++) {

@@ -102,8 +102,8 @@ export class LogCopy {
   }
 
   /**
-   * Deletes the copy once the cluster has other voters. The removal is fsynced: a copy that returned after a power loss
-   * would make a node without a vote pass for a single voter.
+   * Deletes the copy once the cluster has other voters. The deletion is fsynced, because startup treats a node that has
+   * a copy but no vote file as a single voter.
    */
   remove(): void {
     if (this.#unlink()) this.#disk.syncDirectory(parentOf(this.#path))
@@ -142,7 +142,7 @@ export class LogCopy {
     return `${this.#path}.tmp`
   }
 
-  /** Runs `change`, and deletes the copy on a disk error. The log is authoritative, and needs the space more. */
+  /** Runs `change`. On a disk error it deletes the copy, which is redundant, and so frees space for the log. */
   #runOrDeleteCopy(change: () => void): void {
     try {
       change()

@@ -27,7 +27,6 @@ export interface RecoveryInput {
   readonly snapshot: SnapshotInfo | null
   /** Whether a later snapshot exists but is unreadable. */
   readonly isSnapshotCorrupt: boolean
-  /** This node has run before. */
   readonly hasRunBefore: boolean
   readonly copy: LogCopy
 }
@@ -55,8 +54,8 @@ export class LogRecovery {
   open(): OpenedLog {
     const { vote, isSnapshotCorrupt } = this.#input
     // Decide by the vote file, because a log that has lost its tail may wrongly show this node as the only voter.
-    const needsMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
-    const isMarkMissing = needsMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
+    const needsDurableMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
+    const isMarkMissing = needsDurableMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
     const recoverTo = isMarkMissing ? this.#suspendVoting() : vote.recoverTo
     if (isMarkMissing) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
     try {
@@ -98,9 +97,9 @@ export class LogRecovery {
   }
 
   /**
-   * Appends the entries that a power loss removed from the log but that its copy still has. If the disk lost fsynced
-   * data, they are needed. Otherwise they are unacknowledged proposals, which are safe to keep: no other entries had
-   * their indexes.
+   * Appends the entries that a power loss removed from the log but that its copy still has. They are either fsynced
+   * entries that the disk lost, or unacknowledged proposals. Keeping such proposals is safe, because their indexes were
+   * never used for other entries.
    */
   #appendFromCopy(openedLog: OpenedLog): OpenedLog {
     const { log, entries, snapshot } = openedLog
@@ -151,7 +150,7 @@ export class LogRecovery {
     const { snapshot: latestSnapshot, copy } = this.#input
     const fromIndex = latestSnapshot === null ? null : latestSnapshot.index + 1
     const durableIndex = EntryLog.lastDurableIndex(disk, directory)
-    const entries = salvage({ disk, clock, directory, copied: copy.read(), fromIndex, durableIndex })
+    const entries = salvageEntries({ disk, clock, directory, copied: copy.read(), fromIndex, durableIndex })
     const isComplete = entries !== null && (latestSnapshot !== null || entries[0]?.term === BOOTSTRAP_TERM)
     if (!isComplete) throw error
     // The corrupt log stays in place until its replacement is complete.
@@ -190,7 +189,7 @@ export class LogRecovery {
   #suspendVoting(): Position {
     const { disk } = this.#options
     const { vote, voteFile } = this.#input
-    // Scan the segments too, because the mark may be corrupt, or out of date after a power loss.
+    // Scan the segments too, because the durable mark may be corrupt, or out of date after a power loss.
     const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
     const lastStoredIndex = (lastBatch?.endOffset ?? 0) - 1
     const durableIndex = Math.max(EntryLog.lastDurableIndex(disk, this.#directory), lastStoredIndex)
@@ -241,7 +240,7 @@ interface SalvageOptions extends Pick<EntryLogOptions, 'disk' | 'clock' | 'direc
 }
 
 /** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
-function salvage(options: SalvageOptions): Entry[] | null {
+function salvageEntries(options: SalvageOptions): Entry[] | null {
   const { copied, fromIndex, durableIndex } = options
   const entriesByIndex = new Map(copied.map(entry => [entry.index, entry]))
   for (const entry of readValidEntries(options)) entriesByIndex.set(entry.index, entry)
@@ -266,16 +265,16 @@ function* readValidEntries({ disk, clock, directory }: SalvageOptions): Generato
     const bytes = readWhole(disk, `${directory}/${name}`)
     // No checksum covers an entry's index, so it must be checked against the previous entry's.
     let expectedIndex: number | null = file.baseOffset
-    for (let at = 0; at < bytes.length; ) {
-      const batch = batches.validateAt(bytes, at)
+    for (let position = 0; position < bytes.length; ) {
+      const batch = batches.validateAt(bytes, position)
       if (batch === null || (expectedIndex !== null && batch.index !== expectedIndex)) {
         expectedIndex = null
-        at++
+        position++
         continue
       }
       yield batches.entryOf(bytes, batch)
       expectedIndex = batch.index + 1
-      at += batch.sizeBytes
+      position += batch.sizeBytes
     }
   }
 }

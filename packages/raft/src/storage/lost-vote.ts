@@ -61,9 +61,9 @@ export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> 
 }
 
 /**
- * A node that forgot its vote could vote twice in a term, or acknowledge a deposed leader's entries. Under an id that
- * was never used it has promised nothing, and the leader adds it like any new member. Its log and snapshots stay: they
- * are valid under any id. Durable when it returns. Throws DiskError.
+ * Durably gives a node that lost its vote a new id. Under the old id it could vote twice in a term, or acknowledge a
+ * deposed leader's entries. The leader adds it like any new member. It keeps its log and snapshots, which are valid
+ * under any id. Throws DiskError.
  */
 export function becomeNewMember({
   disk,
@@ -73,7 +73,7 @@ export function becomeNewMember({
   new VoteFile(disk, `${directory}/vote`).write({ ...identity, term: 0, vote: null, recoverTo: null, isAlone: false })
 }
 
-/** Opens the log as a single voter would, which never writes the vote. Throws LogCorrupt, DiskError. */
+/** Reads the stored membership. Recovers as a single voter, so no vote is written. Throws LogCorrupt, DiskError. */
 async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   const { disk, clock, directory, identity } = options
   const { latest, isCorrupt } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()

@@ -91,10 +91,10 @@ export class SnapshotStore {
     return oldestKey === undefined ? 0 : Number(oldestKey.split('/')[1])
   }
 
-  async readPiece(snapshot: Position, piece: number): Promise<FoundPiece | null> {
+  async readPiece(snapshot: Position, pieceIndex: number): Promise<FoundPiece | null> {
     const manifest = await this.#readManifest(manifestKey(snapshot))
     if (manifest?.pieceCount === 0) return { bytes: Buffer.alloc(0), pieceCount: 0 }
-    const bytes = await this.#get(pieceKey(snapshot, piece))
+    const bytes = await this.#get(pieceKey(snapshot, pieceIndex))
     return manifest === null || bytes === null ? null : { bytes, pieceCount: manifest.pieceCount }
   }
 
@@ -104,13 +104,13 @@ export class SnapshotStore {
       : 0
   }
 
-  /** Counts a piece whose write is queued. The next one may arrive before that write has begun. */
-  expect({ index, term }: Position, piece: number): void {
-    this.#incomingSnapshot = { snapshot: { index, term }, count: piece + 1 }
+  /** Counts a chunk as received before it is written, because the next chunk may arrive before that write begins. */
+  expect({ index, term }: Position, pieceIndex: number): void {
+    this.#incomingSnapshot = { snapshot: { index, term }, count: pieceIndex + 1 }
   }
 
-  receive(snapshot: Position, piece: number, bytes: Uint8Array): Promise<void> {
-    return this.#put(pieceKey(snapshot, piece), bytes)
+  receive(snapshot: Position, pieceIndex: number, bytes: Uint8Array): Promise<void> {
+    return this.#put(pieceKey(snapshot, pieceIndex), bytes)
   }
 
   /** Completes a received snapshot and returns its pieces, or null if any is missing or corrupt. */
@@ -139,8 +139,8 @@ export class SnapshotStore {
 
   async #readPieces(snapshot: Position, count: number): Promise<Buffer[] | null> {
     const pieces: Buffer[] = []
-    for (let piece = 0; piece < count; piece++) {
-      const bytes = await this.#get(pieceKey(snapshot, piece))
+    for (let pieceIndex = 0; pieceIndex < count; pieceIndex++) {
+      const bytes = await this.#get(pieceKey(snapshot, pieceIndex))
       if (bytes === null) return null
       pieces.push(bytes)
     }
@@ -211,6 +211,6 @@ function manifestKey({ index, term }: Position): string {
   return `manifest/${zeroPad(index)}/${zeroPad(term)}`
 }
 
-function pieceKey({ index, term }: Position, piece: number): string {
-  return `piece/${zeroPad(index)}/${zeroPad(term)}/${zeroPad(piece)}`
+function pieceKey({ index, term }: Position, pieceIndex: number): string {
+  return `piece/${zeroPad(index)}/${zeroPad(term)}/${zeroPad(pieceIndex)}`
 }

@@ -63,7 +63,7 @@ export class VoteFile {
     return new VoteUnreadable(this.#path)
   }
 
-  /** Durable when it returns; a crash leaves the old file or the new one. */
+  /** Atomically replaces the vote file and fsyncs it. */
   write(vote: StoredVote): void {
     replaceWhole(this.#disk, this.#path, Buffer.from(withChecksumLine(`${JSON.stringify(vote)}\n`)))
   }

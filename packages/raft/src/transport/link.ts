@@ -56,14 +56,14 @@ export class Link {
 
   constructor(options: LinkOptions) {
     this.#options = options
-    this.#dial()
+    this.#connect()
   }
 
   get address(): string {
     return this.#options.peer.address
   }
 
-  /** The first connection attempt has neither succeeded nor failed yet. */
+  /** Whether the first connection attempt is still in progress. */
   get isFirstAttempt(): boolean {
     return this.#isFirstAttempt
   }
@@ -90,7 +90,7 @@ export class Link {
   reconnectNow(): void {
     if (this.#socket !== null || this.#isClosed) return
     this.#reconnectTimer?.cancel()
-    this.#dial()
+    this.#connect()
   }
 
   close(): void {
@@ -100,7 +100,7 @@ export class Link {
     this.#socket?.destroy()
   }
 
-  #dial(): void {
+  #connect(): void {
     const { sockets, request } = this.#options
     const socket = sockets.dial(this.address)
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
@@ -181,10 +181,10 @@ export class Link {
     if (code === 'ECONNREFUSED') this.#reportExit()
     const delayMs = wasOpen ? 0 : this.#reconnectBackoffMs
     this.#reconnectBackoffMs = Math.min(this.#reconnectBackoffMs * 2, RECONNECT_BACKOFF_MS.max)
-    this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#dial())
+    this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#connect())
   }
 
-  /** Also called on `end` and `error`, because Node emits `close` only after the other I/O events of the same turn. */
+  /** Runs on `end` and `error` as well as `close`, which Node emits only after the turn's other I/O events. */
   #reportDisconnect(): void {
     if (this.#isDisconnectReported || !this.#isOpen) return
     this.#isDisconnectReported = true

@@ -138,7 +138,7 @@ function readBody(kind: AnyBody['kind'], fields: Fields): AnyBody {
   }
 }
 
-/** Entry indexes are not sent: they are consecutive after `previous`. */
+/** Decodes AppendEntries. Entry indexes are not sent, because they are consecutive after `previous`. */
 function readAppend(fields: Fields): AnyBody {
   const previous = fields.position()
   const commitIndex = fields.count()
@@ -154,7 +154,7 @@ function membershipFields({ voters, learners }: Membership): unknown[] {
   return [voters, learners].map(members => members.map(({ id, address }) => [id, address]))
 }
 
-/** After the term, a command has its bytes, a no-op entry has nothing, and a membership has two lists. */
+/** An entry's wire fields: its term, followed by a command's bytes or a membership's voters and learners. */
 function entryFields(entry: Entry): unknown[] {
   if (entry.kind === 'command') return [entry.term, entry.command]
   return entry.kind === 'leader' ? [entry.term] : [entry.term, ...membershipFields(entry.membership)]

@@ -34,7 +34,7 @@ export function plainSockets(): Sockets {
   }
 }
 
-/** Receives the peer's address, and an OpenSSL error or the error that its certificate is not a member's. */
+/** Called with the peer's address when the TLS handshake fails or the peer's certificate is not a member's. */
 export type TlsErrorListener = (address: string, error: NodeJS.ErrnoException) => void
 
 /**

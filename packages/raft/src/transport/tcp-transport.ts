@@ -56,7 +56,7 @@ export interface TcpTransportOptions extends LinkListener {
   misdialed?(caller: Caller): void
 }
 
-/** A node that expects a member of its cluster at this address. */
+/** A peer that connected to this node's address but expected a different node or cluster. */
 export interface Caller {
   readonly cluster: string
   /** The caller's advertised address. */
@@ -254,7 +254,7 @@ export class TcpTransport {
         this.#options.misdialed?.({ cluster: request.cluster, address, to })
       return null
     }
-    // Discovery handshakes and application connections need no link in return.
+    // Connect back to the peer, except after a discovery handshake or for an application connection.
     if (request.to !== null && request.isForProgram !== true) {
       this.#inboundPeers.set(socket, { id: request.from, address: request.address })
       this.setMembers(this.#members)
@@ -321,7 +321,7 @@ class BadHello extends Error {
   override readonly name = 'BadHello'
 }
 
-/** Whether an error only closes the connection. Any other error is a bug, and crashes the process. */
+/** Whether the peer sent invalid data, which only closes the connection. Other errors are bugs and crash the node. */
 function isBadInput(error: unknown): boolean {
   return error instanceof Error && ['BadHello', 'BadMessage', 'FrameTooLarge'].includes(error.name)
 }

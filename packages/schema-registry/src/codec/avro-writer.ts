@@ -137,15 +137,12 @@ export class AvroWriter {
         branchValue
       )
     }
-    // A bare value is unambiguous where the only other branch is null.
+    // A value need not name its branch if the union has only one non-null branch.
     const [firstBranch, ...otherBranches] = branches.filter(({ kind }) => kind !== 'null')
     write(firstBranch === undefined || otherBranches.length > 0 ? -1 : branches.indexOf(firstBranch), value)
   }
 
-  /**
-   * Writes the first branch that accepts the value. Returns false if no branch does; the value may still name its
-   * branch.
-   */
+  /** Writes a value that does not name its union branch, with the first branch that accepts it. False if none does. */
   #tryWriteBareUnion(branches: readonly AvroType[], value: Json): boolean {
     const [chunkCount, depth] = [this.#chunks.length, this.#path.length]
     const candidates = branches.filter(({ kind }) => kind !== 'null')
@@ -156,7 +153,7 @@ export class AvroWriter {
         this.#writeValue(branch, value)
         return true
       } catch (error) {
-        // The error of the only candidate names the field that is wrong.
+        // With only one possible branch, rethrow its error, because that names the invalid field.
         if (candidates.length === 1 && !isNamed) throw error
         this.#chunks.length = chunkCount
         this.#path.length = depth
@@ -219,7 +216,7 @@ export class AvroWriter {
   }
 }
 
-/** Text that a person may have typed or pasted from a spreadsheet, as opposed to binary data. */
+/** Whether a string looks like typed or pasted text rather than binary data. */
 function isPrintableText(text: string): boolean {
   return /^[ -~]*$/.test(text) || (/\d/.test(text) && /^[ -~\s£¥]*$/.test(text))
 }
@@ -236,8 +233,11 @@ function decimalBytes(value: Json, { precision, scale }: DecimalType, size: numb
   const decimal = decimalOf(typeof value === 'string' ? value : (digitsOf(value) ?? ''))
   if (decimal === null) throw new Error(`invalid decimal: ${valueText}; write it as 1234.5`)
   if (decimal.exponent < -scale) throw new Error(`${valueText} has more than ${scale} decimal places`)
-  const units = scaledInteger(decimal, scale)
-  const bytes = units === null || String(units).replace('-', '').length > precision ? null : twosComplement(units, size)
+  const unscaledValue = scaledInteger(decimal, scale)
+  const bytes =
+    unscaledValue === null || String(unscaledValue).replace('-', '').length > precision
+      ? null
+      : twosComplement(unscaledValue, size)
   if (bytes === null) throw new Error(`${valueText} does not fit decimal(${precision}, ${scale})`)
   return bytes
 }

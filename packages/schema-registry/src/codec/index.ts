@@ -53,7 +53,7 @@ function avroCodec({ schema, references }: WrittenSchema, options: CodecOptions)
 }
 
 export interface RegisteredSchema {
-  /** Absent in a lookup by id or GUID, which is in the default context. */
+  /** Absent if the schema was looked up by id or GUID. The default context then applies. */
   readonly subject?: string
   readonly version: number
   readonly id: number
@@ -74,7 +74,7 @@ export async function writtenSchema(
   const resolve = async ({ references = [], subject: parent = '' }: RegisteredSchema): Promise<void> => {
     for (const { name, subject, version } of references) {
       if (schemasByName.has(name)) continue
-      // A reference is in the context of its referrer.
+      // An unqualified reference resolves in the context of the schema that contains it.
       const qualifiedSubject = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(parent)?.[0] ?? ''}${subject}`
       const schema = await get(`/subjects/${encodeURIComponent(qualifiedSubject)}/versions/${version}`)
       await resolve(schema)

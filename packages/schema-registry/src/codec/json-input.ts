@@ -4,12 +4,12 @@
 import { compareDecimals, decimalOf, scaledInteger, shortestFloat } from '../schema/decimal.ts'
 import { digitsOf, type Json, parseJson, writeJson } from '../schema/json-text.ts'
 
-const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
+const STRING_OR_BRACE = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
 
 export function parseRecordJson(text: string): Json {
   const value = parseJson(text)
   const keySetStack: Set<string>[] = []
-  for (const [token, quotedKey, colon] of text.matchAll(TOKEN)) {
+  for (const [token, quotedKey, colon] of text.matchAll(STRING_OR_BRACE)) {
     if (token === '{') keySetStack.push(new Set())
     else if (token === '}') keySetStack.pop()
     else if (colon !== undefined) {

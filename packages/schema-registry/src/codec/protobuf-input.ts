@@ -56,11 +56,9 @@ export class MessageReader {
     return reflect(type, fromJson(type, checkWellFormed(value)))
   }
 
-  /**
-   * Converts free-form JSON to a Struct, Value or ListValue. An object in the type's field form is read as a message.
-   */
+  /** Converts JSON to a Struct, Value or ListValue. Also accepts their message form, such as `{"boolValue": true}`. */
   #readDynamic(type: DescMessage, value: Json): ReflectMessage {
-    if (isObject(value) && isFieldForm(type.name, value)) return this.#readObject(type, value)
+    if (isObject(value) && isMessageForm(type.name, value)) return this.#readObject(type, value)
     const fields = valueFields(value)
     const messageFields = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
     return isObject(messageFields) ? this.#readObject(type, messageFields) : invalid(type.name, value)
@@ -144,7 +142,7 @@ export class MessageReader {
     return bits === 64 ? integer : Number(integer)
   }
 
-  /** The fields by every name that they may have; the declared name has precedence. */
+  /** Indexes a message's fields by each JSON key that is accepted for them. The declared name has precedence. */
   #fieldsOf(type: DescMessage): ReadonlyMap<string, DescField> {
     let fields = this.#fields.get(type)
     if (fields === undefined) {
@@ -161,7 +159,7 @@ export class MessageReader {
   }
 }
 
-/** Free-form JSON as the fields of a `Value`. */
+/** Converts any JSON value to the fields of a `google.protobuf.Value`. */
 function valueFields(value: Json): JsonObject {
   if (value === null) return { nullValue: 'NULL_VALUE' }
   if (isArray(value)) return { listValue: { values: value.map(valueFields) } }
@@ -173,18 +171,18 @@ function valueFields(value: Json): JsonObject {
   return typeof value === 'boolean' ? { boolValue: value } : { numberValue: value }
 }
 
-function isFieldForm(typeName: string, value: Json | undefined): boolean {
+function isMessageForm(typeName: string, value: Json | undefined): boolean {
   if (!isObject(value)) return false
   const [[key, fieldValue] = [], ...extraEntries] = Object.entries(value)
   if (key === undefined || extraEntries.length > 0) return key === undefined && typeName !== 'Value'
   if (typeName === 'Struct')
     return (
-      key === 'fields' && isObject(fieldValue) && Object.values(fieldValue).every(item => isFieldForm('Value', item))
+      key === 'fields' && isObject(fieldValue) && Object.values(fieldValue).every(item => isMessageForm('Value', item))
     )
   return typeName === 'ListValue' ? key === 'values' : /^(null|number|string|bool|struct|list)(Value|_value)$/.test(key)
 }
 
-/** The fields of a type that has a string or number form; null for other types. */
+/** Converts the string or number form of a type such as Timestamp to its fields. Returns null for other types. */
 function logicalFields(typeName: string, value: Json): JsonObject | null {
   const text = typeof value === 'string' ? value : (digitsOf(value) ?? '')
   if (typeName === 'google.protobuf.Timestamp') {
@@ -198,11 +196,11 @@ function logicalFields(typeName: string, value: Json): JsonObject | null {
   }
   const decimal = typeName === 'confluent.type.Decimal' ? decimalOf(text) : null
   const scale = Math.max(-(decimal?.exponent ?? 0), /\.(\d*)$/.exec(text)?.[1]?.length ?? 0)
-  const units = decimal === null ? null : scaledInteger(decimal, scale)
-  if (units === null) return null
+  const unscaledValue = decimal === null ? null : scaledInteger(decimal, scale)
+  if (unscaledValue === null) return null
   return {
-    value: twosComplement(units)?.toString('base64') ?? '',
-    precision: String(units).replace('-', '').length,
+    value: twosComplement(unscaledValue)?.toString('base64') ?? '',
+    precision: String(unscaledValue).replace('-', '').length,
     scale
   }
 }

@@ -61,7 +61,7 @@ function walkEntry(field: DescField, reader: BinaryReader, walk: WalkContext): v
   if (!hasValue && walk.isInStruct) walk.warn(NO_KIND_WARNING)
 }
 
-/** The library converts a `Struct` to plain JSON in any field but that of a `Value`. */
+/** Sets `isInStruct` for a `Struct` field, which @bufbuild/protobuf decodes to plain JSON except inside a `Value`. */
 function nestedWalk({ message, parent }: DescField, walk: WalkContext): WalkContext {
   return message?.typeName === STRUCT_TYPE_NAME && parent.typeName !== VALUE_TYPE_NAME
     ? { ...walk, isInStruct: true }

@@ -18,7 +18,7 @@ export function registryOf(types: ProtoTypes): FileRegistry {
     const messages = file.messages.map(message => withExtensions(foldEntries(message, 'all'), file.package, types))
     const imports = file.imports.filter(({ path }) => imported.has(path))
     const descriptor = toDescriptor({ ...file, messages, imports, extends: [], services: [] }, types, options)
-    // The library's JSON for well-known types needs their field names.
+    // Well-known types keep their field names, because @bufbuild/protobuf needs those to convert them to JSON.
     if (file.package !== 'google.protobuf')
       for (const message of descriptor.messageType) renameFieldsByNumber(message, types)
     return Object.assign(descriptor, { name })
@@ -43,7 +43,7 @@ export function namesOf(field: DescField): readonly [name: string, jsonName: str
   return jsonName.length === 0 ? [field.name, field.jsonName] : [name, jsonName.join(' ')]
 }
 
-/** Extensions become fields named `.package.name`, unless the extendee cannot see their type. */
+/** Adds a message's extensions as fields named `.package.name`, unless their type is not visible in its file. */
 function withExtensions(message: ProtoMessage, scope: string, types: ProtoTypes): ProtoMessage {
   const name = qualifiedName(scope, message.name)
   const { origin } = types.get(name) ?? {}

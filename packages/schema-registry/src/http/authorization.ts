@@ -5,7 +5,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
 import { type RegistryRoute, type RouteRequest, subjectOf } from './exchange.ts'
 
-/** Throws RegistryError. Routes that list subjects or find schemas by id filter their results instead. */
+/** Throws RegistryError if the ACLs deny the request. Subject lists and id lookups filter their results instead. */
 export function authorize({ method, path }: RegistryRoute, call: RouteRequest, state: RegistryState): void {
   const requirePermission = (operation: string, subject: string | null): void => {
     if (subject === null ? call.isAllowedOnCluster(operation) : call.isAllowed(operation, subject)) return
@@ -21,10 +21,10 @@ export function authorize({ method, path }: RegistryRoute, call: RouteRequest, s
     const isRegistration = method === 'POST' && path === '/subjects/:subject/versions'
     const operation = method === 'DELETE' ? 'DELETE' : isRegistration ? 'WRITE' : 'READ'
     requirePermission(operation, subject)
-    // Aliases and references are checked as the routes resolve them, because resolving can change the bare name.
+    // Also check the resolved subject, which the route uses and which may differ from the name in the request.
     const target = subjectOf(call, state)
     requirePermission(operation, target)
-    // A response may include a referenced schema.
+    // Check the references too, because the response may include a referenced schema.
     if (method === 'POST')
       authorizeReferences({ subject: target, references: referencesOf(call.body()['references']) }, call, state)
   }
@@ -47,7 +47,7 @@ function authorizeReferences(referrer: Referrer, call: RouteRequest, state: Regi
   }
 }
 
-/** `format=resolved` inlines the referenced types. Throws RegistryError. */
+/** Requires READ on the references if `format=resolved` would inline their types. Throws RegistryError. */
 export function authorizeFormat(referrer: Referrer, call: RouteRequest, state: RegistryState): void {
   if (call.query.get('format') === 'resolved') authorizeReferences(referrer, call, state)
 }

@@ -70,7 +70,7 @@ export class RouteRequest {
     return this.query.get(name)?.toLowerCase() === 'true'
   }
 
-  /** Null if the query parameter is absent or is not an integer. */
+  /** Parses a query parameter as an integer. Returns null if it is absent or invalid. */
   integer(name: string): number | null {
     const value = this.query.get(name)
     return value !== null && /^-?\d+$/.test(value) ? Number(value) : null
@@ -91,7 +91,7 @@ export class RouteRequest {
     return Number(text)
   }
 
-  /** Throws RegistryError. */
+  /** Parses the request body. Throws RegistryError unless it is a JSON object. */
   body(): JsonObject {
     let json: Json
     try {
@@ -148,12 +148,12 @@ export interface RouteContext {
   readonly version: string
 }
 
-/** `plain` is sent verbatim; null means no body. */
+/** A JSON value, `plain` text that is sent verbatim, or null for an empty body. */
 export type ResponseBody = Json | { readonly plain: string }
 
 export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
-  /** `:name` stands for one segment. */
+  /** The path pattern, in which `:name` matches one segment. */
   readonly path: string
   readonly handle: (call: RouteRequest) => Promise<ResponseBody>
 }

@@ -82,8 +82,8 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
 }
 
 /**
- * The versions with an id, in the named subject or its context. An unqualified subject may be in any context.
- * Sorted by subject, because compaction changes which record comes first.
+ * Finds the versions with schema id `id` in the requested subject's context, or in any context if the subject is
+ * unqualified. They are sorted by subject, because their order in the log changes with compaction.
  */
 function versionsWithId(state: RegistryState, id: number, requestedSubject: string | null): readonly SchemaVersion[] {
   const { context, subject } = parseSubject(requestedSubject ?? '')
@@ -106,7 +106,7 @@ function versionsWithId(state: RegistryState, id: number, requestedSubject: stri
   return contextVersions
 }
 
-/** A schema that is registered under several subjects may be read through any of them. Throws RegistryError. */
+/** Keeps the versions whose subject the caller may read. Throws RegistryError if the ACLs deny all of them. */
 function readableVersions(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
   const allowedVersions = versions.filter(({ subject }) => call.isAllowed('READ', subject))
   if (allowedVersions.length === 0 && versions.length > 0) {

@@ -167,7 +167,7 @@ class SubjectRoutes {
     return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), deletion))
   }
 
-  /** Checks against one version or, with null, against the versions that the subject's compatibility level selects. */
+  /** Checks compatibility with `version` or, if it is null, with the versions that the compatibility level selects. */
   async check(call: RouteRequest, version: number | null): Promise<Json> {
     const { state, subject } = await this.#resolveSubject(call)
     const { registry, probe } = this.#context

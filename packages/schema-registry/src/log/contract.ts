@@ -27,7 +27,7 @@ const RULE_FIELDS = [
 ]
 const VERSION_PROPERTY = 'confluent:version'
 
-/** Null unless `json` is an object. */
+/** Parses a schema's metadata. Returns null if `json` is not an object. */
 export function metadataOf(json: Json | undefined): Metadata | null {
   if (!isObject(json)) return null
   const { tags, properties, sensitive } = json
@@ -41,7 +41,7 @@ export function metadataOf(json: Json | undefined): Metadata | null {
   })
 }
 
-/** Null unless `json` is an object. Throws RegistryError for a malformed rule. */
+/** Parses a rule set. Returns null if `json` is not an object. Throws RegistryError for a malformed rule. */
 export function ruleSetOf(json: Json | undefined): RuleSet | null {
   if (!isObject(json)) return null
   const names = new Set<string>()
@@ -117,7 +117,7 @@ export function mergeRuleSets(base: RuleSet | null, override: RuleSet | null): R
   return omitEmpty({ ...Object.fromEntries(lists), enableAt })
 }
 
-/** The version property is set at registration, so it is ignored when schemas are compared. */
+/** Removes `confluent:version`, which is set at registration and must not affect the comparison of schemas. */
 export function withoutVersion(metadata: Metadata | null): Metadata | null {
   if (metadata === null || versionIn(metadata) === undefined) return metadata
   const properties = { ...objectOf(metadata, 'properties') } as Record<string, Json>

@@ -20,7 +20,7 @@ import type { NewRecord, StoredRecord } from './schema-log.ts'
 export interface SchemaReference {
   readonly name: string
   readonly subject: string
-  /** −1 means the latest version. */
+  /** The referenced version, or −1 for the latest. */
   readonly version: number
 }
 
@@ -36,7 +36,7 @@ export interface StoredSchema {
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const
 export type Mode = (typeof MODES)[number]
 
-/** A null value is a tombstone; a null subject means the whole default context. */
+/** A decoded `_schemas` record. A null value is a tombstone, and a null subject means the default context. */
 export type RegistryRecord =
   | {
       readonly kind: 'schema'
@@ -55,7 +55,7 @@ export type RegistryRecord =
   | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
 const TENANT = 'default'
-/** The prefix of a max-id key, before the context. Other registries and older releases skip its key type, NOOP. */
+/** The key prefix of `max-id` records. Their key type is NOOP, so other registries and older releases skip them. */
 const MAX_ID_PREFIX = '__streambus_max_id:'
 
 export function encodeRecord(record: RegistryRecord): NewRecord {
@@ -109,7 +109,7 @@ export function schemaFields({ schemaType, references, metadata, ruleSet, schema
   }
 }
 
-/** Null for a record type that this registry does not use. Throws for a corrupt record. */
+/** Decodes a `_schemas` record. Returns null if this registry does not use its type. Throws if it is corrupt. */
 export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord): RegistryRecord | null {
   const key = objectOf(keyBytes)
   if (key === null) return null

@@ -14,13 +14,13 @@ export interface NewRecord {
   readonly value: Uint8Array | null
 }
 
-/** The end of the log as a writer read it. */
+/** The log end that a writer last saw. `append` uses it to detect concurrent writes. */
 export interface LogPosition {
   readonly incarnation: string
   readonly endOffset: number
 }
 
-/** Every member throws SchemaLogError while the topic exists but is unavailable. */
+/** The `_schemas` topic. Every member throws SchemaLogError while the topic exists but is unavailable. */
 export interface SchemaLog {
   /** Changes when the topic is recreated or gets a new leader. The registry then reads it from the start. */
   readonly incarnation: string
@@ -28,7 +28,7 @@ export interface SchemaLog {
   readonly endOffset: number
   /** Passes each committed record from an offset to `onRecord`, in order; resolves with the next offset. */
   read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number>
-  /** Resolves when every record that the leader has now is committed, such as that of a write that timed out. */
+  /** Waits until all records now in the leader's log are committed, including those of writes that timed out. */
   settle?(): Promise<void>
   /**
    * Resolves when the records are committed, as one batch; creates the topic if there is none. Throws WriterFenced and

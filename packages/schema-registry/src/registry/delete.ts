@@ -5,7 +5,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
 import { effectiveMode, readOnlyError } from './settings.ts'
 
-type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
+type RemovalKind = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
 
 interface RemovalTarget extends SchemaVersion {
   readonly isReadOnly: boolean
@@ -13,7 +13,7 @@ interface RemovalTarget extends SchemaVersion {
 }
 
 interface RemovalCheck {
-  readonly blocks: readonly Removal[]
+  readonly blocks: readonly RemovalKind[]
   readonly isPresent: (target: RemovalTarget) => boolean
   readonly error: (target: RemovalTarget) => RegistryError
 }
@@ -21,7 +21,7 @@ interface RemovalCheck {
 const isLive = ({ isDeleted }: SchemaVersion): boolean => !isDeleted
 const isDeleted = (version: SchemaVersion): boolean => !isLive(version)
 const externalReferrers = ({ referrers, subject }: RemovalTarget) =>
-  referrers.filter(other => other.subject !== subject)
+  referrers.filter(referrer => referrer.subject !== subject)
 const referencedError = ({ subject, version }: RemovalTarget): RegistryError => errors.referenceExists(subject, version)
 
 /**
@@ -58,7 +58,7 @@ const REMOVAL_CHECKS: readonly RemovalCheck[] = [
 ]
 
 /** Throws RegistryError if any of the versions may not be removed. */
-function checkRemoval(state: RegistryState, removal: Removal, versions: readonly SchemaVersion[]): void {
+function checkRemoval(state: RegistryState, removal: RemovalKind, versions: readonly SchemaVersion[]): void {
   const checks = REMOVAL_CHECKS.filter(({ blocks }) => blocks.includes(removal))
   for (const version of versions) {
     const isReadOnly = effectiveMode(state, version.subject).startsWith('READONLY')
@@ -68,7 +68,7 @@ function checkRemoval(state: RegistryState, removal: Removal, versions: readonly
   }
 }
 
-/** The result lists the deleted versions. */
+/** Plans the soft or hard delete of a subject. The result lists the deleted versions. */
 export function deleteSubject(
   state: RegistryState,
   subject: string,
@@ -117,7 +117,7 @@ export function updateMode(
   return { records: [...purgeRecords, { kind: 'mode', subject, value: mode }], result: null }
 }
 
-/** `scope`: a subject, a context, or null for the default context. */
+/** Returns the records that hard-delete all versions of a subject, a context, or the default context (null). */
 function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
   const name = scope ?? ''
   const isContext = parseSubject(name).subject === ''
@@ -125,7 +125,7 @@ function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
     ? [...state.subjectNames].filter(subjectName => contextOf(subjectName) === contextOf(name))
     : [name]
   const versions = subjects.flatMap(subject => state.versions(subject))
-  // The global context has no subjects of its own, but its mode applies to all.
+  // The global context has no subjects of its own, but its mode applies to the subjects of all contexts.
   const affectedSubjects = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
   checkRemoval(state, 'purge', [
     ...affectedSubjects.flatMap(subject => state.versions(subject).filter(isLive)),
@@ -134,7 +134,7 @@ function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
   return [...versions.map(tombstoneOf), { kind: 'clear-subject', subject: scope }]
 }
 
-/** A subject's mode and config are deleted with its last version. */
+/** Returns tombstones for the versions, and for the subject's mode and config if no version remains. */
 function hardDelete(state: RegistryState, subject: string, versions: readonly SchemaVersion[]): RegistryRecord[] {
   const isLast = versions.length === state.versions(subject).length
   const settings = (['mode', 'config'] as const).filter(kind => isLast && state[kind](subject) !== undefined)

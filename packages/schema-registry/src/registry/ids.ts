@@ -5,7 +5,7 @@ import type { RegistryState } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { effectiveMode } from './settings.ts'
 
-/** A stored record that reuses an id or a version number. Two unfenced writers leave such records. */
+/** A stored record that reuses an id or a version number, as happens when two registries write without fencing. */
 export interface IdConflict {
   readonly offset: number
   readonly id: number
@@ -20,7 +20,7 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
   const { subject, version, value } = record
   const location = { offset, id: value.id, subject, version }
   const [owner] = state.byId(contextOf(subject), value.id)
-  const reuse = owner === undefined ? null : reuseOf(owner, value)
+  const reuse = owner === undefined ? null : describeIdReuse(owner, value)
   if (owner !== undefined && reuse !== null) {
     const ownerName = `version ${owner.version} of ${owner.subject}`
     const message = `schema id ${value.id} belongs to ${ownerName}; version ${version} of ${subject} reuses it ${reuse}`
@@ -36,10 +36,10 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
 }
 
 /**
- * Describes how `other` reuses the id of `owner`; null if both are the same schema. A version with the same text stays
- * in the state, because clients may depend on it.
+ * Returns the end of the conflict message for two versions with one id, or null if they are the same schema. If their
+ * texts are equal, both stay in the state, because clients may depend on them.
  */
-function reuseOf(owner: StoredSchema, other: StoredSchema): string | null {
+function describeIdReuse(owner: StoredSchema, other: StoredSchema): string | null {
   if (owner.schema !== other.schema) return 'and is ignored'
   if (owner.schemaType !== other.schemaType) return `as ${other.schemaType} instead of ${owner.schemaType}`
   const keyOf = ({ references }: StoredSchema): string =>
@@ -71,7 +71,7 @@ export function idReservations(log: readonly NewRecord[]): NewRecord[] {
       if (record?.kind === 'max-id') reserve(record.context, record.id)
       else if (record?.kind === 'schema' && record.value !== null) reserve(contextOf(record.subject), record.value.id)
     } catch {
-      // The registry skips a corrupt record too.
+      // Skip a corrupt record, as the registry does when it reads the log.
     }
   }
   return Array.from(maxIds, ([context, id]) => encodeRecord({ kind: 'max-id', context, id }))

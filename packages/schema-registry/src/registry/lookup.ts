@@ -40,8 +40,8 @@ export class Lookup {
   }
 
   /**
-   * True if the schema exceeds the size limit and cannot be registered already, because no version of the subject has
-   * its references.
+   * Whether the schema exceeds the size limit and is certainly new, which is the case if no version of the subject has
+   * the same references.
    */
   isOversizedAndNew(request: SchemaRequest, subject: string): boolean {
     if (!this.#schemas.isTooLarge(request, subject, this.#state)) return false
@@ -50,7 +50,7 @@ export class Lookup {
     return !this.#state.versions(subject).some(version => keyOf(version) === target)
   }
 
-  /** The live version with exactly this text. Nothing is parsed, so it finds whatever another registry has accepted. */
+  /** Finds the live version with exactly this text. It does not parse, so it also finds invalid imported schemas. */
   verbatim(
     request: SchemaRequest,
     subject: string,
@@ -102,7 +102,7 @@ export class Lookup {
     const qualifiedSubjects = otherContexts
       .map(context => `${contextPrefix(context)}${subject}`)
       .filter(name => this.#state.hasSubject(name, true))
-    // A schema cannot be parsed in a context that lacks its references.
+    // Ignore errors in the other contexts, because the schema does not parse where its references are missing.
     return find(subject) ?? firstFound(qualifiedSubjects, name => nullIfRejected(() => find(name)))
   }
 
@@ -155,7 +155,7 @@ function orderedReferences(references: readonly SchemaReference[]): SchemaRefere
   )
 }
 
-/** Each part of the data contract is merged from three layers, of which later ones win. */
+/** Metadata and rules are each merged from the config's default, the request, and the config's override, in order. */
 const CONTRACT_PARTS = {
   metadata: { defaultKey: 'defaultMetadata', overrideKey: 'overrideMetadata', merge: mergeMetadata },
   ruleSet: { defaultKey: 'defaultRuleSet', overrideKey: 'overrideRuleSet', merge: mergeRuleSets }

@@ -36,7 +36,7 @@ export interface SchemaText {
 export interface SchemaRequest extends SchemaText {
   /** 0 requests the next version. −1 requests the latest version, if that version has this schema. */
   readonly version: number
-  /** If negative, the registry assigns the id. */
+  /** The requested schema id. If it is negative, the registry assigns one. */
   readonly id: number
   readonly metadata: Metadata | null
   readonly ruleSet: RuleSet | null
@@ -109,25 +109,25 @@ export class ParsedSchemas {
     return texts
   }
 
-  /** Throws RegistryError if a reference is missing. */
+  /** Returns the schema with the texts of its references. Throws RegistryError if a reference is missing. */
   source(text: SchemaText, subject: string, state: RegistryState): SchemaSource {
     return { schemaType: text.schemaType, schema: text.schema, references: this.referenced(text, subject, state) }
   }
 }
 
-/** Throws RegistryError. */
+/** Parses a schema, by the strict rules if `isNew` is set. Throws RegistryError if it is invalid. */
 export function parseSource({ schemaType, schema, references }: SchemaSource, isNew: boolean): ParsedSchema {
   const format = FORMATS.get(schemaType)
   if (format === undefined) throw errors.invalidSchema(`schemaType ${schemaType} is not supported`)
   return rejectingInvalid(format.type, () => format.parse(schema, references, isNew))
 }
 
-/** Runs `work`, and converts SchemaInvalid to a RegistryError with code 42201 (invalid schema). */
-export function rejectingInvalid<T>(type: SchemaType, work: () => T): T {
+/** Runs `operation`, and converts SchemaInvalid to a RegistryError with code 42201 (invalid schema). */
+export function rejectingInvalid<T>(type: SchemaType, operation: () => T): T {
   try {
-    return work()
+    return operation()
   } catch (error) {
-    // A long chain of named types overflows the stack.
+    // A RangeError is a stack overflow, caused by a long chain of named types.
     if (!(error instanceof SchemaInvalid || error instanceof RangeError)) throw error
     throw errors.invalidSchema(`invalid ${type} schema: ${error.message}`)
   }

@@ -35,7 +35,7 @@ export class RecordCheck {
     this.#state = state
   }
 
-  /** Null if the field is valid. */
+  /** Returns why the key or value is invalid, or null if it is valid. */
   problemOf(field: CheckedField): string | null {
     const lookupResult = this.#resolveSchema(field)
     if (lookupResult === null || typeof lookupResult === 'string') return lookupResult
@@ -55,7 +55,7 @@ export class RecordCheck {
     try {
       if (payload.length <= EVENT_LOOP_BYTES_MAX && this.#validateOnEventLoop(lookupResult)) return null
       const source = this.#schemas.source(version, version.subject, this.#state)
-      // Copied, because posting a view would send the whole batch to the thread.
+      // Copy the payload, because posting a view of it would send the whole batch to the worker thread.
       return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
     } catch (error) {
       return payloadProblemOf(error as Error, version.id)

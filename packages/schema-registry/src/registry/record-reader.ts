@@ -18,7 +18,7 @@ export class RecordReader {
     this.#createProtobufCodec = createProtobufCodec
   }
 
-  /** Null if the schema is unknown, does not match the payload, or is a JSON Schema, whose payload is already JSON. */
+  /** Decodes a payload to JSON. Null if the schema is unknown, does not match, or is a JSON Schema (already JSON). */
   jsonOf(id: number, payload: Uint8Array): string | null {
     const [version] = this.#state.byId(contextOf(''), id)
     if (version === undefined) return null

@@ -20,9 +20,9 @@ export interface RegisterOptions {
 
 export interface RegistrationResult extends SchemaRequest {
   readonly guid: string
-  /** A new id was assigned. */
+  /** Whether a new schema id was assigned. */
   readonly isNew: boolean
-  /** The compatibility check ran. */
+  /** Whether the compatibility check ran. */
   readonly isChecked: boolean
 }
 
@@ -37,7 +37,7 @@ export class Registration {
     this.#lookup = new Lookup(schemas, state)
   }
 
-  /** Throws RegistryError. */
+  /** Plans the records that register a schema. Throws RegistryError if the schema is rejected. */
   register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<RegistrationResult> {
     const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
@@ -56,7 +56,7 @@ export class Registration {
     if (existingVersion !== null) return { records: [], result: resultForExisting(existingVersion) }
     this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
-    const proposal: Proposal = {
+    const proposal: ProposedVersion = {
       ...this.#idFor(candidate.request, subject),
       subject,
       mode,
@@ -110,15 +110,15 @@ export class Registration {
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
   }
 
-  /** Null unless `match` has the id and version that the request specifies. */
+  /** Returns `match` if it has the id and version that the request specifies, and null otherwise. */
   #ifIdAndVersionMatch(match: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
     if (match === null || (id >= 0 && id !== match.id)) return null
     const requestedVersion = version === -1 ? this.#state.latest(match.subject)?.version : version
     return requestedVersion === 0 || requestedVersion === match.version ? match : null
   }
 
-  /** The same schema has the same id in all subjects of a context. */
-  #idFor(request: SchemaRequest, subject: string): Pick<Proposal, 'id' | 'isIdExplicit' | 'idOwner'> {
+  /** Chooses the schema id. The same schema has the same id in all subjects of a context. */
+  #idFor(request: SchemaRequest, subject: string): Pick<ProposedVersion, 'id' | 'isIdExplicit' | 'idOwner'> {
     const [context, guid] = [contextOf(subject), guidOf(request)]
     // The GUID does not cover the type, and one text can be both Avro and JSON Schema.
     const hasType = (owner: SchemaVersion | undefined): boolean => owner?.schemaType === request.schemaType
@@ -132,7 +132,7 @@ export class Registration {
   }
 
   /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
-  #recordsOf({ subject, id, version }: Proposal, request: SchemaRequest): RegistryRecord[] {
+  #recordsOf({ subject, id, version }: ProposedVersion, request: SchemaRequest): RegistryRecord[] {
     const { schemaType, references, metadata, ruleSet, schema } = request
     const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
     const context = contextOf(subject)
@@ -172,12 +172,12 @@ function withVersionProperty(request: SchemaRequest, version: number): SchemaReq
 const ID_MAX = 2 ** 31 - 1
 
 /** The version that a registration would store. */
-interface Proposal {
+interface ProposedVersion {
   readonly subject: string
   readonly mode: Mode
   readonly id: number
   readonly isIdExplicit: boolean
-  /** A version that has the id and a different schema. */
+  /** An existing version that uses the same id for a different schema. */
   readonly idOwner: SchemaVersion | undefined
   readonly version: number
   readonly nextVersion: number
@@ -186,7 +186,7 @@ interface Proposal {
 }
 
 /** The checks that a new version must pass. The first error is returned to the client. */
-const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
+const ADMISSION_CHECKS: readonly ((proposal: ProposedVersion) => RegistryError | false)[] = [
   ({ subject, mode }) => mode.startsWith('READONLY') && readOnlyError(subject),
   ({ subject, mode, isIdExplicit }) =>
     isIdExplicit && mode !== 'IMPORT' && errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`),
@@ -208,8 +208,8 @@ const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)
     errors.notPermitted(`id ${id} belongs to another schema, version ${idOwner.version} of '${idOwner.subject}'`)
 ]
 
-/** Throws RegistryError. */
-function checkAdmission(proposal: Proposal): void {
+/** Throws the RegistryError of the first check that fails. */
+function checkAdmission(proposal: ProposedVersion): void {
   for (const check of ADMISSION_CHECKS) {
     const error = check(proposal)
     if (error !== false) throw error

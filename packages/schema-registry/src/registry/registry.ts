@@ -17,7 +17,7 @@ export type OnCorrupt = (offset: number, error: Error) => void
 /** The maximum number of attempts of a write that is fenced by concurrent appends. */
 const ATTEMPTS_MAX = 10
 
-/** The state read from one incarnation of the log. */
+/** The state read from the log. It is discarded when the topic is recreated or gets a new leader. */
 class View {
   readonly incarnation: string
   readonly state = new RegistryState()
@@ -91,21 +91,21 @@ export class Registry {
   }
 
   /**
-   * Runs `decide` on the current state and appends its records. If the log has changed meanwhile, `decide` runs again.
-   * Throws RegistryError.
+   * Runs `planWrite` on the current state and appends its records. If the log has changed meanwhile, `planWrite` runs
+   * again. Throws RegistryError.
    */
-  write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
-    const result = this.#writeQueue.then(() => this.#write(decide))
+  write<T>(planWrite: (state: RegistryState) => WritePlan<T>): Promise<T> {
+    const result = this.#writeQueue.then(() => this.#write(planWrite))
     this.#writeQueue = result.catch(() => undefined)
     return result
   }
 
-  async #write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
+  async #write<T>(planWrite: (state: RegistryState) => WritePlan<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         await this.#log.settle?.()
         const view = await this.#catchUp()
-        const { records, result } = decide(view.state)
+        const { records, result } = planWrite(view.state)
         if (records.length === 0) return result
         const batch = [...maxIdRecords(view.state, records), ...records].map(encodeRecord)
         await this.#log.append(batch, { incarnation: view.incarnation, endOffset: view.nextOffset })

@@ -57,7 +57,7 @@ export class SchemaTasks {
 }
 
 export function payloadProblemOf(error: Error, id: number): string {
-  // An imported schema may not parse.
+  // Any other error comes from the schema itself: an imported schema may be unparsable.
   return error instanceof PayloadProblem ? error.message : `schema ${id} cannot be used: ${error.message}`
 }
 
@@ -71,7 +71,7 @@ export function comparisonProblems(
     if (reader.type !== writer.type) return [`the schema types differ: ${reader.type} and ${writer.type}`]
     return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(readerLabel, writerLabel)}`)
   } catch (error) {
-    // An imported schema may not parse.
+    // Report the error as a problem, because an imported schema may be unparsable.
     return [(error as Error).message]
   }
 }

@@ -9,7 +9,7 @@ export interface Decimal {
   readonly exponent: number
 }
 
-/** Null for text that is not a decimal number. */
+/** Parses a decimal number. Returns null if the text is not one. */
 export function decimalOf(text: string): Decimal | null {
   const match = text.length > DIGITS_MAX ? null : /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text)
   const [, sign = '', integerPart = '', fraction = '', power = '0'] = match ?? []
@@ -44,8 +44,8 @@ export function scaledInteger({ units, exponent }: Decimal, scale: number): bigi
 /** `units` / 10^`scale`, with all `scale` decimal places. */
 export function decimalText(units: bigint, scale: number): string {
   const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0')
-  const point = digits.length - scale
-  return `${units < 0n ? '-' : ''}${digits.slice(0, point)}${scale > 0 ? '.' : ''}${digits.slice(point)}`
+  const pointIndex = digits.length - scale
+  return `${units < 0n ? '-' : ''}${digits.slice(0, pointIndex)}${scale > 0 ? '.' : ''}${digits.slice(pointIndex)}`
 }
 
 /**
@@ -60,7 +60,7 @@ function powerOfTen(exponent: number): bigint {
   return 10n ** BigInt(Math.max(exponent, 0))
 }
 
-/** Big-endian two's complement, in the fewest bytes or in `size`. Null if `size` is too small. */
+/** Encodes big-endian two's complement in `size` bytes (default: the minimum). Null if the value does not fit. */
 export function twosComplement(value: bigint, size?: number): Buffer | null {
   const requiredBytes = Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
   const length = size ?? requiredBytes

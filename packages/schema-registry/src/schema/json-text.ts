@@ -23,7 +23,7 @@ const exactJson = JSON as unknown as {
   isRawJSON(value: unknown): value is RawNumber
 }
 
-/** Throws SyntaxError with a position. */
+/** Parses JSON and keeps the exact digits of numbers. Throws SyntaxError with the position of the error. */
 export function parseJson(text: string): Json {
   checkDepth(text)
   // A reviver makes parsing several times slower, and short integers need none.

@@ -14,7 +14,7 @@ export interface ParsedSchema {
   normalized(): string
   /** A comparison key that is equal for equivalent schemas, even if their normalized texts differ. Never stored. */
   identity?(): string
-  /** The canonical text without the differences between the registries and releases that may have stored it. */
+  /** The canonical text in a form that is the same whichever registry or release stored the schema. */
   portable?(): string
   /** The text in the `format` that a request names; the canonical text for an unknown format. */
   formatted(format: string): string

@@ -19,12 +19,12 @@ export interface Requirement<T> {
   readonly step?: string
 }
 
-/** `spend` charges the work on a pair, one step per member, and throws SchemaInvalid past the limit. */
+/** Lists a pair's requirements. It must `spend` one step per member, which throws SchemaInvalid past the limit. */
 type RequirementsOf<T> = (pair: Pair<T>, spend: (steps: number) => void) => readonly Requirement<T>[]
 
 interface Vertex<T> {
   readonly edges: Edge<T>[]
-  /** The edges that are met as long as this pair is compatible. */
+  /** The requirements that rely on this pair. They are evaluated again if it turns out to be incompatible. */
   readonly dependents: Edge<T>[]
   isIncompatible: boolean
 }
@@ -37,29 +37,29 @@ interface Edge<T> {
   isMet: boolean
 }
 
-/** A requirement that nothing can meet. */
+/** Expresses an incompatibility as a requirement that has no alternatives, and so is never met. */
 export function violation(rule: string, path: string, describe: Finding['describe']): Requirement<never> {
   return { anyOf: [], finding: { rule, path, describe } }
 }
 
-/** Empty if `root` is compatible. A cycle of pairs is compatible unless it depends on a violation. */
+/** Returns the incompatibilities of `root`. Recursive types are compatible unless they lead to a violation. */
 export function unmetRequirements<T>(root: Pair<T>, requirementsOf: RequirementsOf<T>): Finding[] {
   const byReader = new Map<T, Map<T, Vertex<T>>>()
   /** The requirements whose next alternative must be evaluated. */
   const pendingEdges: Edge<T>[] = []
   let steps = 0
-  const spend = (count: number): void => {
+  const chargeSteps = (count: number): void => {
     steps += count
     if (steps > STEPS_MAX) throw new SchemaInvalid(`the comparison exceeds the limit of ${STEPS_MAX} steps`)
   }
   const vertexOf = (pair: Pair<T>): Vertex<T> => {
-    spend(1)
+    chargeSteps(1)
     const byWriter = byReader.get(pair.reader) ?? new Map<T, Vertex<T>>()
     const cachedVertex = byWriter.get(pair.writer)
     if (cachedVertex !== undefined) return cachedVertex
     const source: Vertex<T> = { edges: [], dependents: [], isIncompatible: false }
     byReader.set(pair.reader, byWriter.set(pair.writer, source))
-    for (const requirement of requirementsOf(pair, spend)) {
+    for (const requirement of requirementsOf(pair, chargeSteps)) {
       const edge = { requirement, source, untried: requirement.anyOf[Symbol.iterator](), targets: [], isMet: true }
       source.edges.push(edge)
       pendingEdges.push(edge)
@@ -91,7 +91,7 @@ function findingsOf<T>(root: Vertex<T>): Finding[] {
     reportedVertices.add(vertex)
     ancestors.add(vertex)
     for (const { requirement, targets, isMet } of vertex.edges) {
-      // A reference to an enclosing type fails for a reason that is reported at that type.
+      // Skip a recursive reference, because its incompatibility is reported at the enclosing type.
       if (isMet || targets.some(target => ancestors.has(target))) continue
       const { finding, step } = requirement
       if (step !== undefined) for (const target of targets) report(target, path + step)

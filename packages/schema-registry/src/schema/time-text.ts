@@ -20,7 +20,7 @@ const TIME_FORMATS: Readonly<Record<TimeKind, readonly [RegExp, example: string]
   'local-timestamp': [new RegExp(`^${DATE}[T ]${TIME}$`, 'i'), '2026-01-31T23:59:58, without a zone']
 }
 
-/** Throws an error that shows the expected form. */
+/** Parses ISO 8601 text to a count of the given unit. Throws an error that shows the expected format. */
 export function parseTime(text: string, { kind, places }: TimeUnit): bigint {
   const [pattern, example] = TIME_FORMATS[kind]
   const parts = pattern.exec(text)?.groups
@@ -37,7 +37,7 @@ export function parseTime(text: string, { kind, places }: TimeUnit): bigint {
   return BigInt(seconds) * 10n ** BigInt(places) + BigInt(fraction.slice(0, places).padEnd(places, '0'))
 }
 
-/** Null outside the years 0 to 9999, or outside one day for a time. */
+/** Formats a count as ISO 8601. Returns null outside the years 0 to 9999, or for a time of day outside 24 hours. */
 export function timeText(count: bigint, { kind, places }: TimeUnit): string | null {
   const unit = 10n ** BigInt(places)
   const fraction = ((count % unit) + unit) % unit

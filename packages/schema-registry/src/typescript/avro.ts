@@ -1,4 +1,4 @@
-// An Avro schema as TypeScript types of the values that avsc, and so the JavaScript registry clients, decode.
+// Generates TypeScript types for Avro values as decoded by avsc, which the JavaScript registry clients use.
 import {
   type AvroEnum,
   type AvroRecord,
@@ -9,7 +9,7 @@ import {
 } from '../schema/avro/types.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
-/** The key by which avsc distinguishes the branches of a union, where it is not their kind. */
+/** The categories by which avsc distinguishes union branches. A kind that is not listed is its own category. */
 const UNION_BUCKETS: Partial<Record<AvroType['kind'], string>> = {
   int: 'number',
   long: 'number',

@@ -22,7 +22,7 @@ export class Declarations {
     return this.#texts.has(name)
   }
 
-  /** For anonymous types: a recursive reference becomes `unknown`. */
+  /** Generates an anonymous type with `write`. A recursive reference to `owner` becomes `unknown`. */
   within(owner: object, write: () => string): string {
     if (this.#inProgressTypes.has(owner)) return 'unknown'
     this.#inProgressTypes.add(owner)

@@ -31,7 +31,7 @@ export function jsonTypeScript(node: JsonNode, preferredName: string, declaratio
 function combinedType({ how, parts: lazyParts }: CombinedNode, typeOfPart: (part: JsonNode) => string): string {
   const parts = lazyParts.map(part => part())
   if (how !== 'allOf') return union(parts.map(typeOfPart))
-  // Literal values are more precise than their type.
+  // Prefer an `enum` or `const`, because its literal types are more precise than the other subschemas' types.
   const values = parts.find(({ kind }) => kind === 'values')
   const types = new Set((values === undefined ? parts : [values]).map(typeOfPart))
   types.delete('unknown')
@@ -74,8 +74,8 @@ function arrayType(node: JsonArrayNode, preferredName: string, declarations: Dec
   return `[${[...tupleItems, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
 }
 
-/** Null if additional properties are forbidden. */
-function restType(rest: ContentModel, preferredName: string, declarations: Declarations): string | null {
-  if (rest === 'closed') return null
-  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declarations)
+/** The type of additional properties or items, or null if they are forbidden. */
+function restType(contentModel: ContentModel, preferredName: string, declarations: Declarations): string | null {
+  if (contentModel === 'closed') return null
+  return contentModel === 'open' ? 'unknown' : jsonTypeScript(contentModel(), preferredName, declarations)
 }

@@ -12,7 +12,7 @@ import type { TransactionTracker } from './transactions.ts'
 export interface LastRecord {
   readonly producerId: number
   readonly producerEpoch: number
-  /** The last offset of the producer's data, or −1 if a marker began its epoch and no data has followed. */
+  /** The last offset of the producer's data, or −1 if its current epoch has only a transaction marker. */
   readonly lastDataOffset: number
 }
 
@@ -38,8 +38,8 @@ export interface FilterRules {
 export type BatchAction = 'drop' | 'copy' | 'empty' | 'rebuild'
 
 /**
- * Whether a delete horizon (−1 if none) has passed. Time that a test has skipped counts from when the horizon was set,
- * which is `delete.retention.ms` before it.
+ * Whether a delete horizon (−1 if none) has passed. Tests can fast-forward time (`skips`); only the skips since the
+ * horizon was set count, and it was set `delete.retention.ms` before it expires.
  */
 export function hasHorizonPassed(
   horizonMs: number,
@@ -78,7 +78,7 @@ export class BatchFilter {
     this.#isPurging = false
   }
 
-  /** Throws LogCorrupt. */
+  /** Chooses the action for the reader's current batch. Throws LogCorrupt. */
   decide(reader: BatchReader): BatchAction {
     const { batch, bytes, at } = reader
     const { nowMs, stats, transactions } = this.#rules
@@ -91,7 +91,7 @@ export class BatchFilter {
       ? transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
     stats.recordsRead += this.recordCount
-    if (isDiscardable && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
+    if (isDiscardable && (!isControl || (isExpired && this.#tryPurge(batch.lastOffset)))) {
       if (isControl) stats.markersDropped += this.recordCount
       else stats.abortedDropped += this.recordCount
       return this.#actionWhenEmpty(reader)
@@ -154,13 +154,13 @@ export class BatchFilter {
       return false
     }
     if (offset < map.get(record.records, record.keyAt, record.keyAt + record.keyBytes)) return false
-    if (record.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
+    if (record.valueBytes >= 0 || !isExpired || !this.#tryPurge(offset)) return true
     stats.tombstonesDropped++
     return false
   }
 
-  /** Whether the expired tombstone or marker at `offset` is removed. */
-  #purge(offset: number): boolean {
+  /** Returns true, and advances `purgedOffset`, if the expired tombstone or marker at `offset` may be removed. */
+  #tryPurge(offset: number): boolean {
     if (!this.#isPurging || offset >= this.#rules.purgeLimit) return false
     this.purgedOffset = offset + 1
     return true
@@ -172,7 +172,7 @@ export interface CompactionStats {
   /** The bytes read to build the key map. */
   mapBytesRead: number
   keys: number
-  /** The key map was full before the end: the round ended early, and another one is due. */
+  /** Whether the round ended early because the key map was full, so that another round is due. */
   isMapFull: boolean
   /** The bytes read while rewriting segments. */
   bytesRead: number

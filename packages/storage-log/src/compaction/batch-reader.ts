@@ -58,7 +58,7 @@ export class BatchReader {
     this.bytes = this.#chunk
   }
 
-  /** Continues with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
+  /** Starts reading the batches in the first `sizeBytes` bytes of a file. The caller must close the file. */
   begin(file: DiskFile, sizeBytes: number): void {
     this.#file = file
     this.#endPosition = sizeBytes

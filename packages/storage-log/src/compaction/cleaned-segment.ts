@@ -25,7 +25,7 @@ export interface CleanedSegmentOptions {
   readonly hooks: CompactionHooks
 }
 
-/** Writes one cleaned data file and its indexes, which come out as if the segment had been indexed from its batches. */
+/** Writes one compacted data file and its indexes, which are the same as an index rebuild would produce. */
 export class CleanedSegment {
   sizeBytes = 0
   maxTimestampMs = -1
@@ -72,8 +72,8 @@ export class CleanedSegment {
   }
 
   /**
-   * All files are durable when it returns; their names need an fsync of the directory. `endOffset` is where the next
-   * segment begins. Throws DiskError.
+   * Writes the indexes and fsyncs all files, but not the directory. `endOffset` is the next segment's base offset.
+   * Throws DiskError.
    */
   finish(endOffset: number): void {
     try {

@@ -84,14 +84,14 @@ export class KeyMapTooSmall extends Error {
 }
 
 const IO_BYTES_DEFAULT = 512 * 1024
-/** The maximum request size, which limits a batch regardless of max.message.bytes at the time of its append. */
+/** The largest possible batch: the maximum request size, because max.message.bytes may have changed since an append. */
 const BATCH_BYTES_MAX = 100 * 1024 * 1024
 
 /**
- * One cleaning round, synchronous: reads the log up to `upToOffset`, leaves cleaned segments beside the old ones and
- * changes nothing else. Memory: the key map, two I/O buffers, one batch decompressed (64 MiB at most) and rebuilt, and
- * 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a corrupt batch is never rewritten), DiskError;
- * then all files that `onGroup` did not take are gone.
+ * Runs one compaction round synchronously. It reads the log up to `upToOffset` and only writes cleaned segments next to
+ * the old ones. It needs memory for the key map, two I/O buffers, one decompressed (at most 64 MiB) and rebuilt batch,
+ * and 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a corrupt batch is never rewritten) or
+ * DiskError, after deleting the cleaned files that were not passed to `onGroup`.
  */
 export function compactLog(input: CompactionInput, host: CompactionHost): CompactionResult {
   const stats = newStats()
@@ -270,9 +270,9 @@ class SpaceBudget {
   #remainingBytes: number
   readonly #abortedRanges: readonly AbortedRange[]
 
-  constructor(spareBytes: number, aborted: readonly AbortedRange[]) {
+  constructor(spareBytes: number, abortedRanges: readonly AbortedRange[]) {
     this.#remainingBytes = spareBytes
-    this.#abortedRanges = aborted
+    this.#abortedRanges = abortedRanges
   }
 
   /**

@@ -38,10 +38,10 @@ export class KeyHash {
     this.#absorb(low, high)
     v[4] = (v[4] as number) ^ 0xee
     for (let i = 0; i < 4; i++) sipRound(v)
-    this.#emit(0)
+    this.#writeOutput(0)
     v[2] = (v[2] as number) ^ 0xdd
     for (let i = 0; i < 4; i++) sipRound(v)
-    this.#emit(2)
+    this.#writeOutput(2)
   }
 
   #begin(): void {
@@ -67,10 +67,10 @@ export class KeyHash {
     v[1] = (v[1] as number) ^ high
   }
 
-  #emit(at: number): void {
+  #writeOutput(wordIndex: number): void {
     const v = this.#state
-    this.words[at] = (v[0] as number) ^ (v[2] as number) ^ (v[4] as number) ^ (v[6] as number)
-    this.words[at + 1] = (v[1] as number) ^ (v[3] as number) ^ (v[5] as number) ^ (v[7] as number)
+    this.words[wordIndex] = (v[0] as number) ^ (v[2] as number) ^ (v[4] as number) ^ (v[6] as number)
+    this.words[wordIndex + 1] = (v[1] as number) ^ (v[3] as number) ^ (v[5] as number) ^ (v[7] as number)
   }
 }
 

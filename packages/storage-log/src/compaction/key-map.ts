@@ -43,7 +43,7 @@ export class KeyMap {
     return this.#slotCount * KEY_MAP_ENTRY_BYTES
   }
 
-  /** Frees the memory now: an idle thread collects no garbage. The map cannot be used afterwards. */
+  /** Frees the memory immediately, because an idle thread runs no GC. The map cannot be used afterwards. */
   release(): void {
     this.#hashWords.buffer.transfer(0)
     this.#offsets.buffer.transfer(0)

@@ -75,7 +75,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   return { plan, generation: options.generation, input }
 }
 
-/** Moves the segment's timestamps back by the time that a test has skipped since, so that compaction sees its age. */
+/** Ages a segment's timestamps by the time that a test has fast-forwarded since its records were appended. */
 function backdateMetadata(
   metadata: SegmentMetadata,
   { firstAppendMs, lastAppendMs }: AppendTimes,

@@ -4,10 +4,10 @@ import type { LogConfig } from '../config.ts'
 /** The segment metadata that compaction needs. It is plain data, because it is sent to a worker thread. */
 export interface SegmentMetadata {
   readonly baseOffset: number
-  /** One past the last offset; for all but the active segment the next one's base offset. */
+  /** One past the last offset. For an inactive segment, this is the next segment's base offset. */
   readonly endOffset: number
   readonly sizeBytes: number
-  /** The larger of the two index files, or an upper bound of it. */
+  /** The size of the larger index file (offset or time index), or an upper bound of that size. */
   readonly indexBytes: number
   /** Timestamp of the first batch; −1 when there is none or it is not known. */
   readonly firstTimestampMs: number
@@ -62,7 +62,7 @@ export interface PlanInput {
   readonly segments: readonly SegmentMetadata[]
   /** The result of `firstDirtyOffset()`. */
   readonly firstDirtyOffset: number
-  /** First offset of the oldest transaction that is undecided below the high watermark; the high watermark if none. */
+  /** The first offset of the oldest transaction that is open at the high watermark, or else the high watermark. */
   readonly lastStableOffset: number
   readonly highWatermark: number
   readonly durableEndOffset: number
@@ -168,14 +168,14 @@ export function groupSegments(
   for (const segment of segments) {
     const first = group[0]
     const mergedRange = extendTimeRange(segment, timeRange)
-    const fits =
+    const fitsInGroup =
       first !== undefined &&
       sizeBytes + segment.sizeBytes <= config.segmentBytes &&
       indexBytes + segment.indexBytes <= config.indexBytesMax &&
       mergedRange.newestMs - mergedRange.oldestMs <= spanMaxMs &&
       // An empty segment has no offsets to index, and would otherwise never be merged.
       (segment.sizeBytes === 0 || segment.endOffset - 1 - first.baseOffset <= INT32_MAX)
-    if (!fits) {
+    if (!fitsInGroup) {
       group = []
       groups.push(group)
       sizeBytes = 0
@@ -184,7 +184,7 @@ export function groupSegments(
     group.push(segment)
     sizeBytes += segment.sizeBytes
     indexBytes += segment.indexBytes
-    timeRange = fits ? mergedRange : extendTimeRange(segment, EMPTY_TIME_RANGE)
+    timeRange = fitsInGroup ? mergedRange : extendTimeRange(segment, EMPTY_TIME_RANGE)
   }
   return groups
 }

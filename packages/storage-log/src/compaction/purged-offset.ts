@@ -7,7 +7,7 @@ import { readCheckpoint, writeCheckpoint } from '../directory/checkpoints.ts'
  */
 export const PURGED_OFFSET_FILE = 'purged-offset'
 
-/** The file is read at first use, because only replicated or compacted logs need it. */
+/** The offset below which tombstones may be gone. Loaded lazily, because only replicated or compacted logs need it. */
 export class PurgedOffset {
   readonly #disk: Disk
   readonly #path: string
@@ -27,7 +27,7 @@ export class PurgedOffset {
     return this.#offset
   }
 
-  /** Durable when it returns. Throws DiskError; then nothing has changed. */
+  /** Stores the offset durably. If it throws DiskError, the offset is unchanged. */
   set(offset: number): void {
     writeCheckpoint(this.#disk, this.#path, [String(offset)])
     this.#offset = offset

@@ -21,18 +21,18 @@ import {
 import type { BatchFilter } from './batch-filter.ts'
 import type { BatchReader } from './batch-reader.ts'
 
-/** A new timestamp delta has up to ten bytes, and the record's length may grow by as much as four for it. */
+/** How much a rewritten record can grow: ten bytes for the timestamp delta, and four for the length prefix. */
 const RECORD_GROWTH_BYTES_MAX = 14
 
 /**
- * The reader's batch with only the records that the filter keeps, in its own codec. Base offset, last offset, producer,
- * sequence and the records' offsets stay, so gaps are where records were. With a new delete horizon the base timestamp
- * becomes the horizon (KIP-534) and timestamp deltas count from there; else records are copied as they are.
+ * Rebuilds the reader's batch with only the records that the filter keeps. The compression codec, producer, sequence
+ * and all offsets are preserved, so removed records leave offset gaps. A new delete horizon replaces the base timestamp
+ * (KIP-534), and the timestamp deltas are adjusted to it. Otherwise the records are copied unchanged.
  */
 export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
   const { record, newHorizonMs } = filter
-  const shift = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
+  const shiftMs = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
   const recordBuffer = Buffer.allocUnsafe(
     record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * RECORD_GROWTH_BYTES_MAX)
   )
@@ -41,7 +41,7 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   for (let i = 0; record.next(); i++) {
     if (filter.retainFlags[i] !== 1) continue
     if (newHorizonMs < 0) position += record.records.copy(recordBuffer, position, record.start, record.end)
-    else position = writeShifted(recordBuffer, position, record, shift)
+    else position = writeShifted(recordBuffer, position, record, shiftMs)
   }
   const records = compress(readCodec(bytes, at) ?? 'none', recordBuffer.subarray(0, position))
   const result = Buffer.allocUnsafe(HEADER_BYTES + records.length)
@@ -70,9 +70,9 @@ export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   return result
 }
 
-/** Writes the current record with `shift` added to its timestamp delta. Returns the end position in `target`. */
-function writeShifted(target: Buffer, at: number, record: BatchFilter['record'], shift: number): number {
-  const zigZag = zigZagOf(record.timestampDelta + shift)
+/** Writes the current record with `shiftMs` added to its timestamp delta. Returns the end position in `target`. */
+function writeShifted(target: Buffer, at: number, record: BatchFilter['record'], shiftMs: number): number {
+  const zigZag = zigZagOf(record.timestampDelta + shiftMs)
   const bodyBytes = 1 + varintBytes(zigZag) + record.end - record.offsetDeltaAt
   let position = writeVarint(target, at, bodyBytes * 2)
   target[position++] = attributesOf(record)
@@ -82,9 +82,9 @@ function writeShifted(target: Buffer, at: number, record: BatchFilter['record'],
 
 /** Returns the record's attributes byte, which follows its length. */
 function attributesOf({ records, start }: BatchFilter['record']): number {
-  let at = start
-  while ((records[at] as number) >= 0x80) at++
-  return records[at + 1] as number
+  let position = start
+  while ((records[position] as number) >= 0x80) position++
+  return records[position + 1] as number
 }
 
 /** Zigzag-encodes a value. The result is exact for magnitudes below 2^52, and for all non-negative values. */

@@ -54,7 +54,7 @@ export class RecordIterator {
     this.start = cursor.at
     const length = cursor.varint()
     this.end = cursor.at + length
-    cursor.at++ // attributes
+    cursor.at++ // Skip the attributes byte.
     this.timestampDelta = cursor.varint()
     this.offsetDeltaAt = cursor.at
     this.offsetDelta = cursor.varint()

@@ -27,10 +27,9 @@ export interface CleanedGroup extends Replacement {
 }
 
 /**
- * Copies what the filter keeps of adjacent segments into one `.cleaned` segment beside them, durable with its indexes
- * and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have to come
- * in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files remain only
- * if it returns a group.
+ * Compacts adjacent segments into one durable `.cleaned` segment, with its indexes and manifest. Returns null if
+ * nothing would change, and 'skipped' if the result exceeds `bytesMax`; files remain only if it returns a group. Groups
+ * must be rewritten in offset order, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped.
  */
 export function rewriteGroup(
   group: readonly SegmentMetadata[],
@@ -73,7 +72,8 @@ function copySegments(group: readonly SegmentMetadata[], output: CleanedSegment,
         options.reader.begin(file, segment.sizeBytes)
         const { batch } = options.reader
         for (let position = 0, nextOffset = segment.baseOffset; options.reader.next(); position += batch.sizeBytes) {
-          // The CRC does not cover the base offset, and reads trust a segment that compaction has just written.
+          // Validate the offsets here: the CRC does not cover the base offset, and reads do not recheck the new
+          // segment.
           if (batch.baseOffset < nextOffset || batch.lastOffset >= segment.endOffset) {
             const reason = `a batch cannot have offset ${batch.baseOffset} here`
             throw new LogCorrupt({ path, position, reason, quarantined: null })

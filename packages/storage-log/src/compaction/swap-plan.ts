@@ -1,4 +1,4 @@
-// Plans how a replacement of segments that a crash interrupted is completed or undone.
+// Plans how to complete or undo a segment swap that a crash interrupted.
 import { crc32c } from '@streambus/base'
 import { parseRows, printRows } from '../directory/checkpoints.ts'
 import { INDEX_KINDS, logFileName, SEGMENT_KINDS } from '../file-names.ts'
@@ -13,7 +13,7 @@ const MANIFEST_PATTERN = /^(\d{20})\.swap$/
 export type SwapStep =
   | { readonly do: 'rename'; readonly from: string; readonly to: string }
   | { readonly do: 'remove'; readonly name: string }
-  /** fsync of the directory. */
+  /** Fsyncs the partition directory. */
   | { readonly do: 'sync' }
 
 export interface SwapRecovery {
@@ -25,7 +25,7 @@ export interface SwapRecovery {
 }
 
 export interface SwapRecoveryInput {
-  /** Names in the partition directory. */
+  /** The file names in the partition directory. */
   readonly names: readonly string[]
   /** The contents of each swap manifest, by file name. */
   readonly manifests: ReadonlyMap<string, string>
@@ -75,7 +75,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
     if (corrupt !== null) return { steps: [], corrupt }
     const logName = name.replace(SWAP_SUFFIX, '.log')
     if (baseOffsets !== null) finish(baseOffsets, names, steps)
-    else if (names.has(logName) && names.has(logName + CLEANED_SUFFIX)) undo(name, names, steps)
+    else if (names.has(logName) && names.has(logName + CLEANED_SUFFIX)) planUndo(name, names, steps)
     else {
       return { steps: [], corrupt: { name, reason: 'the compaction swap manifest is corrupt' } }
     }
@@ -89,7 +89,7 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
   const base = replaced[0] as number
   for (const kind of SEGMENT_KINDS) {
     const to = logFileName(base, kind)
-    if (names.has(to + CLEANED_SUFFIX)) rename(to + CLEANED_SUFFIX, to, names, steps)
+    if (names.has(to + CLEANED_SUFFIX)) planRename(to + CLEANED_SUFFIX, to, names, steps)
   }
   steps.push({ do: 'sync' })
   if (replaced.length > 1) {
@@ -115,7 +115,7 @@ function missingSegment(baseOffsets: readonly number[], names: ReadonlySet<strin
  * Undoes a swap whose manifest is corrupt. That is safe while the data file is not renamed, because old segments are
  * deleted only afterwards. The indexes may already be renamed, so they are deleted and later rebuilt.
  */
-function undo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
+function planUndo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
   const base = Number.parseInt(manifest, 10)
   for (const kind of INDEX_KINDS) remove(logFileName(base, kind), names, steps)
   for (const kind of SEGMENT_KINDS) remove(logFileName(base, kind) + CLEANED_SUFFIX, names, steps)
@@ -133,7 +133,7 @@ function dropUncommitted(names: Set<string>, steps: SwapStep[]): void {
     for (const fileKind of SEGMENT_KINDS) {
       const swapName = `${base}.${fileKind}${SWAP_SUFFIX}`
       if (!isMissing) remove(swapName, names, steps)
-      else if (names.has(swapName)) rename(swapName, `${base}.${fileKind}`, names, steps)
+      else if (names.has(swapName)) planRename(swapName, `${base}.${fileKind}`, names, steps)
       else remove(`${base}.${fileKind}`, names, steps)
     }
   }
@@ -141,7 +141,7 @@ function dropUncommitted(names: Set<string>, steps: SwapStep[]): void {
   if (steps.length > initialStepCount) steps.push({ do: 'sync' })
 }
 
-function rename(from: string, to: string, names: Set<string>, steps: SwapStep[]): void {
+function planRename(from: string, to: string, names: Set<string>, steps: SwapStep[]): void {
   names.delete(from)
   names.add(to)
   steps.push({ do: 'rename', from, to })

@@ -100,10 +100,10 @@ export function namesIn(disk: Disk, directory: string): readonly string[] {
 }
 
 /**
- * Windows cannot replace a segment that a slow consumer is still reading, but can delete it. After a crash between the
- * two steps, the manifest completes the swap.
+ * Renames a file over another. Windows cannot replace a segment that a slow consumer is still reading, so the target is
+ * then deleted first. After a crash between the two steps, recovery completes the swap from the manifest.
  */
-function replace(disk: Disk, from: string, to: string): void {
+function replaceFile(disk: Disk, from: string, to: string): void {
   try {
     disk.rename(from, to)
   } catch (error) {
@@ -115,7 +115,7 @@ function replace(disk: Disk, from: string, to: string): void {
 
 function executeSteps(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
   for (const step of steps) {
-    if (step.do === 'rename') replace(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
+    if (step.do === 'rename') replaceFile(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
     else if (step.do === 'remove') disk.unlink(`${directory}/${step.name}`)
     else disk.syncDirectory(directory)
   }

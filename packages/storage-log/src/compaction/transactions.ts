@@ -28,7 +28,7 @@ const ABORTED_TRANSACTIONS_MAX = 1 << 20
 export interface TransactionScanOptions {
   readonly disk: Disk
   readonly directory: string
-  /** The whole log, with the active segment: the marker of a cleanable transaction may lie beyond what is cleanable. */
+  /** All segments, including the active one, because a transaction's marker may be beyond the cleanable range. */
   readonly segments: readonly SegmentMetadata[]
   readonly firstDirtyOffset: number
   readonly upToOffset: number
@@ -135,13 +135,13 @@ function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndM
 export class TransactionTracker {
   readonly #abortedRanges: readonly AbortedRange[]
   #nextAbortedIndex = 0
-  /** Producers in the middle of an aborted transaction, and those whose transaction has data. */
+  /** The ids of the producers whose current transaction will end with an abort marker. */
   readonly #ongoing = new Set<number>()
   readonly #producersWithData = new Set<number>()
 
-  /** `aborted` must be sorted by first offset, as `findAborted` returns it. */
-  constructor(aborted: readonly AbortedRange[]) {
-    this.#abortedRanges = aborted
+  /** `abortedRanges` must be sorted by first offset, as `findAborted` returns it. */
+  constructor(abortedRanges: readonly AbortedRange[]) {
+    this.#abortedRanges = abortedRanges
   }
 
   /** Whether the data batch belongs to an aborted transaction. */

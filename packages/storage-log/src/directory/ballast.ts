@@ -47,7 +47,7 @@ export class Ballast {
     }
   }
 
-  /** Deletes the ballast to free space on a full disk. Returns false if it is already released. Throws DiskError. */
+  /** Deletes the reserve file to free disk space. Returns false if it is already released. Throws DiskError. */
   release(): boolean {
     if (!this.#isAllocated) return false
     this.drop()

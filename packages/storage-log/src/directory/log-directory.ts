@@ -48,9 +48,9 @@ export class LogDirectory {
   readonly cleanStart: boolean
   /** The broker epoch of the last clean shutdown; −1 after an unclean one. */
   readonly previousBrokerEpoch: number
-  /** The directory's reserved disk space. Writes of checkpoints and of the marker release it automatically. */
+  /** The reserve file. It is deleted if a checkpoint or the clean shutdown marker cannot be written to a full disk. */
   readonly ballast: Ballast
-  /** The journal shared by the directory's partitions. */
+  /** The write-ahead journal that the directory's partitions share. */
   readonly journal: Journal
   readonly soleReplicas: SoleReplicas
   /** Whether the previous process left journal files. */
@@ -72,7 +72,7 @@ export class LogDirectory {
     // Throws if the path is a regular file.
     disk.makeDirectory(path)
     const ballast = new Ballast(disk, path)
-    // A disk-full error means that no other process holds the lock, so the ballast may be released.
+    // A disk-full error means that no other process holds the lock, so it is safe to delete the reserve file.
     const lock = ballast.withReserve(() => disk.lock(`${path}/.lock`))
     try {
       const directory = new LogDirectory(disk, lock, { path, ballast })
@@ -122,7 +122,7 @@ export class LogDirectory {
     this.ignored = ignoredFiles
   }
 
-  /** `listener` is called before the directory has a journal, and after a clean shutdown has removed it. */
+  /** `listener` receives true before the first journal write, and false after a clean shutdown deletes the journal. */
   onJournal(listener: (exists: boolean) => void): void {
     this.#onJournal = listener
   }
@@ -182,8 +182,7 @@ export class LogDirectory {
   }
 
   /**
-   * Checkpoints a log that moves into this directory. `firstDirtyOffset`: −1 if unknown. Durable when it returns.
-   * Throws DiskError.
+   * Durably checkpoints a log that moves into this directory. `firstDirtyOffset` is −1 if unknown. Throws DiskError.
    */
   adoptCheckpoints(log: CheckpointedLog, firstDirtyOffset: number): void {
     const { topic, partition, recoveryPoint, highWatermark } = log

@@ -1,4 +1,4 @@
-// Records which unreplicated partitions a log directory has had, so that a missing one is not taken for a new one.
+// Lists a log directory's unreplicated partitions, so that a lost partition is not mistaken for a new one.
 import { type Disk, DiskError, readWhole, replaceWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 
@@ -47,7 +47,7 @@ export class SoleReplicas {
     this.#isUnsaved = true
     try {
       withFile(this.#disk, this.#path, { create: true }, file => {
-        // The leading newline ends a torn line.
+        // Start with a newline, in case a crash left the previous line incomplete.
         file.write([Buffer.from(`\n${line}\n`)], file.sizeBytes())
       })
     } catch (error) {
@@ -55,7 +55,7 @@ export class SoleReplicas {
     }
   }
 
-  /** Unlists a partition whose directory the broker removes on purpose. Durable when it returns. Throws DiskError. */
+  /** Durably removes a partition from the list when the broker deletes its directory on purpose. Throws DiskError. */
   remove(partition: PartitionId): void {
     if (this.has(partition)) this.save(this.all().filter(entry => lineOf(entry) !== lineOf(partition)))
   }

@@ -14,7 +14,7 @@ export interface FlushSource {
 
 export interface FlusherOptions {
   readonly source: FlushSource
-  /** The journal of the log's directory. Null: each flush fsyncs the log's own file. */
+  /** The log directory's write-ahead journal. If it is null, each flush fsyncs the log's own segment file. */
   readonly journal: Journal | null
   readonly name: string
   readonly clock: Clock
@@ -48,11 +48,11 @@ export class Flusher implements JournaledLog {
   #notified: number
   #isRunning = false
   /** How many bytes of the active segment are durable, in its file or in the journal; −1 if unknown. */
-  #coveredBytes = -1
+  #durableBytes = -1
   #target = 0
   #startedMs = 0
   #trigger: FlushTrigger = 'append'
-  /** The trigger of the fsync that follows the one in flight. */
+  /** The reason for the next fsync, which was requested while another was in flight. */
   #nextTrigger: FlushTrigger = 'append'
   /** The times of the oldest unsynced write, and of the oldest write that the fsync in flight does not cover. */
   #unsyncedSinceMs = -1
@@ -152,7 +152,7 @@ export class Flusher implements JournaledLog {
     this.#markAllDurable()
   }
 
-  /** Stops starting fsyncs and notifying listeners. */
+  /** Stops the flusher: it starts no more fsyncs and notifies no more listeners. */
   stop(): void {
     this.#isStopped = true
     this.#journal?.leave(this)
@@ -189,7 +189,7 @@ export class Flusher implements JournaledLog {
     this.#probe.flushed(this.#clock.monotonicMs() - this.#startedMs, this.#trigger)
     this.#durable = Math.max(this.#durable, this.#target)
     if (this.segment === this.#source.activeSegment()) {
-      this.#coveredBytes = Math.max(this.#coveredBytes, this.untilBytes)
+      this.#durableBytes = Math.max(this.#durableBytes, this.untilBytes)
     }
     this.#unsyncedSinceMs = this.#nextUnsyncedSinceMs
     this.#nextUnsyncedSinceMs = -1
@@ -205,14 +205,14 @@ export class Flusher implements JournaledLog {
   }
 
   #markAllDurable(): void {
-    this.#coveredBytes = this.#source.activeSegment().sizeBytes
+    this.#durableBytes = this.#source.activeSegment().sizeBytes
     this.#unsyncedSinceMs = -1
     this.#nextUnsyncedSinceMs = -1
   }
 
   #coverAll(): void {
     this.segment = this.#source.activeSegment()
-    this.fromBytes = this.#coveredBytes
+    this.fromBytes = this.#durableBytes
     this.untilBytes = this.segment.sizeBytes
     this.#target = this.#source.logEndOffset()
     this.#isRequested = false

@@ -1,4 +1,4 @@
-// One of the journal's two files: a generation of consecutive frames, which the next generation overwrites.
+// One of the journal's two files. Each reuse (a generation) overwrites it with frames: checksummed groups of writes.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
 import type { Segment } from '../segment/segment.ts'
 import type { FrameBuilder, GenerationEnd } from './journal-frame.ts'
@@ -47,7 +47,7 @@ export class JournalFile {
   #isDirectoryEntryDurable: boolean
   #end: GenerationEnd
   #allocatedBytes: number
-  /** The logs with entries in this generation, and those in the previous one, which counts until it is overwritten. */
+  /** The logs with entries in the file. Those of its previous generation count until the file is overwritten. */
   #logNames: Set<string>
   #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
@@ -78,7 +78,7 @@ export class JournalFile {
   #flushNext(logs: Iterator<JournaledLog>): void {
     for (let next = logs.next(); next.done !== true; next = logs.next()) {
       const log = next.value
-      // The log was closed meanwhile, and its file may be deleted.
+      // Skip a log that was closed meanwhile, because its file may be deleted.
       if (!this.unflushed.has(log)) continue
       const done = (error: DiskError | null): void => {
         // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.

@@ -9,7 +9,7 @@ const CRC_START = 8
 /** The entry header: name length, base offset, position, and data length. */
 const ENTRY_HEADER_BYTES = 18
 /** This length marks an entry that invalidates all earlier entries of its log. */
-const INVALIDATION = 0xffff_ffff
+const INVALIDATION_LENGTH = 0xffff_ffff
 /**
  * This base offset marks an entry that holds the topic id of the log that the following entries belong to. No segment
  * has this base offset, so releases that do not know it skip the entry.
@@ -73,7 +73,7 @@ export class FrameBuilder {
   }
 
   addInvalidation(name: string): void {
-    this.#end = this.#addEntryHeader(name, { baseOffset: 0, position: 0, length: INVALIDATION })
+    this.#end = this.#addEntryHeader(name, { baseOffset: 0, position: 0, length: INVALIDATION_LENGTH })
   }
 
   /** Completes the frame. The returned bytes are valid until the next `begin`. */
@@ -170,12 +170,12 @@ function addEntries(entries: JournalEntry[], frame: Buffer): void {
   for (let byteOffset = FRAME_HEADER_BYTES; byteOffset < frame.length; ) {
     const nameEnd = byteOffset + ENTRY_HEADER_BYTES + frame.readUInt16BE(byteOffset)
     const length = frame.readUInt32BE(byteOffset + 14)
-    const end = length === INVALIDATION ? nameEnd : nameEnd + length
+    const end = length === INVALIDATION_LENGTH ? nameEnd : nameEnd + length
     entries.push({
       name: frame.toString('utf8', byteOffset + ENTRY_HEADER_BYTES, nameEnd),
       baseOffset: frame.readDoubleBE(byteOffset + 2),
       position: frame.readUInt32BE(byteOffset + 10),
-      bytes: length === INVALIDATION ? null : frame.subarray(nameEnd, end)
+      bytes: length === INVALIDATION_LENGTH ? null : frame.subarray(nameEnd, end)
     })
     byteOffset = end
   }

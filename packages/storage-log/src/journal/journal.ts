@@ -27,8 +27,8 @@ export class Journal {
   #current: JournalFile
   #other: JournalFile
   #queuedLogs: JournaledLog[] = []
-  #defer = (write: () => void): void => write()
-  /** A frame is scheduled or being fsynced. */
+  #scheduleWrite = (write: () => void): void => write()
+  /** Whether a journal write is scheduled or being fsynced. */
   #isBusy = false
   #isRotationDue = false
   #logsMax = Number.POSITIVE_INFINITY
@@ -49,9 +49,9 @@ export class Journal {
     this.#logsMax = logs
   }
 
-  /** An idle journal writes its next frame when `defer` calls back, so that the writes until then share its fsync. */
+  /** Sets the function that delays an idle journal's next write, so that appends in the meantime share one fsync. */
   batchWith(defer: (write: () => void) => void): void {
-    this.#defer = defer
+    this.#scheduleWrite = defer
   }
 
   /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
@@ -76,7 +76,7 @@ export class Journal {
     this.#queuedLogs.push(log)
     if (this.#isBusy) return true
     this.#isBusy = true
-    this.#defer(() => this.#write())
+    this.#scheduleWrite(() => this.#write())
     return true
   }
 
@@ -138,11 +138,11 @@ export class Journal {
     return isFlushed
   }
 
-  /** Rotates, unless the other file still has unflushed logs. No frame may be in flight. */
+  /** Switches files, unless the other file has entries of unsynced segments. No journal write may be in flight. */
   #rotate(): void {
     this.#isRotationDue = false
     this.#other.flushLogs()
-    // The other file may invalidate entries of this file's old generation, so it must stay until that is overwritten.
+    // Keep the other file until this file's old entries are overwritten, because it may hold their invalidations.
     if (!this.#current.isReplaced || this.#other.unflushed.size > 0 || !this.#flushUnopened(this.#other)) return
     const previousFile = this.#current
     this.#current = this.#other

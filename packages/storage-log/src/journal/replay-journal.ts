@@ -37,9 +37,9 @@ export type RecoveredJournalFiles = readonly [RecoveredJournalFile, RecoveredJou
 export function replayJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const { files, parts } = readJournal(disk, directory)
   for (const [name, entries] of parts) replayEntries(disk, `${directory}/${name}`, entries)
-  const [, newer] = files
+  const [, newerFile] = files
   // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
-  if (newer.endBytes > 0) rewriteAndSync(disk, `${directory}/${newer.file}`, newer.endBytes)
+  if (newerFile.endBytes > 0) rewriteAndSync(disk, `${directory}/${newerFile.file}`, newerFile.endBytes)
   return files
 }
 
@@ -66,7 +66,7 @@ export function readJournal(
   }) as [RecoveredJournalFile & Generation, RecoveredJournalFile & Generation]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
-  /** Logs whose entries at this point of the journal belong to another topic than their directory. */
+  /** The logs whose current entries have a different topic id than the partition directory of the same name. */
   const replacedLogs = new Set<string>()
   for (const { entries, names } of files) {
     for (const entry of entries) {
@@ -86,7 +86,7 @@ export function readJournal(
       } else replacedLogs.delete(name)
     }
   }
-  // On a case-insensitive file system, the name of a deleted topic may lead to the directory of another one.
+  // Compare exact names: on a case-insensitive file system, a deleted topic's name may match another's directory.
   const existingNames = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
   for (const name of parts.keys()) if (!existingNames.has(name)) parts.delete(name)
   return { files, parts }
@@ -124,7 +124,7 @@ function replayEntries(disk: Disk, directory: string, entries: readonly JournalE
   const file = openForReplay(disk, last.path)
   try {
     for (const { bytes, position } of withoutStale(file, segmentEntries)) {
-      // An entry always starts within or right after durable data. A shorter file was replaced, so skip the entry.
+      // A valid entry never starts beyond the end of the file. If this one does, the file was replaced, so skip it.
       if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
     }
   } finally {

@@ -5,7 +5,7 @@ import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
 import type { JournalEntry } from './journal-frame.ts'
 
-/** Topic ids are random, so two that differ in at most this many of 22 characters are the same id, corrupted. */
+/** Topic ids are random, so ids that differ in at most this many of 22 characters count as one corrupted id. */
 const CORRUPT_CHARACTERS_MAX = 4
 
 /** Reads the topic id, which distinguishes partitions of the same name. Null if there is none. Throws DiskError. */
@@ -15,11 +15,11 @@ export function readTopicIdBytes(disk: Disk, directory: string): Buffer | null {
   return topicId === null ? null : Buffer.alloc(topicId.length, topicId)
 }
 
-/** Whether `directory` is known to belong to another topic than the entries with this identity. Throws DiskError. */
-export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): boolean {
+/** Whether `directory` is known to have a different topic id than the journal entries. Throws DiskError. */
+export function isOtherTopic(disk: Disk, directory: string, journaledId: Buffer): boolean {
   try {
-    const storedTopicId = readTopicIdBytes(disk, directory) ?? identity
-    return storedTopicId.filter((byte, index) => byte !== identity[index]).length > CORRUPT_CHARACTERS_MAX
+    const storedTopicId = readTopicIdBytes(disk, directory) ?? journaledId
+    return storedTopicId.filter((byte, index) => byte !== journaledId[index]).length > CORRUPT_CHARACTERS_MAX
   } catch (error) {
     // An unreadable partition will go offline, but must not fail the replay of the others.
     if (!(error instanceof DiskError) || isResourceExhausted(error)) throw error
@@ -28,9 +28,9 @@ export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): b
 }
 
 /**
- * The entries of one segment that may be replayed. A crash leaves a journaled range as it was written, or zeros. An
- * entry that contradicts a valid batch therefore predates a truncation, as do the entries before it and those that
- * continue it. Throws DiskError.
+ * Removes a segment's journal entries that predate a truncation. After a crash, a journaled range of the segment holds
+ * either the journaled bytes or zeros, so an entry that differs from a valid batch is stale. So are all earlier
+ * entries, and later ones that are contiguous with it. Throws DiskError.
  */
 export function withoutStale(file: DiskFile, entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const conflicts = entries.map(entry => firstConflict(file, entry))

@@ -81,8 +81,8 @@ const RULES: readonly Rule[] = [
 ]
 
 export function compareAvro(reader: AvroType, writer: AvroType): readonly Finding[] {
-  const findings = unmetRequirements({ reader, writer }, (pair, spend) => {
-    spend(Math.max(sizeOf(pair.reader), sizeOf(pair.writer)))
+  const findings = unmetRequirements({ reader, writer }, (pair, chargeSteps) => {
+    chargeSteps(Math.max(sizeOf(pair.reader), sizeOf(pair.writer)))
     return RULES.flatMap(rule => rule(pair))
   })
   return findings.map(finding => ({ ...finding, path: finding.path || '/' }))
@@ -132,7 +132,7 @@ function fieldRequirements(
   return sources.map(({ type }) => mustResolve(field.type, type, `${path}/type`))
 }
 
-/** The branches of each union by name, and by full name or alias after a dot, so that wide unions compare quickly. */
+/** Indexes each union's branches by `name`, `.fullName` and `.alias`, so that large unions compare quickly. */
 const BRANCH_INDEX_CACHE = new WeakMap<AvroUnion, ReadonlyMap<string, readonly { readonly branch: AvroType }[]>>()
 
 /** Yields the union branches whose name or alias can match the writer type, full-name matches first. */

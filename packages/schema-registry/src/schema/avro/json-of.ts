@@ -87,7 +87,7 @@ class Decoder {
   #formatBytes(type: AvroType, bytes: Buffer): string {
     const logicalType = logicalTypeOf(type)
     const text = bytes.toString(this.#style === 'plain' ? 'hex' : 'latin1')
-    // Bytes that look like a number would not round-trip: the bytes "12" mean 125.94 at scale 2, but re-encode as 12.
+    // Print a decimal's value if its raw bytes look like a number: the bytes "12" (125.94) would re-encode as 12.
     if (
       logicalType?.kind === 'decimal' &&
       bytes.length <= DECIMAL_BYTES_MAX &&

@@ -34,7 +34,7 @@ const SORT_ORDERS = ['ascending', 'descending', 'ignore']
 export interface ParseOptions {
   /** The named types in scope. The parser adds the types that the schema defines. */
   readonly names: Map<string, AvroNamed>
-  /** Names must be identifiers, and defaults must fit their types. Old versions of Avro checked neither. */
+  /** Whether names must be identifiers and defaults must match their types. Old Avro versions checked neither. */
   readonly isStrict: boolean
 }
 
@@ -123,7 +123,7 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
     seenNames.add(field.name)
     fields.push(field)
   }
-  return define(record, context, existingType)
+  return defineType(record, context, existingType)
 }
 
 function parseField(json: Json, context: Context, record: string): AvroField {
@@ -169,7 +169,7 @@ function parseEnum(json: JsonObject, context: Context): AvroNamed {
     throw new SchemaInvalid(`the default of enum ${fullName(nameInfo)}, ${defaultValue}, is not one of its symbols`)
   }
   const properties = propertiesOf(json, RESERVED_IN_ENUM)
-  return define({ kind: 'enum', ...nameInfo, symbols, defaultValue, properties }, context)
+  return defineType({ kind: 'enum', ...nameInfo, symbols, defaultValue, properties }, context)
 }
 
 function parseFixed(json: JsonObject, context: Context): AvroNamed {
@@ -178,11 +178,15 @@ function parseFixed(json: JsonObject, context: Context): AvroNamed {
   if (size === null || !Number.isInteger(size) || size < 0) {
     throw new SchemaInvalid(`fixed ${fullName(nameInfo)} needs a non-negative integer "size"`)
   }
-  return define({ kind: 'fixed', ...nameInfo, size, properties: propertiesOf(json, RESERVED_KEYS) }, context)
+  return defineType({ kind: 'fixed', ...nameInfo, size, properties: propertiesOf(json, RESERVED_KEYS) }, context)
 }
 
-/** An identical redefinition is allowed, and resolves to the earlier type. */
-function define<T extends AvroNamed>(type: T, { names }: Context, existingType = names.get(fullName(type))): AvroNamed {
+/** Adds a named type to the scope. An identical redefinition is allowed, and resolves to the earlier type. */
+function defineType<T extends AvroNamed>(
+  type: T,
+  { names }: Context,
+  existingType = names.get(fullName(type))
+): AvroNamed {
   const name = fullName(type)
   if (isPrimitive(name)) throw new SchemaInvalid(`'${name}' is a primitive type and cannot be used as a name`)
   if (existingType !== undefined && definition(existingType) !== definition(type)) {
@@ -225,8 +229,8 @@ function aliasesOf(json: JsonObject): string[] {
   return [...new Set(aliases)]
 }
 
-function propertiesOf(json: JsonObject, reserved: readonly string[]): Properties {
-  return Object.entries(json).filter(([name]) => !reserved.includes(name))
+function propertiesOf(json: JsonObject, reservedKeys: readonly string[]): Properties {
+  return Object.entries(json).filter(([name]) => !reservedKeys.includes(name))
 }
 
 function requiredMember(json: JsonObject, key: string): Json {

@@ -5,7 +5,7 @@ import { type AvroType, branchName } from './types.ts'
 
 const INT_MAX = 2n ** 31n
 
-/** Throws PayloadProblem. */
+/** Throws PayloadProblem if the payload does not match the schema. */
 export function checkAvro(root: AvroType, reader: PayloadReader): void {
   readValue(root, reader)
   if (reader.remaining > 0)

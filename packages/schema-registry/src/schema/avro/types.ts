@@ -95,7 +95,7 @@ export type LogicalType = TimeUnit | DecimalType | { readonly kind: 'uuid' | 'ot
 const FRACTION_DIGITS: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 }
 const PRECISION_MAX = 1_000
 
-/** A logical type that does not match its underlying type is ignored, as the specification requires. */
+/** Returns the logical type, or null. As Avro requires, one that does not fit its underlying type is ignored. */
 export function logicalTypeOf(type: AvroType): LogicalType | null {
   const properties = new Map(type.kind === 'union' ? [] : type.properties)
   const name = properties.get('logicalType')
@@ -117,7 +117,7 @@ export function logicalTypeOf(type: AvroType): LogicalType | null {
   return name === 'decimal' && isValid ? { kind: 'decimal', precision, scale } : { kind: 'other' }
 }
 
-/** Avro's JSON writes the bytes of a decimal as a string. A string that passes this test is parsed as a number. */
+/** Whether a decimal's JSON string is read as a number. Otherwise it holds raw bytes, as in Avro's JSON encoding. */
 export function looksLikeNumber(text: string): boolean {
   return /\d/.test(text) && /^[\d ,.'_+\-eE$£€%]*$/.test(text)
 }

@@ -90,12 +90,13 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
       return invalidName === undefined ? null : fail(`has a property name that propertyNames rejects (${invalidName})`)
     }
   },
-  dependencies,
-  dependentRequired: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
-  dependentSchemas: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
-  prefixItems: (argument, context) => (context.scoped.draft >= 2020 ? tuple(argument, context) : null),
+  dependencies: dependenciesCheck,
+  dependentRequired: (argument, context) =>
+    context.scoped.draft >= 2019 ? dependenciesCheck(argument, context) : null,
+  dependentSchemas: (argument, context) => (context.scoped.draft >= 2019 ? dependenciesCheck(argument, context) : null),
+  prefixItems: (argument, context) => (context.scoped.draft >= 2020 ? tupleCheck(argument, context) : null),
   items(argument, context) {
-    if (isArray(argument)) return tuple(argument, context)
+    if (isArray(argument)) return tupleCheck(argument, context)
     return itemsAfter(context.scoped.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
   },
   additionalItems: (argument, { schema, sub }) =>
@@ -178,7 +179,7 @@ function eachItem(select: (index: number, evaluatedKeys: EvaluatedKeys) => Check
   }
 }
 
-function tuple(schemas: Json, context: KeywordContext): Check {
+function tupleCheck(schemas: Json, context: KeywordContext): Check {
   const checks = checksOf(schemas, context)
   return eachItem(index => checks[index] ?? null)
 }
@@ -188,7 +189,7 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
   return eachItem(index => (index >= first ? check : null))
 }
 
-function dependencies(argument: Json, { sub }: KeywordContext): Check {
+function dependenciesCheck(argument: Json, { sub }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
   const checks = new Map(
     entries.map(([name, json]) => [name, isArray(json) ? requiredPropertiesCheck(json) : sub(json)])
@@ -239,9 +240,9 @@ function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: 
   }
 }
 
-/** Null unless the schema admits only a list of scalars. */
+/** Returns the values of the schema's `const` or `enum`, or null unless it has one and they are all scalars. */
 function constantsOf(schema: Json, { references, scoped }: KeywordContext): readonly Json[] | null {
-  // Up to draft 7, `$ref` hides its siblings.
+  // Up to draft 7, the keywords next to `$ref` are ignored.
   if (!isObject(schema) || Object.hasOwn(schema, '$ref')) return null
   const constant = references.scopedSchemaOf(schema, scoped).draft > 4 ? member(schema, 'const') : undefined
   const constants = constant === undefined ? member(schema, 'enum') : [constant]

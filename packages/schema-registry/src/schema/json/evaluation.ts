@@ -5,7 +5,7 @@ import { PayloadProblem, TooCostly } from '../payload-reader.ts'
 import type { Patterns } from './pattern.ts'
 import type { References, ScopedSchema } from './references.ts'
 
-/** A few nested `anyOf` can require exponential work, so the steps are limited in proportion to the value. */
+/** Validation work is limited in proportion to the value's size, because nested `anyOf` can take exponential time. */
 const STEPS_BASE = 100_000
 const STEPS_PER_BYTE = 20
 const DEPTH_MAX = 1_000

@@ -84,14 +84,14 @@ export class Loader {
       if (isArray(subschemas))
         add({ kind: 'combined', how, parts: deduplicate(subschemas).map(child), isSingle: subschemas.length === 1 })
     }
-    const not = member(schema, 'not')
-    if (not !== undefined) add({ kind: 'not', inner: child(not) })
+    const negatedSchema = member(schema, 'not')
+    if (negatedSchema !== undefined) add({ kind: 'not', inner: child(negatedSchema) })
     const constant = member(schema, 'const')
     if (constant !== undefined && scopedSchema.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
     const types = member(schema, 'type')
     const typeNames = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
-      const typeNodes = typeNames.map(type => once(() => this.#nodeForType(type, schema, scopedSchema)))
+      const typeNodes = typeNames.map(type => memoize(() => this.#nodeForType(type, schema, scopedSchema)))
       add({ kind: 'combined', how: 'anyOf', parts: typeNodes, isSingle: typeNodes.length === 1 })
     } else if (typeNames[0] !== undefined) add(this.#nodeForType(typeNames[0], schema, scopedSchema))
     for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
@@ -176,7 +176,7 @@ export class Loader {
   }
 
   #child(schema: Json, parent: ScopedSchema): LazyNode {
-    return once(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
+    return memoize(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
   }
 }
 
@@ -202,7 +202,7 @@ function hasDefault(json: Json): boolean {
   return isObject(json) && member(json, 'default') !== undefined
 }
 
-function once(build: () => JsonNode): LazyNode {
+function memoize(build: () => JsonNode): LazyNode {
   let node: JsonNode | null = null
   return () => (node ??= build())
 }

@@ -75,7 +75,7 @@ export function draftOf(schema: Json, fallback: Draft = DEFAULT_DRAFT): Draft {
   return Object.hasOwn(DRAFTS, key) ? (DRAFTS[key] as Draft) : fallback
 }
 
-/** Schemas name the drafts with http and https, with and without an empty fragment. */
+/** Normalizes a draft's URI, which schemas write with http or https, and with or without a trailing `#`. */
 function withoutScheme(uri: string): string {
   return uri.replace(/^https?:\/\//, '').replace(/#$/, '')
 }

@@ -20,7 +20,7 @@ export interface CombinedNode {
   readonly how: 'allOf' | 'anyOf' | 'oneOf'
   /** The subschemas, without duplicates. */
   readonly parts: readonly LazyNode[]
-  /** The source has exactly one part. A repeated part is not single: `oneOf` with a duplicate accepts nothing. */
+  /** Whether there was exactly one subschema before deduplication. A `oneOf` of two duplicates accepts nothing. */
   readonly isSingle: boolean
 }
 
@@ -36,7 +36,7 @@ export interface JsonObjectNode {
   readonly required: ReadonlySet<string>
   readonly patterns: readonly { readonly source: string; readonly schema: LazyNode }[]
   readonly additional: ContentModel
-  /** Null if the keyword is absent. */
+  /** What `unevaluatedProperties` allows, or null if that keyword is absent. */
   readonly unevaluated: ContentModel | null
   readonly dependentNames: ReadonlyMap<string, ReadonlySet<string>>
   readonly dependentSchemas: ReadonlyMap<string, LazyNode>

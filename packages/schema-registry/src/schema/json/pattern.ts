@@ -20,13 +20,13 @@ const CATEGORIES: ReadonlyMap<string, string> = new Map([
 ])
 /** In ECMA-262 `.` matches no line terminator; RE2 excludes `\n` only. */
 const DOT = String.raw`[^\n\r\x{2028}\x{2029}]`
-/** The `s` flag, Java's quoting and POSIX classes change what a dot means, so RE2 interprets it in such a pattern. */
+/** Syntax that changes the meaning of `.`: the `s` flag, `\Q` and POSIX classes. Dots are then left untranslated. */
 const DOT_MODIFIERS = /\(\?[a-z]*s[a-z]*[-:)]|\\Q|\[:[a-z]+:\]/
 const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|\\c[A-Za-z]|\\[^]|[[\].]/g
 const ATOM = /\\[pPu]\{[\w=]+\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]?|\{(\d+)(?:,(\d*))?\}|[^]/g
 /** The maximum pattern length, because compile time grows superlinearly with it. */
 const PATTERN_CHARS_MAX = 10_000
-/** `sizeOf` limits for one pattern and for a schema's distinct patterns, which compile on the event loop. */
+/** The size limits (see `sizeOf`) of one pattern and of all in a schema, because they compile on the event loop. */
 const PATTERN_SIZE_MAX = 20_000
 const TOTAL_SIZE_MAX = 200_000
 
@@ -59,7 +59,7 @@ export function checkPatterns(schemas: Iterable<JsonObject>): void {
   }
 }
 
-/** The number of elements with counted repetitions expanded, as RE2 compiles them. Null for a pattern past a limit. */
+/** Counts a pattern's elements after expanding `{n,m}` repetitions, as RE2 does. Null if the pattern is too large. */
 function sizeOf(pattern: string): number | null {
   if (pattern.length > PATTERN_CHARS_MAX) return null
   const groupStarts: number[] = []
@@ -73,7 +73,7 @@ function sizeOf(pattern: string): number | null {
   return size <= PATTERN_SIZE_MAX ? size : null
 }
 
-/** Null for a pattern that RE2 cannot run, such as one with lookaround or backreferences, and for a very large one. */
+/** Compiles a pattern. Returns null if it is too large or RE2 does not support it (lookaround, backreferences). */
 export function compilePattern(pattern: string): RE2JS | null {
   if (sizeOf(pattern) === null) return null
   try {

@@ -5,7 +5,7 @@ import { type Draft, draftOf, idKeyword, metaSchemaAt } from './meta-schemas.ts'
 
 /** The base URI against which relative references resolve in a schema without `$id`. */
 const DEFAULT_BASE_URI = 'registry:/'
-/** Keywords whose values are instances, in which `$ref` and `$id` mean nothing. */
+/** Keywords whose values are data rather than schemas, so `$ref` and `$id` have no meaning in them. */
 const DATA_KEYWORDS = new Set(['enum', 'const', 'default', 'examples'])
 /** Keywords whose values map names to schemas; those names are not keywords. */
 const SCHEMA_MAP_KEYWORDS = new Set([
@@ -58,7 +58,7 @@ export class References {
     return (isObject(schema) ? this.#scopedSchemas.get(schema) : undefined) ?? { schema, draft, base }
   }
 
-  /** Throws SchemaInvalid. */
+  /** Resolves a reference against a schema's base URI. Throws SchemaInvalid if the target does not exist. */
   find(reference: string, { base }: ScopedSchema): ScopedSchema {
     const fragment = fragmentOf(reference)
     const target = withoutFragment(reference)
@@ -82,10 +82,10 @@ export class References {
     return name === '' ? this.#resources.get(base) : this.#anchors.get(`${base}#${name}`)
   }
 
-  /** Throws SchemaInvalid for an unresolved reference, or for a cycle that never descends into the value. */
+  /** Throws SchemaInvalid for an unresolved reference, or for a `$ref` cycle that would make validation loop. */
   check(): void {
     const acyclicSchemas = new Set<JsonObject>()
-    const follow = (scoped: ScopedSchema, length: number): void => {
+    const followRefs = (scoped: ScopedSchema, length: number): void => {
       const { schema } = scoped
       if (!isObject(schema) || acyclicSchemas.has(schema)) return
       const reference = referenceOf(schema)
@@ -93,12 +93,12 @@ export class References {
         throw new SchemaInvalid(`$ref "${reference}" is circular, or passes through more than ${CHAIN_MAX} schemas`)
       }
       const target = reference === null ? null : this.find(reference, scoped)
-      if (target !== null && reference === schema['$ref']) follow(target, length + 1)
+      if (target !== null && reference === schema['$ref']) followRefs(target, length + 1)
       const parts = reference !== null && scoped.draft <= 7 ? undefined : member(schema, 'allOf')
-      if (isArray(parts)) for (const part of parts) follow(this.scopedSchemaOf(part, scoped), length + 1)
+      if (isArray(parts)) for (const part of parts) followRefs(this.scopedSchemaOf(part, scoped), length + 1)
       acyclicSchemas.add(schema)
     }
-    for (const scoped of this.#referrers) follow(scoped, 0)
+    for (const scopedSchema of this.#referrers) followRefs(scopedSchema, 0)
   }
 
   #loadMetaSchema(uri: string): ScopedSchema | undefined {
@@ -107,32 +107,32 @@ export class References {
   }
 
   #resolvePointer(resource: ScopedSchema, pointer: string): ScopedSchema | undefined {
-    let scoped = resource
+    let scopedSchema = resource
     for (const token of pointer.slice(1).split('/')) {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~')
-      const { schema } = scoped
+      const { schema } = scopedSchema
       const next = isArray(schema) ? schema[Number(key)] : isObject(schema) ? member(schema, key) : undefined
       if (next === undefined) return undefined
-      scoped = this.scopedSchemaOf(next, scoped)
+      scopedSchema = this.scopedSchemaOf(next, scopedSchema)
     }
-    return scoped
+    return scopedSchema
   }
 
   #addDocument(schema: Json, uri: string, draft: Draft): ScopedSchema {
     const parent = { schema, draft: draftOf(schema, draft), base: uri }
     this.#index(schema, parent)
-    const scoped = this.scopedSchemaOf(schema, parent)
-    if (!this.#resources.has(uri)) this.#resources.set(uri, scoped)
-    return scoped
+    const scopedSchema = this.scopedSchemaOf(schema, parent)
+    if (!this.#resources.has(uri)) this.#resources.set(uri, scopedSchema)
+    return scopedSchema
   }
 
   #index(schema: Json, parent: ScopedSchema): void {
     if (isArray(schema)) for (const item of schema) this.#index(item, parent)
     if (!isObject(schema) || this.#scopedSchemas.has(schema)) return
     const id = member(schema, idKeyword(parent.draft))
-    // Up to draft 7, `$ref` hides its siblings. A document still keeps its id.
-    const isHidden = parent.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== parent.schema
-    const declaredId = typeof id === 'string' && !isHidden ? id : ''
+    // Up to draft 7, the keywords next to `$ref` are ignored, except for the id of a document's root.
+    const isIdIgnored = parent.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== parent.schema
+    const declaredId = typeof id === 'string' && !isIdIgnored ? id : ''
     const isResource = withoutFragment(declaredId) !== ''
     const base = isResource ? resolve(withoutFragment(declaredId), parent.base) : parent.base
     const scoped = { schema, base, draft: isResource ? draftOf(schema, parent.draft) : parent.draft }

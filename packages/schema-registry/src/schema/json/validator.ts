@@ -27,27 +27,27 @@ export class Validator {
     this.#references = references
   }
 
-  /** Null for a valid value; else the path is outermost first. Throws PayloadProblem or TooCostly past a limit. */
+  /** Returns the failure, with its path from the root, or null. Throws PayloadProblem or TooCostly past a limit. */
   failureOf(value: Json, valueBytes: number, isOnEventLoop = false): Failure | null {
     const check = this.#checkAt(this.#references.root)
     const failure = check(value, new Evaluation(valueBytes, isOnEventLoop), null)
     return failure === null ? null : { ...failure, path: failure.path.toReversed() }
   }
 
-  #checkAt(scoped: ScopedSchema): Check {
-    const { schema, draft, base } = scoped
+  #checkAt(scopedSchema: ScopedSchema): Check {
+    const { schema, draft, base } = scopedSchema
     if (!isObject(schema)) return schema === false ? REJECT_ALL : ACCEPT_ALL
     const cachedCheck = this.#checks.get(schema)
     if (cachedCheck !== undefined) return cachedCheck
     const tracksEvaluatedKeys = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
-    let keywords: readonly Check[] | null = null
+    let keywordChecks: readonly Check[] | null = null
     const check: Check = (value, run, evaluatedKeys) => {
-      keywords ??= this.#keywordsOf(schema, scoped)
-      // `unevaluated*` does not see what the siblings of this schema have evaluated.
+      keywordChecks ??= this.#keywordsOf(schema, scopedSchema)
+      // Start a new set, because `unevaluated*` must ignore the keys that sibling schemas have evaluated.
       const localKeys: EvaluatedKeys = tracksEvaluatedKeys ? new Set() : evaluatedKeys
       let failure: Failure | null = null
       run.enter(base)
-      for (const keyword of keywords) failure ??= keyword(value, run, localKeys)
+      for (const keywordCheck of keywordChecks) failure ??= keywordCheck(value, run, localKeys)
       run.scope.pop()
       if (localKeys !== evaluatedKeys) for (const key of localKeys ?? []) evaluatedKeys?.add(key)
       return failure

@@ -18,14 +18,14 @@ const CHECKS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[]
 
 export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly Finding[] {
   const files = { reader: Scope.ofFile(reader), writer: Scope.ofFile(writer) }
-  return unmetRequirements(files, (scopes, spend) => {
+  return unmetRequirements(files, (scopes, chargeSteps) => {
     const fields = { reader: scopes.reader.fields(), writer: scopes.writer.fields() }
-    spend(Math.max(scopes.reader.size, scopes.writer.size))
+    chargeSteps(Math.max(scopes.reader.size, scopes.writer.size))
     return CHECKS.flatMap(check => check(scopes, fields))
   }).map(finding => ({ ...finding, path: `#${finding.path || '/'}` }))
 }
 
-/** Deserializers find generated classes by the full name of the message. */
+/** The package must not change, because deserializers find generated classes by the message's full name. */
 function samePackage({ reader, writer }: Pair<Scope>): Requirements {
   if (reader.message !== null || reader.package === writer.package) return []
   const describe = (r: string, w: string): string =>
@@ -33,13 +33,13 @@ function samePackage({ reader, writer }: Pair<Scope>): Requirements {
   return [violation('PACKAGE_CHANGED', '', describe)]
 }
 
-/** A record may hold any message of the writer, so the reader needs all of them. */
+/** The reader must declare all of the writer's messages, because a record may hold any of them. */
 function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
   const readerMessages = new Map(reader.nested().map(({ name, scope }) => [name, scope]))
   return writer.nested().flatMap(({ name, isMapEntry, scope }): Requirements => {
     if (isMapEntry) return []
-    const counterpart = readerMessages.get(name)
-    if (counterpart !== undefined) return [{ anyOf: [{ reader: counterpart, writer: scope }], step: '' }]
+    const readerScope = readerMessages.get(name)
+    if (readerScope !== undefined) return [{ anyOf: [{ reader: readerScope, writer: scope }], step: '' }]
     const describe = (r: string, w: string): string =>
       `the ${w} schema can write message ${scope.fullName}, which the ${r} schema does not declare`
     return [violation('MESSAGE_REMOVED', scope.path, describe)]

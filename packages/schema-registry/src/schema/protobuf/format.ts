@@ -44,19 +44,19 @@ export class ParsedProto implements ParsedSchema {
     return (this.#canonical ??= printProto(this.types.file))
   }
 
-  /** A serializer that sends a descriptor counts map entries in its message indexes, with or without `normalize`. */
+  /** A schema sent as a descriptor keeps the map entry messages that affect its serializer's message indexes. */
   normalized(): string {
     return printProto(normalizeProto(this.types, this.#isDescriptor ? 'trailing' : 'all'))
   }
 
-  /** A round trip through a descriptor removes all differences in spelling. */
+  /** Converts to a descriptor and back, so that equivalent ways to write a schema give the same text. */
   identity(): string {
     const options = new OptionCodec(this.types)
     const descriptor = toDescriptor(normalizeProto(this.types, 'all'), this.types, options)
     return [printProto(fromDescriptor(descriptor, options.decode)), ...options.dropped].join('\n')
   }
 
-  /** Stored text of a descriptor may spell out every map entry, or lack the label `optional` of proto2. */
+  /** Removes two differences between stored forms of a descriptor: explicit map entries and proto2's `optional`. */
   portable(): string {
     const { file } = this.types
     const text = printProto({ ...file, messages: file.messages.map(message => foldEntries(message, 'trailing')) })

@@ -24,7 +24,7 @@ import { unescapeString } from './tokens.ts'
 export type OptionsMessage = { readonly $typeName: string }
 export type ReadOptions = (options: OptionsMessage | undefined) => ProtoOption[]
 
-/** Null if the text is not a descriptor. */
+/** Decodes a Base64 FileDescriptorProto. Returns null if the text is not one. */
 export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null {
   try {
     const file = fromBinary(wkt.FileDescriptorProtoSchema, Buffer.from(base64, 'base64'))

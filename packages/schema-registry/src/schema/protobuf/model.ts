@@ -2,7 +2,7 @@
 
 export type OptionValue =
   | { readonly kind: 'text'; readonly text: string }
-  /** Numbers, booleans and names of enum values. */
+  /** An unquoted literal: a number, a boolean or the name of an enum value. */
   | { readonly kind: 'word'; readonly word: string }
   | { readonly kind: 'message'; readonly entries: readonly (readonly [name: string, value: OptionValue])[] }
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
@@ -22,9 +22,9 @@ export interface ProtoField {
   /** The type as written; `map<string, int64>` for a map. */
   readonly type: string
   readonly map: { readonly key: string; readonly value: string } | null
-  /** The entry message of a map, as written, if the file declares it. */
+  /** The name of a map field's entry message, if the file declares that message explicitly. */
   readonly entry?: string | undefined
-  /** The message that a proto2 group defines where it is used. */
+  /** The inline message of a proto2 group field, or null for any other field. */
   readonly group: ProtoMessage | null
   readonly options: readonly ProtoOption[]
 }
@@ -165,7 +165,7 @@ export function isMapEntry({ options }: ProtoMessage): boolean {
   return options.some(({ name, value }) => name === 'map_entry' && value.kind === 'word' && value.word === 'true')
 }
 
-/** Marks the fields that use one of the message's own entry messages as maps. */
+/** Converts each repeated field whose type is a nested map entry message to a map field. */
 export function linkEntries(message: ProtoMessage): ProtoMessage {
   const entries = new Map(message.messages.filter(isMapEntry).map(entry => [entry.name, entry.fields]))
   if (entries.size === 0) return message
@@ -180,7 +180,7 @@ export function linkEntries(message: ProtoMessage): ProtoMessage {
   return { ...message, fields: message.fields.map(linkField) }
 }
 
-/** Writes maps as `map<…>`, at every depth. `trailing` keeps the entries that shift the index of another message. */
+/** Replaces map entry messages with `map<…>` syntax. Mode `trailing` keeps those that precede another message. */
 export function foldEntries(message: ProtoMessage, mode: 'all' | 'trailing'): ProtoMessage {
   const last = mode === 'all' ? -1 : message.messages.findLastIndex(child => !isMapEntry(child))
   const usedEntryNames = new Set(message.fields.map(entryName))

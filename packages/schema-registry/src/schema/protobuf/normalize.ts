@@ -9,7 +9,7 @@ import {
 } from './model.ts'
 import { type ProtoTypes, qualifiedName } from './types.ts'
 
-/** Messages and enums keep their order, because message indexes depend on it. `entries`: see `foldEntries`. */
+/** Messages and enums keep their order, on which message indexes depend. `entries` is the mode of `foldEntries`. */
 export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): ProtoFile {
   const { file } = types
   const imports = new Map(file.imports.map(item => [item.path, item]))

@@ -25,7 +25,7 @@ const DEPTH_MAX = 32
 let descriptorTypes: ProtoTypes | null = null
 
 export class OptionCodec {
-  /** Options that no import defines, or whose value has another type. A descriptor cannot hold them. */
+  /** The options that could not be encoded, because no import defines them or their value has the wrong type. */
   readonly dropped: string[] = []
   readonly #types: ProtoTypes
   readonly #members = new Map<string, Members>()
@@ -148,14 +148,14 @@ export class OptionCodec {
     return this.#find(field.type, scope)
   }
 
-  /** A file may set standard options without importing descriptor.proto. */
+  /** Resolves a type name. Falls back to descriptor.proto, because standard options need no import. */
   #find(name: string, scope: string): ProtoType | undefined {
     const file = wellKnownFile('google/protobuf/descriptor.proto')
     if (file !== undefined) descriptorTypes ??= new ProtoTypes(file, new Map())
     return this.#types.find(name, scope) ?? descriptorTypes?.find(name, scope)
   }
 
-  /** Null unless the member is a message or a map. */
+  /** Returns the fields of a member that is a message or a map, and null for any other member. */
   #innerMembers(member: Member): Members | null {
     const { field, scope } = member
     const part = (name: string, number: number, type: string): Member => ({
@@ -201,16 +201,16 @@ function extensionIn(members: Members, key: string, scope: string): Member {
   throw new TypeError(key)
 }
 
-function writeScalar(writer: BinaryWriter, type: string, word: string): BinaryWriter {
-  if (type === 'string') return writer.string(word)
-  if (type === 'bytes') return writer.bytes(Buffer.from(word, 'latin1'))
-  if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(word))
-  if (type === 'float' || type === 'double') return writer[type](floatOf(word))
-  const integer = integerOf(word)
+function writeScalar(writer: BinaryWriter, type: string, literal: string): BinaryWriter {
+  if (type === 'string') return writer.string(literal)
+  if (type === 'bytes') return writer.bytes(Buffer.from(literal, 'latin1'))
+  if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(literal))
+  if (type === 'float' || type === 'double') return writer[type](floatOf(literal))
+  const integer = integerOf(literal)
   const [int64Type, int32Type] = [INT64_TYPES.find(name => name === type), INT32_TYPES.find(name => name === type)]
   if (integer !== null && int64Type !== undefined) return writer[int64Type](integer)
   if (integer !== null && int32Type !== undefined) return writer[int32Type](Number(integer))
-  throw new TypeError(word)
+  throw new TypeError(literal)
 }
 
 export function wordOf(value: OptionValue): string {
@@ -218,11 +218,11 @@ export function wordOf(value: OptionValue): string {
 }
 
 /** Parses a decimal, octal or hexadecimal literal. */
-export function integerOf(word: string): bigint | null {
-  const [, sign, digits] = /^(-?)(0[xX][\da-fA-F]{1,16}|\d{1,24})$/.exec(word) ?? []
+export function integerOf(literal: string): bigint | null {
+  const [, sign, digits] = /^(-?)(0[xX][\da-fA-F]{1,16}|\d{1,24})$/.exec(literal) ?? []
   return digits === undefined ? null : BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o')) * (sign === '-' ? -1n : 1n)
 }
 
-export function floatOf(word: string): number {
-  return Number(word.replace(/inf(inity)?$/i, 'Infinity').replace(/(?<=[\d.])f$/i, ''))
+export function floatOf(literal: string): number {
+  return Number(literal.replace(/inf(inity)?$/i, 'Infinity').replace(/(?<=[\d.])f$/i, ''))
 }

@@ -11,7 +11,7 @@ const GROUP = 3
 const GROUP_END = 4
 const FIXED_32 = 5
 
-/** A cache of fields by number, because wide messages are read many times. */
+/** Caches each message's fields by number, so that the map is not rebuilt for every record. */
 const FIELD_CACHE = new WeakMap<
   ProtoMessage,
   { all: ReadonlyMap<number, ProtoField>; required: readonly ProtoField[] }
@@ -24,11 +24,11 @@ interface Scope {
 }
 
 export interface IndexedMessage extends Scope {
-  /** An enclosing message has map entries or groups whose position the schema text does not record. */
+  /** Whether the indexes may select the wrong message, because implicit map entries or groups can shift them. */
   readonly isAmbiguous: boolean
 }
 
-/** Throws PayloadProblem. */
+/** Throws PayloadProblem if the message indexes or the payload do not match the schema. */
 export function checkProtobuf(types: ProtoTypes, reader: PayloadReader): void {
   checkMessage(readIndexes(types, reader), reader)
 }
@@ -72,7 +72,7 @@ function fieldsOf(message: ProtoMessage): NonNullable<ReturnType<typeof FIELD_CA
   return cachedFields
 }
 
-/** `end`: the number of bytes after the message; `group`: the field number that ends a group, or 0. */
+/** Reads fields until `end` bytes remain. `group` is the field number of the group being read, or 0 for a message. */
 function readMessage(
   scope: Scope,
   reader: PayloadReader,
@@ -117,7 +117,7 @@ function readField(
   // The type is from an import that is not registered.
   if (field.map === null && fieldType === undefined && !SCALARS.includes(field.type))
     return skipValue(reader, wireType, field.number)
-  // Editions write a message like a group with `features.message_encoding = DELIMITED`.
+  // In Protobuf Editions, `features.message_encoding = DELIMITED` encodes a message field as a group.
   if (fieldType?.kind === 'message' && wireType === GROUP && /^\d/.test(scope.types.file.syntax ?? '')) {
     return readMessage({ ...scope, message: fieldType.message, fullName: fieldType.fullName }, reader, {
       end: 0,

@@ -6,7 +6,7 @@ import { type Field, localName, type Value } from './scope.ts'
 export interface Rule<Subject> {
   readonly rule: string
   readonly isBroken: (subject: Subject) => boolean
-  /** Completes a sentence that begins with the field or the oneof. */
+  /** The error description, which follows the name of the field or oneof. */
   readonly text: (reader: string, writer: string) => string
 }
 
@@ -37,7 +37,7 @@ export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
   }
 ]
 
-/** Where the writer declares the members of one of the reader's oneofs. The reader keeps only one member's value. */
+/** For one of the reader's oneofs: how many plain fields and oneofs of the writer its members come from. */
 export interface OneOfSources {
   readonly plainFields: number
   readonly oneOfs: number
@@ -77,7 +77,7 @@ export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
     text: () => 'the two types are encoded differently'
   },
   {
-    // Repeated numbers may be packed, which a singular field cannot parse. Strings, bytes and messages never are.
+    // A singular field cannot parse packed repeated numbers. Strings, bytes and messages are never packed.
     rule: 'FIELD_NUMERIC_LABEL_CHANGED',
     isBroken: ({ reader, writer }) =>
       isNumeric(reader) &&
@@ -98,7 +98,7 @@ export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
   }
 ]
 
-/** Undefined for messages and maps. */
+/** Returns the wire encoding of a scalar or enum, and undefined for messages and maps. */
 function encodingOf({ type, definition }: Value): string | undefined {
   return definition?.kind === 'enum' ? 'varint' : ENCODINGS.get(type)
 }

@@ -9,12 +9,12 @@ export interface Field {
   readonly value: Value
 }
 
-/** What a field, a map key or a map value holds. */
+/** The type of a field, a map key or a map value. */
 export interface Value {
   readonly label: Label
   /** The type as the schema spells it. */
   readonly type: string
-  /** Undefined for scalars, maps and types from an import that is not registered. */
+  /** The resolved message or enum. Undefined for scalars, maps and types from an unregistered import. */
   readonly definition: ProtoType | undefined
   readonly isGroup: boolean
   /** The key and the value of a map; otherwise empty. */
@@ -25,7 +25,7 @@ export class Scope {
   readonly #types: ProtoTypes
   readonly package: string
   readonly fullName: string
-  /** Null for the file. */
+  /** The scope's message, or null if the scope is the whole file. */
   readonly message: ProtoMessage | null
   /** One scope for each message of a schema, because the comparison recognizes a cycle by identity. */
   readonly #scopes: Map<ProtoMessage, Scope>
@@ -46,7 +46,7 @@ export class Scope {
     return new Scope(types, { package: types.file.package, fullName: types.file.package, message: null })
   }
 
-  /** `/Order/Line` for `shop.Order.Line`; empty for the file. */
+  /** The path in error messages, such as `/Order/Line` for `shop.Order.Line`. Empty for the file scope. */
   get path(): string {
     return this.message === null ? '' : `/${localName(this).replaceAll('.', '/')}`
   }

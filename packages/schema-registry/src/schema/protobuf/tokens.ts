@@ -61,7 +61,7 @@ export class Tokens {
     return this.take().text
   }
 
-  /** Adjacent string literals are concatenated. */
+  /** Reads a string. Adjacent string literals are concatenated. */
   string(description: string): string {
     if (this.#next.kind !== 'text') this.fail(`expected ${description} in quotation marks`)
     let text = ''

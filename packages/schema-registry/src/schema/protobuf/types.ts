@@ -39,7 +39,7 @@ export class ProtoTypes {
     this.#addFile(file, '')
   }
 
-  /** `scope` is the full name of the message that uses the name. Undefined for scalars and unknown names. */
+  /** Resolves a type name used in the message `scope` (a full name). Undefined for scalars and unknown names. */
   find(name: string, scope: string): ProtoType | undefined {
     if (SCALARS.includes(name)) return undefined
     if (name.startsWith('.')) return this.#types.get(name.slice(1))

@@ -48,7 +48,7 @@ const PROTO_SOURCES: ReadonlyMap<string, string> = new Map([
 
 const fileCache = new Map<string, ProtoFile>()
 
-/** Undefined if the file is not built in. */
+/** Returns the built-in file with this import path, if there is one. */
 export function wellKnownFile(path: string): ProtoFile | undefined {
   const [descriptor, text] = [DESCRIPTORS.get(path), PROTO_SOURCES.get(path)]
   if (!fileCache.has(path) && descriptor !== undefined)

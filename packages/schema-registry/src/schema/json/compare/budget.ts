@@ -1,4 +1,4 @@
-// The work limits of one comparison, and the cached work that counts against them only once.
+// The work limits of one schema comparison, and caches so that repeated work is counted only once.
 import { SchemaInvalid } from '../../parsed-schema.ts'
 import type { JsonNode } from '../node.ts'
 import { compilePattern } from '../pattern.ts'
@@ -31,7 +31,7 @@ export class Budget {
     if (this.#steps > STEPS_MAX) throw new SchemaInvalid(`the comparison exceeds the limit of ${STEPS_MAX} steps`)
   }
 
-  /** A pattern that RE2 cannot run matches nothing. */
+  /** Whether the pattern `source` matches a property name. A pattern that RE2 does not support matches nothing. */
   matches(source: string, name: string): boolean {
     this.spend(3 + (source.length + name.length) / 16)
     return (this.#matchers.get(source) ?? this.#addMatcher(source))(name)

@@ -4,7 +4,7 @@ import type { CombinedNode, JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { finding, type Rule } from './solver.ts'
 
-/** For a pair in which only one schema has parts: whether one part suffices to make the pair compatible. */
+/** If only one schema is an `allOf`, `anyOf` or `oneOf`: whether one of its subschemas makes the pair compatible. */
 export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: Budget): Rule<boolean> {
   if (reader.kind === 'combined' && (reader.isSingle || reader.how !== 'allOf')) {
     for (const part of partsOf(reader, budget)) if (yield { reader: part, writer }) return true
@@ -15,14 +15,14 @@ export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: B
   return false
 }
 
-/** Loads all parts, so that an invalid part is rejected regardless of its position. */
+/** Loads all subschemas, so that an invalid one is rejected regardless of its position. */
 function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
   budget.spend(node.parts.length)
-  // A part that refers to its own schema would be assumed compatible with any other schema.
+  // Skip a self-reference, because the solver assumes that a recursive pair is compatible.
   return node.parts.map(part => part()).filter(part => part !== node)
 }
 
-/** Each part of the schema with fewer parts needs its own compatible part in the other schema. */
+/** Compares two combined schemas. Each subschema of the shorter needs a distinct compatible one in the other. */
 export function* combinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
   if (!canReplace(reader, writer)) {
     yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.how}`, `has ${writer.how}`)
@@ -39,24 +39,24 @@ export function* combinations({ reader, writer }: Pair<CombinedNode>, budget: Bu
   }
 }
 
-/** Whether the reader's applicator may replace the writer's. With a single part, all three mean the same. */
+/** Whether a change between `allOf`, `anyOf` and `oneOf` is allowed. With one subschema, they are equivalent. */
 function canReplace(reader: CombinedNode, writer: CombinedNode): boolean {
   if (reader.how === writer.how || reader.how === 'anyOf') return true
   return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
 }
 
 /** A node of the augmenting-path search: a writer subschema to match with a reader subschema. */
-interface Search {
+interface SearchNode {
   readonly writer: JsonNode
-  /** The index of the reader part that this writer part would release, and the search that would take it. */
-  readonly releases?: { readonly index: number; readonly to: Search }
+  /** The index of the reader subschema now matched with `writer`, and the search node that would take it over. */
+  readonly releases?: { readonly index: number; readonly to: SearchNode }
 }
 
 interface Matching {
   readonly readers: readonly JsonNode[]
-  /** The unassigned reader parts, by index. */
+  /** The unmatched reader subschemas, by index. */
   readonly free: Map<number, JsonNode>
-  /** The writer part of each assigned reader part, by the reader part's index. */
+  /** The writer subschema matched with each reader subschema, by the reader subschema's index. */
   readonly owners: Map<number, JsonNode>
 }
 
@@ -70,13 +70,13 @@ function* matchingSize({ reader, writer }: Pair<CombinedNode>, budget: Budget): 
   const readers = reader.parts.map(part => part())
   const matching: Matching = { readers, free: new Map(readers.entries()), owners: new Map() }
   for (const part of writer.parts.map(loadPart => loadPart()))
-    if (matching.free.size > 0) yield* assign(part, matching, budget)
+    if (matching.free.size > 0) yield* matchWriterPart(part, matching, budget)
   return matching.owners.size
 }
 
 /** Finds a reader part for a writer part, by a breadth-first search for an augmenting path. */
-function* assign(part: JsonNode, matching: Matching, budget: Budget): Rule {
-  const searches: Search[] = [{ writer: part }]
+function* matchWriterPart(part: JsonNode, matching: Matching, budget: Budget): Rule {
+  const searches: SearchNode[] = [{ writer: part }]
   const visited = new Set<number>()
   for (const search of searches) {
     const { writer } = search
@@ -93,8 +93,8 @@ function* assign(part: JsonNode, matching: Matching, budget: Budget): Rule {
   }
 }
 
-/** Assigns a free reader part, and reassigns each reader part that is released as a result. */
-function augment({ free, owners }: Matching, index: number, search: Search): void {
+/** Applies an augmenting path: matches the free reader subschema at `index`, and shifts the matches along the path. */
+function augment({ free, owners }: Matching, index: number, search: SearchNode): void {
   free.delete(index)
   owners.set(index, search.writer)
   for (let move = search.releases; move !== undefined; move = move.to.releases) owners.set(move.index, move.to.writer)

@@ -45,7 +45,7 @@ export function* compareArrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule 
 
 export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
   const { reader, writer } = pair
-  yield* dependencies(pair, budget)
+  yield* compareDependencies(pair, budget)
   yield* checkUndeclared(pair, 'Properties')
   for (const name of propertyNames(pair)) {
     const token = tokenOf(name, budget)
@@ -110,11 +110,11 @@ function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: Con
 }
 
 /** Compares the `additional*` and `unevaluated*` keywords, each with the same keyword of the other schema. */
-function* checkUndeclared({ reader, writer }: Pair<Container>, noun: 'Items' | 'Properties'): Rule {
+function* checkUndeclared({ reader, writer }: Pair<Container>, memberKind: 'Items' | 'Properties'): Rule {
   for (const field of ['additional', 'unevaluated'] as const) {
     const [readerModel, writerModel] = [reader[field] ?? 'open', writer[field] ?? 'open']
     if (readerModel === 'open' || writerModel === 'closed') continue
-    const keyword = field + noun
+    const keyword = field + memberKind
     const path = `/${keyword}`
     if (readerModel === 'closed') yield finding(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
     else if (writerModel === 'open') yield finding(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
@@ -122,12 +122,12 @@ function* checkUndeclared({ reader, writer }: Pair<Container>, noun: 'Items' | '
   }
 }
 
-function* dependencies({ reader, writer }: Pair<JsonObjectNode>, budget: Budget): Rule {
+function* compareDependencies({ reader, writer }: Pair<JsonObjectNode>, budget: Budget): Rule {
   for (const [name, readerDependency] of reader.dependentNames) {
     budget.spend(readerDependency.size)
     const path = `/dependencies/${tokenOf(name, budget)}`
     const writerDependency = writer.dependentNames.get(name)
-    const addedNames = [...readerDependency].filter(other => !writerDependency?.has(other))
+    const addedNames = [...readerDependency].filter(requiredName => !writerDependency?.has(requiredName))
     if (writerDependency && addedNames.length === 0) continue
     const change = readerDependency.size - addedNames.length === writerDependency?.size ? 'EXTENDED' : 'CHANGED'
     const description = `requires [${truncateText(listText(addedNames, truncateText))}] together with '${truncateText(name)}'`

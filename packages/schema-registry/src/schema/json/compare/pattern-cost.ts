@@ -9,7 +9,7 @@ interface Program {
 
 /** RE2's ALT and ALT_MATCH instructions, which continue at both `out` and `arg`. */
 const BRANCH_OPS = new Set([1, 2])
-/** RE2 also initializes state for the instructions that it does not run. */
+/** The setup cost per instruction. RE2 initializes state even for the instructions that it does not run. */
 const SETUP_STEPS = 1 / 16
 
 /**

@@ -14,16 +14,16 @@ interface Query extends Pair<JsonNode> {
   readonly path?: string
 }
 
-/** A running rule. It yields findings, with paths relative to its pair, and queries, whose results it receives. */
+/** A generator that compares one pair. It yields incompatibilities, with relative paths, and queries for subschemas. */
 export type Rule<Result = void> = Generator<Finding | Query, Result, boolean>
 
 type RuleOf = (pair: Pair<JsonNode>, budget: Budget) => Rule
 
 interface Outcome {
   readonly findings: Finding[]
-  /** The findings are not reported, so the rule stops at the first one. */
+  /** True if only a yes or no is needed, so that the rule can stop at the first incompatibility. */
   readonly isVerdictOnly: boolean
-  /** `assumed`: still running, and a recursive query relied on it. `stale`: it may rely on a wrong assumption. */
+  /** `assumed`: running, and a recursive query assumed it compatible. `stale`: it may rely on a wrong assumption. */
   state: 'running' | 'assumed' | 'done' | 'stale'
 }
 
@@ -116,7 +116,7 @@ function hasAllFindings({ findings, isVerdictOnly }: Outcome): boolean {
   return !isVerdictOnly || findings.length === 0
 }
 
-/** The description reads "the new schema `inReader`, but the old schema `inWriter`". */
+/** Builds an incompatibility whose description reads "the new schema `inReader`, but the old schema `inWriter`". */
 export function finding(rule: string, path: string, inReader: string, inWriter = 'does not'): Finding {
   return {
     rule,
