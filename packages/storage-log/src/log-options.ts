@@ -35,7 +35,7 @@ export interface ProducerTransaction {
 export interface AppendResult {
   /** `duplicate` means that the log already has the batch at these offsets. The producer sees a success. */
   readonly kind: 'appended' | 'duplicate'
-  /** The batch's base offset, or −1 for an old duplicate that is only known to precede `lastOffset`. */
+  /** The batch's base offset, or −1 for a duplicate whose original offsets are no longer cached. */
   readonly baseOffset: number
   readonly lastOffset: number
   /** The LogAppendTime timestamp, or −1 if the batch uses CreateTime. */
@@ -49,7 +49,7 @@ export interface ReadOptions {
   readonly bytesMax: number
   /** Read one whole batch even when it is larger than `bytesMax`. */
   readonly minOneBatch: boolean
-  /** A larger result is streamed from the file while it is sent: see `ReadResult.late`. Default: no limit. */
+  /** The most bytes to read into memory at once. A larger result is streamed (`ReadResult.late`). Default: no limit. */
   readonly bytesAtOnce?: number
   /** Provides the buffer of a read that is not larger than `bytesAtOnce`. Default: the log's pool. */
   readonly pool?: ReadBufferPool
@@ -87,13 +87,13 @@ export interface LogOptions {
   readonly probe: LogProbe
   /** True if the log directory had a clean shutdown marker, or `checkLog` has just recovered this log. */
   readonly cleanStart: boolean
-  /** This offset and the next two come from the log directory's checkpoints. Default: 0. */
+  /** `recoveryPoint`, `logStartOffset` and `firstDirtyOffset` come from the checkpoint files. Default: 0. */
   readonly recoveryPoint?: number
   readonly logStartOffset?: number
   readonly firstDirtyOffset?: number
   /**
-   * Reports the progress of crash recovery in the active segment. Half of a range's bytes are reported when it is read,
-   * and half when it is rewritten. Must not throw.
+   * Reports the progress of crash recovery in the active segment. Recovery reads and then rewrites the bytes, so each
+   * pass reports half their number. Must not throw.
    */
   readonly onChecked?: (bytes: number) => void
   /**
@@ -101,13 +101,13 @@ export interface LogOptions {
    * `requestSync` is called. Default: false.
    */
   readonly syncsLater?: boolean
-  /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then does not imply a clean shutdown. */
+  /** How long `checkLog` took, if it ran before this open. If set, `cleanStart` does not imply a clean shutdown. */
   readonly checkedMs?: number
   /** Whether `lostRanges` is persisted. Set to false if the caller checks for lost records itself. Default: true. */
   readonly storesLostRanges?: boolean
   /** Buffers for reads. Default: a fresh one per read. */
   readonly buffers?: ReadBufferPool
-  /** The log directory's journal. Default: each flush fsyncs the log's own file. */
+  /** The log directory's shared write-ahead log. If omitted, each flush fsyncs the log's own file. */
   readonly journal?: Journal
   /** The open-file cache shared by all logs, which limits their descriptors. Default: 64 files for this log. */
   readonly openFiles?: OpenFiles
@@ -121,8 +121,8 @@ export interface LogOptions {
    */
   readonly makeRoom?: () => boolean
   /**
-   * A truncation has failed after it began to change the files. The log has closed itself, and must be opened again
-   * without `cleanStart`. Called before the truncation throws `error`, unless `onFatal` was.
+   * Called when a truncation fails after it began to change the files, just before it throws `error`. The log has
+   * closed itself, and must be reopened without `cleanStart`. Not called if `onFatal` was.
    */
   readonly onTruncationFailed?: (error: Error) => void
   /** Called on a disk error after which no write may be acknowledged. The process must exit. */

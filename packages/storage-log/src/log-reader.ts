@@ -14,7 +14,7 @@ export class LogReader implements ReadHost {
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
-  /** Null until a corruption listener is set. While it is null, reads leave CRC verification to consumers. */
+  /** The CRC verifier and corruption listener. Null until `onCorruption`; only consumers verify CRCs until then. */
   #verification: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
   #lastSegment: Segment | null = null
@@ -59,7 +59,7 @@ export class LogReader implements ReadHost {
     return this.attempt(() => this.#bytesBetween(fromOffset, untilOffset))
   }
 
-  /** Runs a deferred read. */
+  /** Reads the next chunk of a streamed result, and reports the bytes and duration to the probe. */
   runDeferredRead(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
     this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
@@ -84,7 +84,7 @@ export class LogReader implements ReadHost {
 
   /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
   #verifyLastRead(result: ReadResult, batches: Buffer): void {
-    // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
+    // Out-of-order offsets force verification even of recent batches, as a consumer's CRC check cannot detect them.
     if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
@@ -128,7 +128,7 @@ export class LogReader implements ReadHost {
       const start = segment.positionOf(fromOffset)
       if (start < 0) continue
       const end = untilOffset < segment.endOffset ? segment.positionOf(untilOffset) : -1
-      // Compaction may have left nothing at or after the offset.
+      // `end` is −1 if the range extends to the end of the segment, or if compaction removed all later batches.
       bytes += (end < 0 ? segment.sizeBytes : end) - start
     }
     return bytes

@@ -4,10 +4,9 @@ import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/ch
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
 /**
- * Reads the log start offset from the partition's own file, which has checkpoint format with the single line "offset".
- * The file spares DeleteRecords a rewrite of the log directory's checkpoint. `offset` is null if the file is missing or
- * corrupt; `problem` is set only if it is corrupt. The directory's checkpoint may be too low or too high, because a log
- * can be reset below its old start.
+ * Reads the log start offset from the partition's own file (checkpoint format, one line). `offset` is null if the file
+ * is missing or corrupt; `problem` is set only if it is corrupt. With this file, DeleteRecords need not rewrite the log
+ * directory's checkpoint, which can therefore be too low, or too high after a reset of the log.
  */
 export function readLogStart(
   disk: Disk,
@@ -36,7 +35,7 @@ export class LogStart {
   readonly #disk: Disk
   readonly #directory: string
   #offset: number
-  /** The offset in the file, which may be ahead of `offset`, and the offset that is known to survive a power loss. */
+  /** The offset in the file. It may be ahead of `#offset`, and of `#durableOffset`, which survives a power loss. */
   #storedOffset: number
   #durableOffset: number
   /** Numbers the temporary files of `store`, because several calls may be in flight. */

@@ -49,7 +49,7 @@ export class LogTail {
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
     const name = basename(options.directory)
-    // The journal was already replayed, so any entries for an empty log belong to files that were removed.
+    // An empty log's journal entries are stale: the journal was already replayed, so their files were removed.
     if (layout.segments.sizeBytes === 0) options.journal?.invalidate([name])
     this.flusher = new Flusher({
       name,
@@ -120,7 +120,7 @@ export class LogTail {
     const lastOffset = baseOffset + batch.lastOffsetDelta
     if (batch.maxTimestamp < 0) active.writtenMs = nowMs
     active.lastAppendMs = nowMs
-    this.#publish(batch, lastOffset, end - start)
+    this.#registerBatch(batch, lastOffset, end - start)
     if (marker !== null) this.#applyMarker(marker, nowMs)
     else if (batch.producerId >= 0 && !isControl) this.#layout.producers.apply(batch, lastOffset, nowMs)
     this.flusher.wrote(writtenMs)
@@ -135,7 +135,7 @@ export class LogTail {
     const firstBatch = new StoredBatch()
     const fillerLimits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
     const remainingFiller = restOfFiller(bytes, fillerLimits)
-    if (remainingFiller !== null) this.#appendRun(remainingFiller, 0, remainingFiller.length, onMarker)
+    if (remainingFiller !== null) this.#appendBatches(remainingFiller, 0, remainingFiller.length, onMarker)
     for (let position = remainingFiller === null ? 0 : HEADER_BYTES; position < bytes.length; ) {
       const { active, epochs } = this.#layout
       const bytesMax = this.#config.segmentBytes - active.sizeBytes
@@ -145,16 +145,16 @@ export class LogTail {
       const end = runEnd(bytes, position, firstBatch, limits)
       const { baseOffset } = firstBatch
       while (this.#endOffset < baseOffset) {
-        const filler = fillerFor(this.#endOffset, baseOffset, firstBatch.leaderEpoch)
-        this.#appendRun(filler, 0, filler.length, onMarker)
+        const emptyBatch = fillerFor(this.#endOffset, baseOffset, firstBatch.leaderEpoch)
+        this.#appendBatches(emptyBatch, 0, emptyBatch.length, onMarker)
       }
-      this.#appendRun(bytes, position, end, onMarker)
+      this.#appendBatches(bytes, position, end, onMarker)
       position = end
     }
   }
 
   /** Appends the batches in `bytes[start, end)` with one write. Their offsets must be consecutive from the log end. */
-  #appendRun(bytes: Buffer, start: number, end: number, onMarker: MarkerListener): void {
+  #appendBatches(bytes: Buffer, start: number, end: number, onMarker: MarkerListener): void {
     const nowMs = this.#clock.wallMs()
     const batch = new StoredBatch()
     batch.read(bytes, start)
@@ -170,7 +170,7 @@ export class LogTail {
       const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, position, batch) : null
       if (marker !== null)
         onMarker(this.#layout.producers.get(batch.producerId)?.txnFirstOffset ?? -1, batch.baseOffset)
-      this.#publish(batch, batch.lastOffset, batch.sizeBytes)
+      this.#registerBatch(batch, batch.lastOffset, batch.sizeBytes)
       if (marker !== null) this.#applyMarker(marker, nowMs)
       else if (batch.producerId >= 0 && !batch.isControl) this.#layout.producers.apply(batch, batch.lastOffset, nowMs)
       recordCount += batch.recordCount
@@ -205,7 +205,7 @@ export class LogTail {
     this.flusher.request('limit')
   }
 
-  /** Starts an fsync so that the active segment's descriptor can be evicted. Even journaled writes keep it open. */
+  /** Fsyncs the active segment so that its descriptor can be closed. An fsync of the journal is not enough. */
   syncForEviction(): void {
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
@@ -264,7 +264,7 @@ export class LogTail {
     }
   }
 
-  #publish(batch: { readonly maxTimestamp: number }, lastOffset: number, sizeBytes: number): void {
+  #registerBatch(batch: { readonly maxTimestamp: number }, lastOffset: number, sizeBytes: number): void {
     this.#layout.active.publish(lastOffset, batch.maxTimestamp, sizeBytes, true)
     this.#endOffset = lastOffset + 1
   }

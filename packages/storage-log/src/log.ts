@@ -44,9 +44,9 @@ const OPEN_FILES_DEFAULT = 64
 export class Log {
   readonly directory: string
   /**
-   * Whether the last shutdown was clean and, at open, the log ended exactly at that shutdown's intact checkpoint. False
-   * after a crash, after `checkLog`, without a checkpoint, and if a tail was truncated. It covers the last shutdown
-   * only: a log that lost its tail in an earlier crash and was then opened and closed cleanly is verified.
+   * True if the last shutdown was clean and, at open, the log ended exactly at its checkpointed recovery point. False
+   * after a crash, after `checkLog`, without a valid checkpoint, or if a tail was truncated. Only the last shutdown
+   * counts: it can be true although the log lost its tail in an earlier crash.
    */
   readonly isEndVerified: boolean
   /** Whether `open` found lost records, or a segment that differs from the file that compaction wrote. */
@@ -73,8 +73,8 @@ export class Log {
   }
 
   /**
-   * Reopens this closed log's files, or a complete copy of them, and carries over its in-memory state. A prepared
-   * deletion takes effect. Throws as `open` does, and also if the start or end offset has changed.
+   * Reopens this closed log's files, or a complete copy of them, with its in-memory state. A log start offset stored by
+   * `prepareDeletion` takes effect. Throws as `open` does, and also if the start or end offset has changed.
    */
   reopen(options: LogOptions): Log {
     const { recoveryPoint, logStartOffset, logEndOffset } = this
@@ -113,10 +113,10 @@ export class Log {
       nowMs: options.clock.wallMs()
     })
     this.directory = directory
-    const isAfterCleanStop = options.cleanStart && options.checkedMs === undefined
+    const wasCleanShutdown = options.cleanStart && options.checkedMs === undefined
     const endsAtCheckpoint = recoveredLog.segments.at(-1)?.endOffset === options.recoveryPoint
     this.isEndVerified =
-      previousLog?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recoveredLog.isTailUntouched)
+      previousLog?.isEndVerified ?? (wasCleanShutdown && endsAtCheckpoint && recoveredLog.isTailUntouched)
     this.mayHaveRestoredSegments = recoveredLog.mayHaveRestoredSegments ?? false
     this.#clock = options.clock
     this.#probe = probe
@@ -144,7 +144,7 @@ export class Log {
     return this.#flusher.durableEndOffset
   }
 
-  /** The recovery point to checkpoint. It stops at the first unsaved leader epoch, so that recovery rescans it. */
+  /** The recovery point to checkpoint. It never passes an unsaved leader epoch, which recovery must find again. */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
   }
@@ -185,9 +185,7 @@ export class Log {
     return this.#layout.producers.firstUndecidedOffset
   }
 
-  /**
-   * Whether the log is known to have transactions. Those of producers that expired before it was opened are unknown.
-   */
+  /** Whether any producer has used transactions, not counting producers that expired before the log was opened. */
   get hasTransactions(): boolean {
     return this.#layout.producers.hasTransactions
   }
@@ -251,8 +249,9 @@ export class Log {
   }
 
   /**
-   * Whole batches below `untilOffset`, the first of which contains `fromOffset`, from one segment. The caller releases
-   * the result. Throws OffsetOutOfRange; LogCorrupt or DiskError, and from then on SegmentOffline for a while.
+   * Reads whole batches from one segment, from the one that contains `fromOffset` up to `untilOffset`. The caller
+   * releases the result. Throws OffsetOutOfRange, LogCorrupt or DiskError; after a failed read, SegmentOffline for a
+   * while.
    */
   read(options: ReadOptions): ReadResult {
     if (this.#truncationError !== null) throw this.#truncationError
@@ -292,8 +291,8 @@ export class Log {
   }
 
   /**
-   * Bytes of the batches from the one that contains `fromOffset` up to `untilOffset`, for a fetch that waits for a
-   * minimum. Exact; reads headers only. Throws LogCorrupt, DiskError.
+   * The exact size of the batches from the one that contains `fromOffset` up to `untilOffset`, to check a Fetch
+   * request's `minBytes`. Reads only headers. Throws LogCorrupt, DiskError.
    */
   bytesBetween(fromOffset: number, untilOffset: number): number {
     return this.#reader.bytesBetween(fromOffset, untilOffset)
@@ -349,7 +348,7 @@ export class Log {
     return this.#reader.attempt(() => this.#layout.abortedBetween(fromOffset, untilOffset))
   }
 
-  /** What `firstUndecidedOffset` was when the log ended at `offset`. Throws LogCorrupt, DiskError. */
+  /** The first offset of the oldest transaction that was open at `offset`, or −1. Throws LogCorrupt, DiskError. */
   undecidedAt(offset: number): number {
     return this.#reader.attempt(() => this.#layout.undecidedAt(offset, this.#clock.wallMs()))
   }

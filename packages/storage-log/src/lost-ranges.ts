@@ -11,8 +11,8 @@ export interface LostRange {
 
 /**
  * Persists lost offset ranges, because other evidence of a loss disappears: checkpoints are lowered, offsets are
- * reused, and compaction merges the segments around a hole. The file has checkpoint format, with one line "fromOffset
- * untilOffset" per range.
+ * reused, and compaction merges the segments around the missing range. The file has checkpoint format, with one line
+ * "fromOffset untilOffset" per range.
  */
 export class LostRanges {
   readonly path: string

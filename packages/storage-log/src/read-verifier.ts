@@ -22,9 +22,7 @@ interface VerifiedRange {
   until: number
 }
 
-/**
- * Where a scan stopped. `reason` is null at the end of a valid batch; otherwise it describes the invalid batch there.
- */
+/** Where a scan stopped. `reason` describes the invalid batch at that position, or is null if all were valid. */
 interface ScanResult {
   readonly position: number
   readonly reason: string | null
@@ -155,8 +153,9 @@ function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: Scan
     batch.read(chunk.bytes, position - chunk.start)
     const end = position + batch.sizeBytes
     const isInOrder = batch.baseOffset >= before.endOffset && batch.lastOffset <= offsetMax
-    const isNext = isInOrder && batch.leaderEpoch >= before.leaderEpoch
-    if (!batch.isPlausible || end > until || !isNext) return { position, reason: 'the bytes are not a record batch' }
+    const isValidSuccessor = isInOrder && batch.leaderEpoch >= before.leaderEpoch
+    if (!batch.isPlausible || end > until || !isValidSuccessor)
+      return { position, reason: 'the bytes are not a record batch' }
     if (chunk.crcOf(position + CRC_START, end) !== batch.crc) return { position, reason: 'the checksum is wrong' }
     before.endOffset = batch.lastOffset + 1
     before.leaderEpoch = batch.leaderEpoch

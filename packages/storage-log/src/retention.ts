@@ -2,7 +2,7 @@
 import { skippedMs, type TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 
-/** A segment spans this fraction of the retention limit. Only whole segments are deleted, so this bounds the excess. */
+/** The largest fraction of the retention limit in one segment. It bounds how far a log can exceed that limit. */
 const SEGMENT_RETENTION_FRACTION = 1 / 4
 /**
  * Lower bounds for the segment limits derived from retention. Retention runs only every few minutes, and each roll
@@ -10,13 +10,11 @@ const SEGMENT_RETENTION_FRACTION = 1 / 4
  */
 const SEGMENT_MS_MIN = 60_000
 const SEGMENT_BYTES_MIN = 1024 * 1024
-/**
- * A fully deleted active segment is rolled only from this size on, or every DeleteRecords request could cause a roll.
- */
+/** The minimum size for rolling a fully deleted active segment, so that not every DeleteRecords causes a roll. */
 const DELETED_BYTES_MIN = 1024 * 1024
 /** Limits the segments examined per call, because finding a segment's age may need a disk read. */
 const SEGMENTS_PER_CHECK_MAX = 100
-/** Local retention rolls a tiered segment below 1 MiB only at this age, as each upload costs a PUT and metadata. */
+/** The minimum age for rolling a tiered segment under 1 MiB, because each upload costs a PUT and metadata. */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
 
 export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
@@ -34,7 +32,7 @@ export interface RetentionSettings {
   readonly retentionMs: number
   /** `retention.bytes`; −1 means no limit. */
   readonly retentionBytes: number
-  /** The local retention of a tiered topic, which rolls segments too. */
+  /** The local retention limits of a tiered topic, which also limit the size and age of its segments. */
   readonly local?: RetentionLimits
   readonly segmentMs: number
   readonly segmentBytes: number
@@ -57,20 +55,20 @@ export function segmentLimits(
       ? segmentMs
       : Math.min(segmentMs, Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_RETENTION_FRACTION)))
   const retentionBytes = local?.retentionBytes ?? (deletes ? settings.retentionBytes : -1)
-  const shareBytes = Math.max(
+  const derivedSegmentBytes = Math.max(
     SEGMENT_BYTES_MIN,
     maxMessageBytes,
     Math.floor(retentionBytes * SEGMENT_RETENTION_FRACTION)
   )
-  const isBytesFixed = retentionBytes < 0 || settings.hasOwnSegmentBytes === true
+  const usesConfiguredBytes = retentionBytes < 0 || settings.hasOwnSegmentBytes === true
   return {
     segmentMs: segmentMsFor(deletes ? settings.retentionMs : -1),
-    segmentBytes: isBytesFixed ? segmentBytes : Math.min(segmentBytes, shareBytes),
+    segmentBytes: usesConfiguredBytes ? segmentBytes : Math.min(segmentBytes, derivedSegmentBytes),
     ...(local !== undefined && { localSegmentMs: segmentMsFor(local.retentionMs) })
   }
 }
 
-/** Whether the local retention of a tiered log may close its active segment. Record timestamps do not count. */
+/** Whether a tiered log's active segment is large or old enough to roll. Its age ignores record timestamps. */
 export function isWorthUploading(active: RetainedSegment, nowMs: number, skips: TimeSkips): boolean {
   const { sizeBytes, createdMs } = active
   return (
@@ -135,8 +133,8 @@ export function countExpired(input: RetentionInput): number {
     const isWorthRolling = !isActive || segment.sizeBytes >= DELETED_BYTES_MIN
     const isBelowStart = segment.endOffset <= input.logStartOffset && isWorthRolling
     // As in Kafka, a segment is deleted only if the remaining log still has at least retention.bytes.
-    const isExcess = config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
-    if (!isBelowStart && !isExcess && !isTooOld(segment, input)) break
+    const exceedsSize = config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
+    if (!isBelowStart && !exceedsSize && !isTooOld(segment, input)) break
     excessBytes -= segment.sizeBytes
     count++
   }
@@ -159,15 +157,15 @@ function totalBytes(segments: readonly RetainedSegment[]): number {
 }
 
 export interface AppendTimes {
-  /** The wall time of the first append, if this log made it as the leader since it was opened; else −1. */
+  /** The wall time of the segment's first append, or −1 unless this broker made it as leader since the log opened. */
   readonly firstAppendMs?: number
   /** Like `firstAppendMs`, for the last append. */
   readonly lastAppendMs?: number
 }
 
 /**
- * The time that a test has skipped since a record was appended. A client can set any timestamp, so `timestampMs` is
- * used only if the append time is unknown.
+ * How far the testkit's `advanceTime` has advanced the clock since a record was appended. A client can set any
+ * timestamp, so `timestampMs` is used only if the append time is unknown.
  */
 export function skippedSinceAppend(skips: TimeSkips, appendMs: number | undefined, timestampMs: number): number {
   return skippedMs(skips, appendMs === undefined || appendMs < 0 ? timestampMs : appendMs)

@@ -62,7 +62,7 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
     sentSkipCounts.set(agent, timeSkips.length)
     return agent.addTimeSkips(skips)
   }
-  await untilReplicated(rig)
+  await waitForReplication(rig)
   let doneMs = 0
   for (const untilMs of new Set(STEP_FRACTIONS.map(share => Math.ceil(durationMs * share)))) {
     const atMs = await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1)
@@ -70,7 +70,7 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
     doneMs = untilMs
     await callAllAgents(rig, sendSkips)
     await waitUntilDone(() => callAllAgents(rig, agent => agent.expireCoordinatorState()))
-    await untilReplicated(rig)
+    await waitForReplication(rig)
     await callAllAgents(rig, agent => agent.expireLogs())
   }
   await callAllAgents(rig, agent => agent.saveTimeSkips())
@@ -86,13 +86,13 @@ async function endOfMillisecond(afterMs: number): Promise<number> {
 }
 
 /** Waits until existing records are replicated, because retention and compaction stop at the high watermark. */
-async function untilReplicated(rig: Rig): Promise<void> {
+async function waitForReplication(rig: Rig): Promise<void> {
   const initialEndOffsets = new Map<string, number>()
   await waitUntilDone(async () => {
     const endOffsets = new Map<string, number>()
     for (const leaderEndOffsets of await callAllAgents(rig, agent => agent.leaderEndOffsets())) {
       for (const [name, end] of leaderEndOffsets) {
-        // A new leader's log can be shorter.
+        // Lower the target offset if a failover has elected a leader with a shorter log.
         initialEndOffsets.set(name, Math.min(end, initialEndOffsets.get(name) ?? end))
         endOffsets.set(name, initialEndOffsets.get(name) ?? end)
       }

@@ -25,19 +25,19 @@ export async function beginTransaction(bootstrap: string, options: TransactionOp
   const { transactionalId, topic, partitions, timeoutMs = 600_000 } = options
   const cluster = createClient({ bootstrap, clientId: 'streambus-testkit' })
   // No socket stays open between steps, so a transaction that is never ended does not keep the process alive.
-  const step = async <T>(run: Promise<T>): Promise<T> => {
+  const disconnectAfter = async <T>(run: Promise<T>): Promise<T> => {
     try {
       return await run
     } finally {
       await cluster.destroy()
     }
   }
-  const producer = await step(TransactionalProducer.open(cluster, transactionalId, timeoutMs))
+  const producer = await disconnectAfter(TransactionalProducer.open(cluster, transactionalId, timeoutMs))
   const writeAll = async (method: 'send' | 'produce'): Promise<void> => {
     const record = { key: null, value: Buffer.from('open'), headers: [], timestamp: nodeClock.wallMs() }
-    for (const partition of partitions) await step(producer[method](topic, partition, [record]))
+    for (const partition of partitions) await disconnectAfter(producer[method](topic, partition, [record]))
   }
   await writeAll('send')
   const write = (): Promise<void> => writeAll('produce')
-  return { ...producer.id, write, end: isCommit => step(isCommit ? producer.commit() : producer.abort()) }
+  return { ...producer.id, write, end: isCommit => disconnectAfter(isCommit ? producer.commit() : producer.abort()) }
 }

@@ -63,7 +63,7 @@ export function checkFields(call: string, fields: unknown, rules: Readonly<Recor
   }
 }
 
-/** The default maximum is Node's longest timer, and the protocol's largest throttle time. */
+/** Validates an integer's range. The default `max` is the limit of Node's timers and of Kafka's throttle time. */
 export function checkedInteger(name: string, value: unknown, min: number, max = 2 ** 31 - 1): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
   throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${inspect(value)}`)

@@ -63,14 +63,14 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
     async start() {
       if (processNode?.isPaused !== true) return setup.restart(node)
       processNode.resume()
-      await untilUnfenced(setup, processNode, nodeId)
+      await waitUntilUnfenced(setup, processNode, nodeId)
       if (node.agent !== null) await catchUpWithTime(setup.rig, node.agent)
     }
   }
 }
 
-/** Does not wait for a quorum, because the test may be about to resume the other brokers. */
-async function untilUnfenced({ rig }: Setup, node: ProcessNode, nodeId: number): Promise<void> {
+/** Waits until the broker is unfenced, but not for a quorum: the test may be about to resume the other brokers. */
+async function waitUntilUnfenced({ rig }: Setup, node: ProcessNode, nodeId: number): Promise<void> {
   await until(`broker ${nodeId} was not unfenced`, async () => {
     // If the broker does not respond, it may have exited while it was paused.
     const isResponding = await node.agent?.nodeId().then(

@@ -37,7 +37,7 @@ export class Controls {
   ): Promise<Data.TopicRecord<Value>[]> =>
     rejectExtraArguments('records(topic, options)', extra, () => records(this.rig, topic, options))
 
-  /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
+  /** Waits for at least `count` records, and returns them like `records`. A timeout error lists those found. */
   readonly waitForRecords = <Value = unknown>(
     topic: string,
     countOrOptions?: number | Data.WaitForRecordsOptions<Value>,

@@ -17,7 +17,7 @@ export interface TopicOptions {
   readonly replicationFactor?: number
   /** Settings by their Kafka names, such as `cleanup.policy`. */
   readonly config?: SettingValues
-  /** Registered as the subject TOPIC-value. */
+  /** The value schema, which is registered under the subject `<topic>-value`. */
   readonly schema?: TopicSchema
 }
 
@@ -65,7 +65,7 @@ export function throwIfNotCreated(results: CreateTopicsResponse['topics']): void
   }
 }
 
-/** Connects as a client without authentication. Throws if the broker rejects a topic. */
+/** Creates topics over an unauthenticated client connection. Throws if the broker rejects a topic. */
 export async function createTopics(bootstrap: string, topics: Topics): Promise<void> {
   const newTopics = newTopicsOf(topics)
   if (newTopics.length === 0) return

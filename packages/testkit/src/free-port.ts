@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import net from 'node:net'
 
-/** Below the ephemeral ports, which the operating system gives to any new socket while the broker is not listening. */
+/** This range is below the ephemeral ports, so that no new socket is assigned the port while its broker is down. */
 const PORT_RANGE = { min: 10_000, max: 30_000 }
 const ATTEMPTS_MAX = 200
 /** The number of recent ports to avoid. It exceeds the listeners of several clusters that start at once. */
@@ -11,11 +11,11 @@ const RECENT_PORTS_MAX = 256
 /** Recently returned ports, on which a broker may not be listening yet. */
 const recentPorts: number[] = []
 
-/** Returns a loopback port that was free a moment ago, as was that port plus each of `extraOffsets`. */
+/** Returns a loopback port that is currently free. For each of `extraOffsets`, `port + offset` is free too. */
 export async function freePort(extraOffsets: readonly number[] = []): Promise<number> {
   for (let attempt = 1; ; attempt++) {
     const port = randomInt(PORT_RANGE.min, PORT_RANGE.max)
-    const ports = [...new Set([0, ...extraOffsets])].map(distance => port + distance)
+    const ports = [...new Set([0, ...extraOffsets])].map(offset => port + offset)
     if (ports.some(candidate => recentPorts.includes(candidate))) continue
     recentPorts.push(...ports)
     recentPorts.splice(0, recentPorts.length - RECENT_PORTS_MAX)

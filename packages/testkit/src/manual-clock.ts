@@ -29,7 +29,7 @@ export class ManualClock implements Clock {
     return Math.floor(this.#wallOffsetMs + this.#monotonicMs)
   }
 
-  /** Timers that have not run. */
+  /** The number of pending timers. */
   get timerCount(): number {
     return this.#timers.size
   }

@@ -25,7 +25,7 @@ import { DiskTree, failure } from './sim-disk/tree.ts'
 export type { Fault, FaultyOperation } from './sim-disk/faults.ts'
 
 export interface MemoryDiskOptions {
-  /** `manual`: an asynchronous sync ends only in `completeSyncs()`. `auto`: in the next microtask. Default `auto`. */
+  /** When asynchronous fsyncs complete: in the next microtask (`auto`, the default), or in `completeSyncs()`. */
   readonly syncs?: 'auto' | 'manual'
   /** The disk's capacity. A write that exceeds it fails with ENOSPC after a short write. Default: no limit. */
   readonly capacityBytes?: number
@@ -93,12 +93,12 @@ export class MemoryDisk implements Disk {
     return this.#bootCount
   }
 
-  /** The next matching operation fails once. Several faults may be armed; each fires once. */
+  /** Makes the next matching operation fail. Several faults may be pending; each fires once. */
   failNext(operation: FaultyOperation, fault: Fault): void {
     this.#faults.arm(operation, fault, true)
   }
 
-  /** Every matching operation fails, over kills and crashes too, until the returned function is called. */
+  /** Makes every matching operation fail, even after `kill` or `crash`, until the returned function is called. */
   failAlways(operation: FaultyOperation, fault: Fault): () => void {
     return this.#faults.arm(operation, fault, false)
   }
@@ -271,7 +271,7 @@ export class MemoryDisk implements Disk {
     return { release: () => void this.#locks.delete(path) }
   }
 
-  /** Throws the armed fault for this operation, if there is one. Used by the files of this disk. */
+  /** Throws the injected fault for this operation, if there is one. Called by the files of this disk. */
   hit(operation: FaultyOperation, path: string, range?: ByteRange): void {
     const fault = this.takeFault(operation, path, range)
     if (fault !== null) throw failure(fault.code, SYSTEM_CALLS[operation], path)
@@ -299,14 +299,14 @@ export class MemoryDisk implements Disk {
   beginSync(path: string, inode: MemoryInode): (isOpen: boolean) => DiskError | null {
     const fault = this.takeFault('sync', path)
     const sync = this.#syncCount++
-    const capture = inode.capture()
+    const pendingSync = inode.capture()
     this.note({ kind: 'syncBegin', path, file: inode.id, sync })
     return isOpen => {
       let outcome: SyncOutcome = 'nothing'
       if (fault !== null && fault.marksClean === true) outcome = 'lost'
       else if (fault === null && isOpen && !this.#faults.skipsSync(path)) outcome = 'durable'
-      if (outcome === 'durable') capture.apply()
-      else if (outcome === 'lost') capture.drop()
+      if (outcome === 'durable') pendingSync.apply()
+      else if (outcome === 'lost') pendingSync.drop()
       this.note({ kind: 'syncEnd', path, sync, outcome })
       if (fault === null && isOpen) this.counts.sync++
       // On a real disk, closing the descriptor during an fdatasync causes EBADF.
@@ -315,9 +315,9 @@ export class MemoryDisk implements Disk {
   }
 
   enqueueSync(path: string, end: () => void): void {
-    const boot = this.#bootCount
+    const bootCount = this.#bootCount
     const finish = (): void => {
-      if (boot === this.#bootCount) end()
+      if (bootCount === this.#bootCount) end()
     }
     if (this.#faults.isStalled(path, finish)) return
     if (this.#options.syncs === 'manual') this.#pendingSyncs.push(finish)

@@ -30,9 +30,9 @@ export class SeededPrng implements Prng {
     return Math.floor((this.u32() / 2 ** 32) * limit)
   }
 
-  /** Returns true with probability `share`, from 0 to 1. */
-  chance(share: number): boolean {
-    return this.u32() < share * 2 ** 32
+  /** Returns true with the given probability, from 0 to 1. */
+  chance(probability: number): boolean {
+    return this.u32() < probability * 2 ** 32
   }
 
   /** A random item of a non-empty list. */

@@ -31,7 +31,7 @@ export class SpawnedBroker extends TestSetup {
     const starter = 'SpawnedBroker.start'
     checkSetupOptions(starter, options, PROCESS_OPTIONS)
     rejectMemoryWithDataDir(options)
-    // The test default would override the caller's variable.
+    // Copy this environment variable into `config`, because the testkit's default would otherwise override it.
     const delayMs = options.environment?.['STREAMBUS_GROUP_INITIAL_REBALANCE_DELAY_MS']
     const config = { ...(delayMs !== undefined && { 'group.initial.rebalance.delay.ms': delayMs }), ...options.config }
     const setup = await Setup.start<ProcessNode>(options, {
@@ -59,7 +59,7 @@ export class SpawnedBroker extends TestSetup {
     return this.#node.output
   }
 
-  /** Resident memory, bytes; Linux only. */
+  /** The process's resident set size (RSS) in bytes. Linux only. */
   get residentBytes(): number {
     const status = fs.readFileSync(`/proc/${this.pid}/status`, 'latin1')
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
@@ -80,7 +80,7 @@ export class SpawnedBroker extends TestSetup {
     this.#node.resume()
   }
 
-  /** kill −9: the page cache survives, nothing else does. Waits until the process is gone. */
+  /** Kills the process like `kill -9`, and waits for its exit. Writes in the page cache survive. */
   async kill(): Promise<void> {
     await this.#setup.kill()
   }

@@ -59,7 +59,7 @@ export async function startBroker(options: StartOptions = {}): Promise<TestBroke
   const setup = await Setup.start<LocalNode>(disk === undefined ? options : { ...options, memory: true }, {
     starter,
     nodes: [{ create: nodeOptions => new LocalNode({ ...nodeOptions, ...localOptions }) }],
-    // The metrics are registered before the broker exists.
+    // Metrics are registered before the broker exists, so there are no samples until its first start.
     collect: async (node, name) => (node.addresses === null ? [] : samplesOf(node.broker.metrics, name))
   })
   return new TestBroker(setup)

@@ -102,7 +102,7 @@ async function planNodes(count: number, options: ClusterOptions): Promise<NodePl
   }))
 }
 
-/** One file per broker, named as by `streambus start --brokers`: audit-1.log. */
+/** Gives each broker its own audit log file, such as audit-1.log, as `streambus start --brokers` does. */
 function auditLogOf(nodeId: number, config: SettingValues = {}): SettingValues {
   const { dir, name, ext } = path.parse(String(config['audit.log.path'] ?? ''))
   return name === '' ? {} : { 'audit.log.path': path.join(dir, `${name}-${nodeId}${ext}`) }
@@ -110,10 +110,10 @@ function auditLogOf(nodeId: number, config: SettingValues = {}): SettingValues {
 
 /** Waits until all brokers are live and all voters have joined. Before that, one failure may stop the cluster. */
 async function waitForCluster(nodes: readonly BrokerNode[]): Promise<void> {
-  const voters = Math.min(nodes.length % 2 === 0 ? nodes.length - 1 : nodes.length, VOTERS_MAX)
+  const voterCount = Math.min(nodes.length % 2 === 0 ? nodes.length - 1 : nodes.length, VOTERS_MAX)
   await until(`the ${nodes.length} brokers did not form a cluster`, async () => {
     const states = await Promise.all(nodes.map(async ({ agent }) => agent?.membership().catch(() => null)))
-    return states.every(state => state?.liveBrokers === nodes.length && state.voters >= voters) ? true : null
+    return states.every(state => state?.liveBrokers === nodes.length && state.voters >= voterCount) ? true : null
   })
 }
 

@@ -10,13 +10,13 @@ export interface FixtureOptions {
 
 type Use<Value> = (value: Value) => Promise<void>
 
-/** Lends the brokers that the tests of one scope share to one test at a time. */
+/** Gives one test at a time exclusive use of the shared brokers. */
 type Lender<Value> = (use: Use<Value>) => Promise<void>
 
-/** Omits the fixture that holds the lender, because Vitest infers a wrong type for a scoped fixture. */
+/** The public fixture's type. It omits the internal scoped fixture, for which Vitest infers a wrong type. */
 export type Fixture<Name extends string, Value> = Record<Name, (context: object, use: Use<Value>) => Promise<void>>
 
-/** `test.extend(brokerFixture(options))` gives each test a `broker`, in its state after the start. */
+/** `test.extend(brokerFixture(options))` gives each test a `broker` that is reset to its initial state. */
 export function brokerFixture(options: StartOptions & FixtureOptions = {}): Fixture<'broker', TestBroker> {
   const { scope: _scope, ...start } = options
   // Vitest finds a fixture's dependencies in the destructuring pattern of its first parameter.
@@ -26,7 +26,7 @@ export function brokerFixture(options: StartOptions & FixtureOptions = {}): Fixt
   } as Fixture<'broker', TestBroker>
 }
 
-/** `test.extend(clusterFixture(3, options))` gives each test a `cluster`, in its state after the start. */
+/** `test.extend(clusterFixture(3, options))` gives each test a `cluster` that is reset to its initial state. */
 export function clusterFixture(
   count = 3,
   options: ClusterOptions & FixtureOptions = {}
@@ -47,17 +47,17 @@ function sharedFixture<Value extends TestBroker | TestCluster>(
   const fixture = async ({}: object, use: Use<Lender<Value>>): Promise<void> => {
     let setup = await start()
     let previousTest: Promise<unknown> = Promise.resolve()
-    const lend = async (useInTest: Use<Value>): Promise<void> => {
-      // New brokers would take the previous test's data in `dataDir` for their initial state.
+    const resetAndRun = async (useInTest: Use<Value>): Promise<void> => {
+      // Restart stopped brokers: new ones would treat the previous test's data in `dataDir` as their initial state.
       if (setup.rig.agents.length === 0 && dataDir !== undefined) await setup.start()
-      // Without `dataDir`, a test's stop() has removed the data.
+      // Reset running brokers. Replace stopped ones, because without `dataDir` their `stop()` removed the data.
       if (setup.rig.agents.length > 0) await setup.reset()
       else setup = await setup.stop().then(start)
       await useInTest(setup)
     }
     // Concurrent tests run one at a time, because a reset would delete another test's data.
     await use(useInTest => {
-      const testRun = previousTest.then(() => lend(useInTest))
+      const testRun = previousTest.then(() => resetAndRun(useInTest))
       previousTest = testRun.catch(() => {})
       return testRun
     })

@@ -26,17 +26,17 @@ export interface CutPartition {
   readonly endOffset: number
   readonly leaderEpoch: number
   /**
-   * Ascending, without overlap, and with only compaction gaps between them. The first may begin below `startOffset`,
-   * and the last ends at `endOffset`. Empty if the two offsets are equal.
+   * The byte ranges that hold the partition's batches, in offset order, with no overlaps and only compaction gaps. The
+   * first may begin below `startOffset`, and the last ends at `endOffset`. Empty if those offsets are equal.
    */
   readonly extents: readonly Extent[]
-  /** The first and last sequence of each range of remote segments, so that garbage collection can skip `metadata`. */
+  /** Remote segments in use, as first and last sequence pairs, so garbage collection need not decode `metadata`. */
   readonly segmentRuns?: readonly number[]
-  /** The extents may lack tombstones or transaction markers that another replica still has. */
+  /** Whether compaction may have removed tombstones or transaction markers that another replica still has. */
   readonly isPurged?: boolean
-  /** The high watermark, if it was below `endOffset`. Another leader may have other records from here on. */
+  /** The high watermark, if it was below `endOffset`. A new leader's log may diverge from this offset on. */
   readonly committedOffset?: number
-  /** The producers whose open transaction is committed. A restore writes their markers, and aborts the others. */
+  /** Producers whose transaction is committed but has no marker yet. A restore commits these, and aborts the rest. */
   readonly unmarkedProducerIds?: readonly number[]
 }
 
@@ -47,7 +47,7 @@ export interface CutTopic {
   readonly partitions: readonly CutPartition[]
 }
 
-/** A consistent restore point of the whole cluster. It does not depend on any other cut. */
+/** A consistent restore point of the whole cluster. It does not depend on any other restore point. */
 export interface Cut {
   readonly clusterId: string
   readonly storeId: string
@@ -79,14 +79,14 @@ interface Head extends Omit<Cut, 'metadata' | 'topics'> {
 
 type ExtentRow = [key: string, position: number, length: number, baseOffset: number, endOffset: number, crc: number]
 type RareFields = Pick<CutPartition, 'isPurged' | 'committedOffset' | 'unmarkedProducerIds'>
-/** The extents are followed by the segment runs, and then by a map if any rare field is set. */
+/** An encoded `CutPartition`. The extents are followed by `segmentRuns`, and by `RareFields` if any is set. */
 type PartitionRow = [start: number, end: number, leaderEpoch: number, extents: ExtentRow[], ...(number | RareFields)[]]
 
 const MAGIC = 0x53_42_43_54
 const VERSION = 1
 const HEADER_BYTES = 6
 const CRC_BYTES = 4
-/** A frame takes about a millisecond to encode. */
+/** Limits a frame to about a millisecond of encoding time. */
 const METADATA_BYTES_PER_FRAME = 64 * 1024
 const PARTITIONS_PER_FRAME = 100
 const CUT_KEY = /^cuts\/(\d{12})-(\d{10})-(\d+)$/
@@ -127,7 +127,7 @@ export function encodeCut(cut: Cut): Uint8Array[] {
   return finish(encodeCutInSteps(cut))
 }
 
-/** Throws a `corrupt` StoreError. */
+/** Decodes a restore point. Throws a `corrupt` StoreError if the bytes are invalid. */
 export function decodeCut(bytes: Uint8Array): Cut {
   return finish(decodeCutInSteps(bytes))
 }

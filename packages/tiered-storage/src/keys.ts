@@ -1,4 +1,4 @@
-// The keys of the objects below a cluster's prefix. Only the owner file and probes are ever written twice.
+// The object keys below a cluster's prefix. Only `cluster.json` and access-check objects are ever written twice.
 
 export const OWNER_KEY = 'cluster.json'
 export const SEGMENTS_PREFIX = 'segments/'
@@ -16,13 +16,13 @@ export interface SegmentName {
   readonly baseOffset: number
   /** The sequence of the partition's remote log when the upload began. */
   readonly sequence: number
-  /** A random 31-bit number that separates the attempts of different leaders. */
+  /** A random 31-bit number that keeps the uploads of different leaders from using the same key. */
   readonly nonce: number
 }
 
 const SEGMENT_KEY = /^segments\/([0-9a-f]{32})\/(\d+)\/(\d{20})-(\d+)-([0-9a-f]{8})$/
 
-/** The topic id is in hex, because a file store may ignore case. */
+/** A remote segment's object key. The topic id is in hex, because a file system may ignore case. */
 export function segmentKey({ topicId, index }: PartitionId, { baseOffset, sequence, nonce }: SegmentName): string {
   const topic = Buffer.from(topicId, 'base64url').toString('hex')
   const name = `${String(baseOffset).padStart(20, '0')}-${sequence}-${nonce.toString(16).padStart(8, '0')}`

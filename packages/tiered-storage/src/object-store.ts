@@ -17,11 +17,11 @@ export interface ObjectStore {
   readonly url: string
   /** Stores the concatenated parts. Resolves when the store has verified them and they are durable. */
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>
-  /** With a range, resolves with exactly that many bytes; a shorter object is `corrupt`. */
+  /** Reads an object, or exactly the bytes of `range`. Rejects as `corrupt` if the object is too short. */
   get(key: string, range?: ByteRange): Promise<Buffer>
   /** Lists objects in ascending key order. `prefix` is empty or ends with a slash. */
   list(prefix: string): AsyncIterable<StoredObject>
-  /** A missing key is not an error. */
+  /** Deletes the objects. A missing key is not an error. */
   delete(keys: readonly string[]): Promise<void>
   /** Rejects the requests in flight and all later ones. */
   close(): void
@@ -29,7 +29,7 @@ export interface ObjectStore {
 
 export type StoreErrorKind = 'not-found' | 'exists' | 'denied' | 'misconfigured' | 'unavailable' | 'corrupt'
 
-/** After `unavailable`, a write may or may not have taken effect. */
+/** A failed store operation. If its kind is `unavailable`, a write may or may not have taken effect. */
 export class StoreError extends Error {
   override readonly name = 'StoreError'
   readonly kind: StoreErrorKind
@@ -46,7 +46,7 @@ export type StoreOperation = 'put' | 'get' | 'list' | 'delete'
 export interface StoreRequest {
   readonly operation: StoreOperation
   readonly outcome: 'ok' | 'throttled' | StoreErrorKind
-  /** The payload that was sent or received. */
+  /** The size of the payload that was sent or received. */
   readonly bytes: number
   readonly durationMs: number
 }

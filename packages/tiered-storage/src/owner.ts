@@ -9,7 +9,7 @@ export interface Owner {
   readonly storeId: string
 }
 
-/** Null: no cluster has claimed the prefix. Rejects with StoreError. */
+/** Reads which cluster owns the prefix, or null if none has claimed it. Rejects with StoreError. */
 export async function readOwner(store: ObjectStore): Promise<Owner | null> {
   try {
     return parseOwner(store, await store.get(OWNER_KEY))
@@ -19,14 +19,14 @@ export async function readOwner(store: ObjectStore): Promise<Owner | null> {
   }
 }
 
-/** Resolves with the owner that the store has afterwards: another cluster may have been first. */
+/** Claims the prefix, and resolves with its actual owner, which is another cluster if that claimed it first. */
 export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owner> {
   try {
     await store.put(OWNER_KEY, [encodeOwner(owner)], { ifAbsent: true })
   } catch (error) {
     if (!(error instanceof StoreError) || error.kind !== 'exists') throw error
   }
-  // Some stores ignore the condition, and after a lost response the existing file may be ours.
+  // Read the file back: some stores ignore `ifAbsent`, and `exists` may come from a retry of this same write.
   return parseOwner(store, await store.get(OWNER_KEY))
 }
 
@@ -45,7 +45,7 @@ function parseOwner(store: ObjectStore, bytes: Buffer): Owner {
     if (typeof clusterId === 'string' && typeof storeId === 'string' && crc === crcOf(clusterId, storeId))
       return { clusterId, storeId }
   } catch {
-    // Reported below.
+    // Invalid JSON falls through to the error below.
   }
   throw new StoreError('corrupt', `${OWNER_KEY} in ${store.url} is corrupt, or was not written by StreamBus`)
 }

@@ -6,8 +6,8 @@ const CONTENT = Buffer.from('StreamBus checks its access to the store with this 
 const RANGE = { start: 10, length: 6 }
 
 /**
- * Rejects with a StoreError that names the failed step. Concurrent probes need different names; a repeated name keeps
- * failed probes from accumulating objects.
+ * Tests each store operation on an object called `name`, and rejects with a StoreError that names the failed step.
+ * Concurrent probes need different names. Otherwise reuse the name, so that failed probes do not accumulate objects.
  */
 export async function probeStore(store: ObjectStore, name: string): Promise<void> {
   const key = `${PROBES_PREFIX}${name}`

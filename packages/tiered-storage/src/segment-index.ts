@@ -16,7 +16,7 @@ export interface SegmentChunk {
   readonly sizeBytes: number
   /** The chunk's CRC-32C. Unlike the batches' CRCs, it also covers their base offsets and leader epochs. */
   readonly crc: number
-  /** −1 if no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   readonly maxTimestampMs: number
   /** The base timestamp of the first batch. */
   readonly firstTimestampMs: number
@@ -28,7 +28,7 @@ export interface SegmentChunk {
 
 export interface EpochStart {
   readonly epoch: number
-  /** The end of the preceding batch, so a gap belongs to the epoch after it. */
+  /** Where the epoch starts: at the previous batch's end offset, so an offset gap belongs to the later epoch. */
   readonly startOffset: number
 }
 
@@ -92,7 +92,7 @@ export function encodeSegmentIndex(partition: PartitionId, baseOffset: number, i
   return bytes
 }
 
-/** Throws a `corrupt` StoreError, also for the intact index of another segment. */
+/** Decodes an index. Throws a `corrupt` StoreError if it is invalid or belongs to another segment. */
 export function parseSegmentIndex(bytes: Buffer, partition: PartitionId, segment: SegmentExtent): SegmentIndex {
   const corruptError = (problem: string): StoreError => corruptSegment(segment, `its index ${problem}`)
   const crcAt = bytes.length - CRC_BYTES
@@ -116,7 +116,7 @@ export function parseSegmentIndex(bytes: Buffer, partition: PartitionId, segment
     header.chunks > 0 && header.epochs > 0 && header.aborted >= 0 && sizeOf(header) === bytes.length
   if (!hasValidCounts) throw corruptError('has wrong row counts')
   const chunks = Array.from({ length: header.chunks }, () => readRow(CHUNK_FIELDS))
-  if (!covers(chunks, segment)) throw corruptError('does not match the offsets and size in the metadata')
+  if (!coversSegment(chunks, segment)) throw corruptError('does not match the offsets and size in the metadata')
   return {
     chunks,
     epochs: Array.from({ length: header.epochs }, () => readRow(EPOCH_FIELDS)),
@@ -124,7 +124,7 @@ export function parseSegmentIndex(bytes: Buffer, partition: PartitionId, segment
   }
 }
 
-/** Throws a `corrupt` StoreError unless `bytes` are the chunk's. */
+/** Verifies downloaded `bytes` against their index entry. Throws a `corrupt` StoreError on a mismatch. */
 export function checkChunk(bytes: Uint8Array, chunk: SegmentChunk, segment: SegmentExtent): void {
   if (bytes.length === chunk.sizeBytes && crc32c(bytes) === chunk.crc) return
   throw corruptSegment(segment, `CRC mismatch in offsets ${chunk.baseOffset} to ${chunk.endOffset - 1}`)
@@ -134,12 +134,12 @@ export function corruptSegment({ baseOffset }: SegmentExtent, problem: string): 
   return new StoreError('corrupt', `the remote segment at offset ${baseOffset} is corrupt: ${problem}`)
 }
 
-function covers(chunks: readonly SegmentChunk[], segment: SegmentExtent): boolean {
+function coversSegment(chunks: readonly SegmentChunk[], segment: SegmentExtent): boolean {
   let offset = segment.baseOffset
   let position = 0
   for (const chunk of chunks) {
-    const isNext = chunk.baseOffset === offset && chunk.position === position
-    if (!isNext || chunk.endOffset <= offset || chunk.sizeBytes <= 0) return false
+    const isContiguous = chunk.baseOffset === offset && chunk.position === position
+    if (!isContiguous || chunk.endOffset <= offset || chunk.sizeBytes <= 0) return false
     offset = chunk.endOffset
     position += chunk.sizeBytes
   }

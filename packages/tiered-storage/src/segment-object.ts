@@ -31,7 +31,7 @@ import {
 const CHUNK_BYTES = 1024 * 1024
 
 export interface SegmentSummary extends SegmentExtent {
-  /** −1 if no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
 }
@@ -83,7 +83,7 @@ export class SegmentObjectBuilder {
       this.sizeBytes += sizeBytes
       chunk.endOffset = this.endOffset
       chunk.sizeBytes += sizeBytes
-      // A corrupt timestamp could block retention for ever.
+      // Ignore the timestamp of a corrupt batch, which could block retention forever.
       if (isIntact) chunk.maxTimestampMs = Math.max(chunk.maxTimestampMs, readMaxTimestamp(batches, position))
       if (!isControl(batches, position)) chunk.records += readRecordCount(batches, position)
     })
@@ -92,7 +92,7 @@ export class SegmentObjectBuilder {
     this.#parts.push(batches)
   }
 
-  /** `aborted`: all aborted transactions that overlap the segment. Needs at least one batch. */
+  /** Completes the object, which needs at least one batch. `aborted` lists the aborted transactions that overlap it. */
   finish(aborted: readonly AbortedRange[]): { readonly parts: Uint8Array[]; readonly summary: SegmentSummary } {
     const [baseOffset, chunks, epochs] = [this.#baseOffset, this.#chunks, this.#epochs]
     const lastEpoch = epochs.at(-1)?.epoch
@@ -138,7 +138,7 @@ export class SegmentObjectBuilder {
   }
 }
 
-/** A test for the data batches of aborted transactions. Call it with batches in ascending order. */
+/** Returns a predicate that matches the data batches of aborted transactions. Pass it batches in offset order. */
 export function abortedBatches(aborted: readonly AbortedRange[]): (batches: Buffer, position: number) => boolean {
   const latestFirst = aborted.toSorted((a, b) => b.lastOffset - a.lastOffset)
   const byProducer = Map.groupBy(latestFirst, range => range.producerId)

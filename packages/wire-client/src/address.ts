@@ -25,7 +25,7 @@ export function formatAddress({ host, port }: Address): string {
  */
 export function parseBootstrap(text: string, defaultPort: number = DEFAULT_PORT): Address[] {
   const addresses = text
-    // Docker keeps the quotes of an env file.
+    // Split on quotes too, because Docker does not strip them from the values of an env file.
     .split(/[\s,;"']+/)
     .filter(part => part !== '')
     .map(part => parseAddress(part, defaultPort))

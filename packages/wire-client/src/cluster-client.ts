@@ -46,7 +46,7 @@ export class ClusterClient {
   readonly #reachedAddresses = new Set<string>()
   /** The addresses that `any` tries first. */
   #seeds: readonly Address[]
-  /** The brokers of the latest metadata, which `forget` keeps. */
+  /** The broker addresses from the latest metadata. They are kept when the metadata cache is cleared. */
   #lastBrokers: readonly Address[] = []
   #metadataFrom: Address | null = null
   #controllerId = -1
@@ -62,12 +62,12 @@ export class ClusterClient {
   }
 
   /** A connection to any broker: a bootstrap address first, then those learned from metadata. */
-  async any(lane = ''): Promise<Connection> {
+  async any(purpose = ''): Promise<Connection> {
     const candidates = [...this.#seeds, ...this.#brokers.values()]
     let firstError: unknown
     for (const address of candidates) {
       try {
-        return await this.#connect(address, lane)
+        return await this.#connect(address, purpose)
       } catch (error) {
         firstError ??= error
       }
@@ -76,14 +76,14 @@ export class ClusterClient {
   }
 
   /** Throws `advertised-unreachable` if the broker's advertised address has never accepted a connection. */
-  async node(nodeId: number, lane = ''): Promise<Connection> {
+  async node(nodeId: number, purpose = ''): Promise<Connection> {
     if (!this.#brokers.has(nodeId)) await this.metadata([])
     const address = this.#brokers.get(nodeId)
     if (address === undefined) {
       throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, `broker ${nodeId}`, 'is not a live broker of the cluster')
     }
     try {
-      return await this.#connect(address, lane)
+      return await this.#connect(address, purpose)
     } catch (error) {
       const isNew = error instanceof WireError && error.isContact && !this.#reachedAddresses.has(formatAddress(address))
       throw isNew && this.#metadataFrom !== null ? advertisedError(this.#metadataFrom, error) : error
@@ -147,11 +147,11 @@ export class ClusterClient {
     return metadata
   }
 
-  /** Connects to the partition's leader. Each `lane` name has its own connection. Throws like `leaderOf` and `node`. */
-  async leader(topic: string, partition: number, lane = ''): Promise<Leader> {
+  /** Connects to the partition's leader. Each `purpose` has its own connection. Throws like `leaderOf` and `node`. */
+  async leader(topic: string, partition: number, purpose = ''): Promise<Leader> {
     const { leaderId, leaderEpoch } = await this.leaderOf(topic, partition)
     const { topicId } = await this.topic(topic)
-    return { connection: await this.node(leaderId, lane), nodeId: leaderId, leaderEpoch, topicId }
+    return { connection: await this.node(leaderId, purpose), nodeId: leaderId, leaderEpoch, topicId }
   }
 
   /** Sends to any broker, with retries. */
@@ -202,8 +202,8 @@ export class ClusterClient {
     return this.#pool.destroyAll()
   }
 
-  async #connect(address: Address, lane: string): Promise<Connection> {
-    const connection = await this.#pool.get(address, lane)
+  async #connect(address: Address, purpose: string): Promise<Connection> {
+    const connection = await this.#pool.get(address, purpose)
     this.#reachedAddresses.add(formatAddress(address))
     return connection
   }

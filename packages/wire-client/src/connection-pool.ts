@@ -5,8 +5,8 @@ import type { Connection } from './connection.ts'
 export type OpenConnection = (address: Address) => Promise<Connection>
 
 /**
- * A lane names a separate connection to the same broker. Lanes prevent head-of-line blocking: a long-polling fetch
- * delays every later request on its connection.
+ * Keeps one connection for each broker address and `purpose`, a name that the caller chooses. That prevents
+ * head-of-line blocking: a long-polling fetch delays every later request on its connection.
  */
 export class ConnectionPool {
   readonly #open: OpenConnection
@@ -17,16 +17,16 @@ export class ConnectionPool {
   }
 
   /** The open connection, the one being opened, or a new one. Rejects with a WireError. */
-  async get(address: Address, lane = ''): Promise<Connection> {
-    const key = `${formatAddress(address)} ${lane}`
+  async get(address: Address, purpose = ''): Promise<Connection> {
+    const key = `${formatAddress(address)} ${purpose}`
     const pooledConnection = this.#connections.get(key)
     if (pooledConnection !== undefined) {
       const connection = await pooledConnection
-      // Responses arrive in order, so a new request would wait too. TCP may take many minutes to detect a dead host.
+      // Replace a stalled connection: new requests would wait too, and TCP may take minutes to detect a dead host.
       if (connection.isStalled) connection.destroy()
       if (connection.isOpen) return connection
-      // Another caller may have replaced it while this one waited.
-      if (this.#connections.get(key) !== pooledConnection) return this.get(address, lane)
+      // Another caller may have replaced the pooled connection during the await.
+      if (this.#connections.get(key) !== pooledConnection) return this.get(address, purpose)
     }
     const pendingConnection = this.#open(address)
     this.#connections.set(key, pendingConnection)

@@ -51,7 +51,7 @@ export interface ConnectionOptions {
   readonly security?: ClientSecurity | null
   /** Opens the socket, which must have no other listeners. Default: TCP to `address`. */
   readonly dial?: () => Promise<net.Socket>
-  /** The source of responses, if the socket from `dial` does not emit them as data. */
+  /** Supplies the response frames, if the socket from `dial` does not emit them as `data` events. */
   readonly answers?: ResponseSource
 }
 
@@ -63,7 +63,7 @@ export interface SendOptions {
 
 /** Splits a socket's bytes into response frames, without the length prefix. */
 export interface ResponseSource {
-  /** A frame is a view that is valid only until the caller awaiting the response yields. */
+  /** Registers the callbacks. A frame is a view that is valid only until the response's receiver next awaits. */
   listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
@@ -77,8 +77,8 @@ const FRAME_BYTES_MAX = 128 * 1024 * 1024
 const IN_FLIGHT_MAX = 4096
 /** How long `close` waits for the peer to close its side. */
 const CLOSE_GRACE_MS = 1000
-/** The share of the SASL session lifetime after which the connection is replaced. */
-const RENEWAL_SHARE = 0.8
+/** The fraction of the SASL session lifetime after which the connection is replaced. */
+const RENEWAL_FRACTION = 0.8
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 const HTTP_START = Buffer.from('HTTP/')
@@ -156,7 +156,7 @@ export class Connection {
     }
   }
 
-  /** False once it failed or `close` was called. */
+  /** False once the connection has failed or `close` was called. */
   get isOpen(): boolean {
     return this.#failure === null && !this.#isClosing
   }
@@ -166,7 +166,7 @@ export class Connection {
     return this.#inFlight.waitingCount
   }
 
-  /** The oldest request has timed out, and its response has still not arrived. */
+  /** Whether the oldest request has timed out and its response has still not arrived. */
   get isStalled(): boolean {
     return this.#inFlight.isOldestAbandoned
   }
@@ -194,7 +194,7 @@ export class Connection {
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
-    const timer = this.#clock.after(timeoutMs, () => this.#expire(correlationId, timeoutMs))
+    const timer = this.#clock.after(timeoutMs, () => this.#timeOutRequest(correlationId, timeoutMs))
     this.#inFlight.add(correlationId, { api, version, resolve, reject, timer })
     this.#write(chunks)
     return promise as Promise<Res>
@@ -240,7 +240,7 @@ export class Connection {
   /** Instead of re-authenticating, the connection closes gracefully before the session expires. */
   #renewAfter(lifetimeMs: number): void {
     if (lifetimeMs === 0) return
-    this.#renewal = this.#clock.after(Math.min(lifetimeMs * RENEWAL_SHARE, TIMER_MS_MAX), () => void this.close())
+    this.#renewal = this.#clock.after(Math.min(lifetimeMs * RENEWAL_FRACTION, TIMER_MS_MAX), () => void this.close())
   }
 
   #write(chunks: readonly Buffer[], done?: (error?: Error | null) => void): void {
@@ -286,7 +286,7 @@ export class Connection {
     if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }
 
-  #expire(correlationId: number, timeoutMs: number): void {
+  #timeOutRequest(correlationId: number, timeoutMs: number): void {
     const request = this.#inFlight.abandon(correlationId)
     if (request !== null) request.reject(requestTimeoutError(this.address, request.api.name, timeoutMs))
     if (this.#inFlight.waitingCount === 0) this.#notifyIdle()

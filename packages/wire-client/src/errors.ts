@@ -46,7 +46,7 @@ export class WireError extends Error {
     return RETRIABLE_FAILURES.has(this.failure)
   }
 
-  /** The connection was never established. */
+  /** Whether the failure occurred while connecting, so that no connection was established. */
   get isContact(): boolean {
     return CONNECT_FAILURES.has(this.failure)
   }
@@ -123,7 +123,7 @@ export function tlsError(address: Address, error: NodeJS.ErrnoException): WireEr
   return fail(code || message)
 }
 
-/** Brokers before 0.10, many TLS stacks and most other servers hang up on an ApiVersions request. */
+/** The peer closed the connection on ApiVersions, as brokers before 0.10 and many TLS or non-Kafka servers do. */
 export function closedEarlyError(address: Address, cause?: unknown): WireError {
   return new WireError(
     'not-kafka',

@@ -12,13 +12,13 @@ export interface PendingRequest {
 
 const CORRELATION_ID_MAX = 0x7fffffff
 
-/** A timed-out request keeps its entry, so that its late response is recognised and dropped. */
+/** The in-flight requests. A timed-out request keeps its entry, so that its late response can be dropped. */
 export class InFlight {
   readonly #entries = new Map<number, PendingRequest | null>()
   #nextId = 0
   #waitingCount = 0
 
-  /** Includes timed-out requests whose response is outstanding. */
+  /** The number of outstanding responses, including those of timed-out requests. */
   get count(): number {
     return this.#entries.size
   }
@@ -28,7 +28,7 @@ export class InFlight {
     return this.#waitingCount
   }
 
-  /** The request whose response is due next has timed out. */
+  /** Whether the request whose response is due next has timed out. */
   get isOldestAbandoned(): boolean {
     return this.count > this.#waitingCount && this.#entries.values().next().value === null
   }
@@ -44,7 +44,7 @@ export class InFlight {
     this.#waitingCount++
   }
 
-  /** The waiting request, null for an abandoned one, undefined for an id that was never sent. */
+  /** Removes and returns a request. Returns null if it has timed out, and undefined if the id is unknown. */
   take(correlationId: number): PendingRequest | null | undefined {
     const request = this.#entries.get(correlationId)
     if (request === undefined) return undefined

@@ -27,8 +27,8 @@ export function decodeApiVersions(version: number, frame: Buffer): ApiVersionsRe
 }
 
 /**
- * Version 5 only adds a cluster check, which this client does not request. A broker without version 5 would need a
- * second round trip, and would count the first request as rejected.
+ * The ApiVersions version to try first. Version 5 only adds a cluster check that this client does not use, and a broker
+ * without it would reject the request and need a second round trip.
  */
 const NEGOTIATION_VERSION = 4
 

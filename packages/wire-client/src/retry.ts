@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 
 export interface RetryPolicy {
-  /** No new attempt starts later than this after the first one. */
+  /** The retry deadline, measured from the first attempt. No attempt starts after it. */
   readonly totalMs: number
   /** The backoff before the second attempt; doubles up to `pauseMsMax`. */
   readonly pauseMs: number
@@ -22,7 +22,7 @@ export function pauseMs(policy: RetryPolicy, attempt: number): number {
   return Math.min(policy.pauseMs * 2 ** Math.min(attempt, 20), policy.pauseMsMax)
 }
 
-/** Like `sleep` of `@streambus/base/scheduling`, which `streambus/queue` would otherwise have to load. */
+/** Duplicates `sleep` of `@streambus/base/scheduling`, so that `streambus/queue` need not load that module. */
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise(resolve => {
     clock.after(delayMs, resolve)

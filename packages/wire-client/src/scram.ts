@@ -1,4 +1,4 @@
-// The client's side of SASL SCRAM (RFC 5802): it proves that it knows the password, and that the broker does.
+// The client side of SASL SCRAM (RFC 5802), in which the client and the broker authenticate each other.
 import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
 
@@ -14,7 +14,7 @@ const ITERATIONS_MAX = 100_000
 const SERVER_FIRST = /^r=([^,]+),s=([^,]+),i=(\d{1,9})(?:,|$)/
 const NONCE_BYTES = 18
 
-const derive = promisify(pbkdf2)
+const pbkdf2Async = promisify(pbkdf2)
 
 /** Computes SCRAM's SaltedPassword with PBKDF2. Like Java and librdkafka, it does not apply SASLprep. */
 export function saltedPassword(
@@ -22,7 +22,7 @@ export function saltedPassword(
   { password, salt, iterations }: { readonly password: string; readonly salt: Uint8Array; readonly iterations: number }
 ): Promise<Buffer> {
   const { name, bytes } = HASHES[mechanism]
-  return derive(password, salt, iterations, bytes, name)
+  return pbkdf2Async(password, salt, iterations, bytes, name)
 }
 
 /** `exchange` sends a token and resolves to the response. Throws if the broker fails to authenticate itself. */

@@ -24,15 +24,15 @@ export type ClientLogin =
   | { readonly mechanism: 'OAUTHBEARER'; readonly token: string }
 
 export interface ClientSecurity {
-  /** Null for plaintext. */
+  /** The TLS settings, or null for plaintext. */
   readonly tls: ClientTls | null
-  /** Null without SASL. */
+  /** The SASL credentials, or null to connect without SASL. */
   readonly login: ClientLogin | null
 }
 
 /**
- * Earlier releases stored SCRAM credentials for the NFKC form of a password. Returns the settings with that form, or
- * null if it is the same password.
+ * Returns the settings with the password in Unicode NFKC form, or null if that changes nothing. Earlier releases stored
+ * SCRAM credentials for that form.
  */
 export function normalizedLogin(security: ClientSecurity | null | undefined): ClientSecurity | null {
   const login = security?.login

@@ -36,7 +36,7 @@ export interface Unread {
    */
   readonly nextOffset: number
   readonly untilOffset: number
-  /** The record found, or null. Null means that there is none only if the search reached `untilOffset`. */
+  /** The first visible record, or null if none was found before `nextOffset`. */
   readonly record: RecordTime | null
   /** False while the transaction of `record` may still be aborted. */
   readonly isDecided: boolean
@@ -61,7 +61,7 @@ export function findUnread(log: SearchedLog, search: UnreadSearch, previousResul
   })
 }
 
-/** Whether the earlier search covers the new start offset. If the high watermark fell, the records may differ. */
+/** Whether the previous result applies: it covers the new start offset, and the high watermark has not fallen. */
 function coversStart(previousResult: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
   return (
     fromOffset >= previousResult.fromOffset &&

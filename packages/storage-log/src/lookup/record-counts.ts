@@ -38,7 +38,7 @@ export class RecordCounts {
 
 class CountCache {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
-  /** Counts above the last stable offset, by start offset. They are valid while the next two fields are unchanged. */
+  /** Record counts above the last stable offset (LSO), by start offset. Cleared when the LSO or the bound moves. */
   readonly #unstableCounts = new Map<number, number>()
   #untilOffset = -1
   #lastStableOffset = -1
@@ -72,8 +72,8 @@ class CountCache {
   }
 
   undecidedFor({ untilOffset, lastStableOffset }: CountSearch): Map<number, number> {
-    const isSame = untilOffset === this.#untilOffset && lastStableOffset === this.#lastStableOffset
-    if (!isSame) this.#unstableCounts.clear()
+    const hasSameBounds = untilOffset === this.#untilOffset && lastStableOffset === this.#lastStableOffset
+    if (!hasSameBounds) this.#unstableCounts.clear()
     this.#untilOffset = untilOffset
     this.#lastStableOffset = lastStableOffset
     return this.#unstableCounts
@@ -114,7 +114,7 @@ class CountScan {
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       const segment = this.#segments.use(i)
       if (segment.baseOffset >= untilOffset) break
-      const segmentCount = this.#countIn(i, Math.max(from, segment.baseOffset))
+      const segmentCount = this.#countInSegment(i, Math.max(from, segment.baseOffset))
       records += segmentCount.records
       from = Math.max(from, segmentCount.endOffset)
       if (from >= untilOffset) break
@@ -126,7 +126,7 @@ class CountScan {
   }
 
   /** Counts the records below the last stable offset in the segment at `index`, starting at `offset`. */
-  #countIn(index: number, offset: number): SegmentCount {
+  #countInSegment(index: number, offset: number): SegmentCount {
     const segment = this.#segments.use(index)
     const emptyCount = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
     if (segment.endOffset >= 0 && offset >= segment.endOffset) return emptyCount
@@ -134,15 +134,15 @@ class CountScan {
     const run = runs.find(candidate => candidate.has(offset)) ?? this.#beginRun(segment, runs, offset)
     if (run === null) return emptyCount
     this.#cache.use(run)
-    let end = this.#extend(index, runs, run)
-    while (end === 'joined') end = this.#extend(index, runs, run)
-    // An earlier caller with a higher `untilOffset` may have extended the run beyond this search.
+    let end = this.#extendRun(index, runs, run)
+    while (end === 'joined') end = this.#extendRun(index, runs, run)
+    // The cached range may extend past this search, if an earlier caller had a higher `untilOffset`.
     const recordsBelowEnd = this.#recordsBefore(segment, run, this.#search.untilOffset)
     const records = recordsBelowEnd - this.#recordsBefore(segment, run, offset)
     return { records, end, position: run.position, endOffset: run.endOffset }
   }
 
-  /** Starts a run at `offset`. Returns null if the segment has no batch at or after it. */
+  /** Starts a `CountedRun` at `offset`. Returns null if the segment has no batch at or after that offset. */
   #beginRun(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
     const position = offset <= segment.baseOffset ? 0 : segment.positionOf(offset)
     if (position < 0 || position >= segment.sizeBytes) return null
@@ -161,7 +161,7 @@ class CountScan {
   }
 
   /** Extends a run of counted batches up to the last stable offset, or up to the next run, which is then merged. */
-  #extend(index: number, runs: CountedRun[], run: CountedRun): SegmentCount['end'] | 'joined' {
+  #extendRun(index: number, runs: CountedRun[], run: CountedRun): SegmentCount['end'] | 'joined' {
     const segment = this.#segments.use(index)
     const { lastStableOffset } = this.#search
     const nextRun = runs[runs.indexOf(run) + 1]
@@ -177,7 +177,7 @@ class CountScan {
     const scanner = segment.scanNear(run.position)
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      if (nextRun !== undefined && scanner.position >= nextRun.startPosition) return this.#extend(index, runs, run)
+      if (nextRun !== undefined && scanner.position >= nextRun.startPosition) return this.#extendRun(index, runs, run)
       if (batch.lastOffset >= lastStableOffset) {
         run.undecidedOffset = batch.lastOffset
         return 'open'
@@ -193,11 +193,11 @@ class CountScan {
     if (offset >= run.endOffset) return run.records
     const cachedCount = run.countsByOffset.get(offset)
     if (cachedCount !== undefined) return cachedCount
-    const mark = offset <= run.fromOffset ? null : run.markBefore(offset)
-    if (mark === null) return 0
-    let { records } = mark
+    const indexEntry = offset <= run.fromOffset ? null : run.markBefore(offset)
+    if (indexEntry === null) return 0
+    let { records } = indexEntry
     const countVisibleRecords = this.#visibleRecordCounter(offset)
-    const scanner = segment.scanNear(mark.position)
+    const scanner = segment.scanNear(indexEntry.position)
     const { batch } = scanner
     while (segment.advance(scanner) && batch.baseOffset < offset) {
       const count = countVisibleRecords(batch)
@@ -253,12 +253,12 @@ function createRecordCounter(abortedFrom: (offset: number) => AbortedRanges): (b
 }
 
 /** The number of batches between two sparse index entries, which bounds the headers that a lookup scans. */
-const MARK_BATCHES = 128
+const INDEX_INTERVAL_BATCHES = 128
 /** The maximum number of offsets whose record count is cached. */
 const CACHED_OFFSETS_MAX = 1_000
 
 /** A sparse index entry: `records` is the count before the batch at `position`. */
-interface Mark {
+interface IndexEntry {
   readonly offset: number
   readonly position: number
   readonly records: number
@@ -279,8 +279,8 @@ class CountedRun {
   used = 0
   /** Caches the number of records before each requested offset. */
   readonly countsByOffset = new Map<number, number>()
-  #marks: Mark[] = []
-  #batchesSinceMark = MARK_BATCHES
+  #sparseIndex: IndexEntry[] = []
+  #batchesSinceEntry = INDEX_INTERVAL_BATCHES
 
   constructor(fromOffset: number, position: number) {
     this.startPosition = position
@@ -295,11 +295,11 @@ class CountedRun {
 
   /** Adds the next batch, which has `records` consumer-visible records. */
   add({ baseOffset, lastOffset, sizeBytes }: StoredBatch, records: number): void {
-    if (this.#batchesSinceMark >= MARK_BATCHES) {
-      this.#marks.push({ offset: baseOffset, position: this.position, records: this.records })
-      this.#batchesSinceMark = 0
+    if (this.#batchesSinceEntry >= INDEX_INTERVAL_BATCHES) {
+      this.#sparseIndex.push({ offset: baseOffset, position: this.position, records: this.records })
+      this.#batchesSinceEntry = 0
     }
-    this.#batchesSinceMark++
+    this.#batchesSinceEntry++
     this.records += records
     this.position += sizeBytes
     this.endOffset = lastOffset + 1
@@ -307,26 +307,26 @@ class CountedRun {
 
   /** Merges the run that begins where this one ends. */
   join(nextRun: CountedRun): void {
-    for (const { offset, position, records } of nextRun.#marks) {
-      this.#marks.push({ offset, position, records: this.records + records })
+    for (const { offset, position, records } of nextRun.#sparseIndex) {
+      this.#sparseIndex.push({ offset, position, records: this.records + records })
     }
-    this.#batchesSinceMark = nextRun.#batchesSinceMark
+    this.#batchesSinceEntry = nextRun.#batchesSinceEntry
     this.records += nextRun.records
     this.position = nextRun.position
     this.endOffset = Math.max(this.endOffset, nextRun.endOffset)
     this.undecidedOffset = nextRun.undecidedOffset
   }
 
-  /** The last mark at or before `offset`, or null if the first batch starts after it. */
-  markBefore(offset: number): Mark | null {
+  /** The last sparse index entry at or before `offset`, or null if the first batch starts after it. */
+  markBefore(offset: number): IndexEntry | null {
     let low = 0
-    let high = this.#marks.length
+    let high = this.#sparseIndex.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((this.#marks[middle] as Mark).offset <= offset) low = middle + 1
+      if ((this.#sparseIndex[middle] as IndexEntry).offset <= offset) low = middle + 1
       else high = middle
     }
-    return this.#marks[low - 1] ?? null
+    return this.#sparseIndex[low - 1] ?? null
   }
 
   remember(offset: number, records: number): void {

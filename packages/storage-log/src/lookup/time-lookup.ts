@@ -21,7 +21,7 @@ export interface TimestampOffset extends RecordTime {
 /** The first record at or above `logStartOffset`, in offset order, with a timestamp ≥ `timestamp`. */
 export function findTimestamp(list: SegmentList, logStartOffset: number, timestamp: number): TimestampOffset | null {
   for (let i = list.floorIndex(logStartOffset); i < list.count; i++) {
-    // Check the cached maximum first, so that skipped segments do not evict those in use.
+    // Check the cached maximum timestamp first: opening every segment would evict open files that are in use.
     const candidate = list.all[i] as Segment
     if (candidate.sizeBytes === 0 || candidate.maxTimestampMs < timestamp) continue
     const record = findInSegment(list.use(i), logStartOffset, timestamp)

@@ -12,7 +12,7 @@ export interface AbortedTransaction {
   readonly firstOffset: number
   /** The offset of the abort marker. */
   readonly lastOffset: number
-  /** The last stable offset right after the marker: no transaction that ends later began below it. */
+  /** The last stable offset right after the marker. Transactions that end later all begin at or above it. */
   readonly lastStableOffset: number
 }
 

@@ -13,9 +13,7 @@ export interface ReplayOptions {
   readonly expirationMs: number
 }
 
-/**
- * Producer state at `endOffset`: the newest valid snapshot, then the batches above it. Throws DiskError, LogCorrupt.
- */
+/** Loads the newest valid snapshot and replays the later batches up to `endOffset`. Throws DiskError, LogCorrupt. */
 export function loadProducerState(options: ReplayOptions, endOffset: number): ProducerState {
   const { state, offset } = restoreSnapshot(options, endOffset)
   for (const segment of options.segments) {

@@ -61,8 +61,8 @@ export function decodeSnapshot(
     entry.lastTimestampMs = timestampMs
     entry.coordinatorEpoch = bytes.readInt32BE(position + 34)
     entry.txnFirstOffset = Number(bytes.readBigInt64BE(position + 38))
-    // The file has only record timestamps, which may be far older than the write. So a restored producer keeps at least
-    // half of its expiration time.
+    // A snapshot stores record timestamps, which may be far older than the write. So that a restored producer does not
+    // expire at once, it gets at least half of the expiration time.
     entry.lastActiveMs = Math.min(options.nowMs, Math.max(timestampMs, options.nowMs - options.expirationMs / 2))
   }
   state.reopenTransactions()
@@ -112,8 +112,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Deletes the snapshots above `endOffset`: one that reappeared after a power loss would describe records that were
-   * truncated, once the log has grown past its offset again.
+   * Durably deletes the snapshots above `endOffset`. They describe truncated records, but would look valid once the log
+   * has grown past their offsets again.
    */
   dropAbove(endOffset: number): void {
     const retainedOffsets = this.#offsets.filter(offset => offset <= endOffset)
@@ -124,9 +124,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * The newest valid snapshot in [from, until], where `from` is the first offset that is still stored; an empty state
-   * at 0 when there is none. An older snapshot is unusable, because the markers of its open transactions may be
-   * deleted.
+   * Loads the newest valid snapshot in [from, until], or an empty state at offset 0 if there is none. `from` is the
+   * first stored offset. An older snapshot is unusable, because the markers of its open transactions may be deleted.
    */
   restore(range: { from: number; until: number }, expiry: { nowMs: number; expirationMs: number }): SnapshotRestore {
     for (const candidate of this.#offsets) {

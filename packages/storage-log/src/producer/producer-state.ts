@@ -7,7 +7,7 @@ import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 const CACHED_BATCHES = 5
 const FIELDS_PER_BATCH = 4
 const SEQUENCE_MODULUS = 2 ** 31
-/** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
+/** Sequence numbers wrap around, so a sequence that is more than this far behind looks like a future sequence. */
 const CONSECUTIVE_SEQUENCES_MAX = SEQUENCE_MODULUS / 2
 
 /** The state of one producer id in a log (KIP-98). */
@@ -26,7 +26,7 @@ export class ProducerEntry {
   /** A ring buffer of recent batches, with four numbers each: last sequence, last offset, offset delta, timestamp. */
   readonly #batches: number[] = []
   #oldestIndex = 0
-  /** The number of consecutive sequence numbers in the log that end with the last sequence. */
+  /** The length of the producer's latest gapless range of sequence numbers, for detecting old duplicates. */
   #consecutiveSequences = 0
 
   constructor(producerId: number, epoch: number, nowMs: number) {
@@ -44,7 +44,7 @@ export class ProducerEntry {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
 
-  /** `batch` is an index into the cached batches; 0 is the oldest. */
+  /** The last sequence of the cached batch with index `batch`, where 0 is the oldest. */
   lastSequenceOf(batch: number): number {
     return this.#batches[this.#slot(batch)] as number
   }
@@ -88,7 +88,7 @@ export class ProducerEntry {
     this.#consecutiveSequences = 0
   }
 
-  // Takes four numbers to avoid allocating an object on every append.
+  // Caches an appended batch. The fields are separate parameters to avoid an allocation per append.
   addBatch(lastSequence: number, lastOffset: number, offsetDelta: number, timestampMs: number): void {
     this.lastTimestampMs = timestampMs
     const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCE_MODULUS - offsetDelta - 1
@@ -242,8 +242,8 @@ export class ProducerState {
   }
 
   /**
-   * A commit or abort marker at `offset` ends the producer's transaction; it may carry a new epoch. Returns the
-   * transaction if it was open and is aborted by this.
+   * Applies the commit or abort marker at `offset`, which may bump the producer epoch. Returns the transaction that the
+   * marker aborted, or null.
    */
   applyMarker(marker: TransactionMarker, offset: number, nowMs: number): AbortedTransaction | null {
     const entry = this.#entryFor(marker.producerId, marker.producerEpoch, nowMs)

@@ -7,7 +7,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 const SEARCH_CHUNK_BYTES = 1024 * 1024
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
-/** Base offset and length come first in a batch, and neither is in its checksum. */
+/** The size of a batch's first two fields, base offset and length, which its CRC does not cover. */
 const UNCHECKED_BYTES = 12
 /** No topic accepts a larger batch. */
 const BATCH_BYTES_MAX = 128 * 1024 * 1024
@@ -32,24 +32,24 @@ export interface BadTailOptions {
 }
 
 /**
- * Distinguishes a torn write from bit rot. A power loss keeps any subset of the sectors that were not fsynced, and what
- * it loses of a growing file reads as zeros; so valid batches may follow a gap, but then the gap has a zero sector.
- * Below the recovery point, or without such a sector, bytes have changed that were on the disk. Throws DiskError.
+ * Distinguishes a torn write from bit rot. A power loss can drop any sector that was not fsynced, and a dropped sector
+ * reads as zeros. Invalid bytes are therefore corruption if they lie below the recovery point, or if valid batches
+ * follow them with no zero sector in between. Throws DiskError.
  */
 export function classifyBadTail(file: DiskFile, options: BadTailOptions): BadTail {
   const { position, fileBytes, endOffset } = options
   if (endOffset < options.recoveryPoint) return 'corrupt'
   const next = findValidBatch(file, { from: position + 1, until: fileBytes }, endOffset)
   if (next < 0) return position === 0 && !beginsLikeABatch(file, endOffset) ? 'foreign' : 'torn'
-  // A lost sector may extend into the next batch, which still looks valid if only its base offset and the high bytes of
-  // its length are zeroed. A batch found inside the invalid batch's payload does not end the gap.
+  // Extend the search for a zero sector into the next batch's base offset and length, which its CRC does not cover.
+  // Also search up to the invalid batch's declared end, because `next` may be only a match inside its payload.
   const gapEnd = Math.max(next + UNCHECKED_BYTES, position + declaredBytes(file, position, fileBytes))
   return hasZeroSector(file, position, gapEnd) ? 'lost-sectors' : 'corrupt'
 }
 
 /**
- * Whether these can be the first bytes of a batch that a power loss has torn: base offset, length and magic are
- * correct, missing, or zeros of a lost sector. One of them may be corrupt.
+ * Whether the file could start with a torn batch. That requires a plausible base offset, or a plausible length and
+ * magic. Missing bytes and the zeros of a lost sector count as plausible.
  */
 function beginsLikeABatch(file: DiskFile, baseOffset: number): boolean {
   const bytes = Buffer.alloc(HEADER_BYTES)
@@ -61,7 +61,7 @@ function beginsLikeABatch(file: DiskFile, baseOffset: number): boolean {
   return isOffsetValid || (isLengthValid && (magic === MAGIC || magic === 0))
 }
 
-/** Position of the first valid batch with an offset ≥ `minOffset` that begins in the range, at any byte; −1: none. */
+/** Searches the range byte by byte for a valid batch with an offset ≥ `minOffset`. Returns its position, or −1. */
 export function findValidBatch(file: DiskFile, range: { from: number; until: number }, minOffset: number): number {
   const chunk = Buffer.allocUnsafe(Math.min(SEARCH_CHUNK_BYTES, Math.max(0, range.until - range.from)))
   const batch = new StoredBatch()
@@ -93,7 +93,7 @@ function declaredBytes(file: DiskFile, position: number, fileBytes: number): num
   return scanner.next() === 'batch' ? scanner.batch.sizeBytes : 0
 }
 
-/** Whether a sector that ends in (from, until] has nothing but zeros from `from` on. */
+/** Whether any sector that ends in (from, until] is all zeros. Bytes before `from` are ignored. */
 function hasZeroSector(file: DiskFile, from: number, until: number): boolean {
   const chunk = Buffer.allocUnsafe(Math.min(SEARCH_CHUNK_BYTES, until - from + SECTOR_BYTES))
   let position = from

@@ -1,4 +1,4 @@
-// Finds the holes that missing or shortened segment files leave in a log, and distinguishes them from compaction gaps.
+// Finds holes: offset ranges that were lost with missing or shortened segment files, not removed by compaction.
 import type { CompactionGaps, SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import type { Hole } from '../log-probe.ts'
@@ -19,8 +19,8 @@ export interface HoleSearchResult {
 }
 
 /**
- * A hole is a log that begins above its start offset, or a segment that ends before the next one begins although
- * neither its index footer nor `gaps` records a compaction gap there. Usually costs one small read per inactive
+ * Finds lost offset ranges: between the log start offset and the first segment, and between adjacent segments. A range
+ * is not lost if the index footer or `gaps` records it as a compaction gap. Usually costs one small read per inactive
  * segment. Throws DiskError.
  */
 export function findHoles(search: HoleSearch): HoleSearchResult {
@@ -43,11 +43,11 @@ export function findHoles(search: HoleSearch): HoleSearchResult {
       ...knownExtents.filter(extent => extent.sizeBytes === sizeBytes).map(endOf)
     )
     const wasCompacted = baseOffset < firstDirtyOffset
-    // Earlier releases stored the extent only in the index footer. If that is missing, rely on the cleaner checkpoint.
+    // Older releases recorded compaction gaps only in the index footer. Without one, rely on the cleaner checkpoint.
     const isPresumedGap = wasCompacted && !gaps.hadFile && footerExtent === null
     if (recordedEnd >= endOffset || isPresumedGap) {
-      if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)
-    } else if (footerExtent?.endOffset === endOffset || !reachesItsEnd(segment)) {
+      if (wasCompacted && !batchesReachEnd(segment)) unrecorded.push(segment)
+    } else if (footerExtent?.endOffset === endOffset || !batchesReachEnd(segment)) {
       holes.push({ path, fromOffset: Math.max(recordedEnd, endOfBatches(segment)), untilOffset: endOffset })
     }
   }
@@ -58,7 +58,7 @@ function endOf(extent: SegmentExtent): number {
   return extent.endOffset
 }
 
-function reachesItsEnd(segment: Segment): boolean {
+function batchesReachEnd(segment: Segment): boolean {
   try {
     return segment.positionOf(segment.endOffset - 1) >= 0
   } catch (error) {

@@ -12,8 +12,8 @@ export interface LastBatch {
 }
 
 /**
- * The highest batch with a valid CRC in the segments and quarantined segments of `directory`; corrupt bytes are
- * skipped. Null: there is none. Changes nothing, and reads the last segment in full. Throws DiskError.
+ * Returns the last batch with a valid CRC in `directory`, including quarantined segments, or null if there is none.
+ * Skips corrupt bytes, changes nothing, and reads the last segment in full. Throws DiskError.
  */
 export function findLastBatch(disk: Disk, directory: string): LastBatch | null {
   if (!disk.exists(directory)) return null

@@ -2,7 +2,7 @@
 import { CORRUPT_SUFFIX, LEFTOVER_SUFFIXES, logFileName, parseLogFileName } from '../file-names.ts'
 
 export interface RecoveryInput {
-  /** Names in the partition directory. */
+  /** The file names in the partition directory. */
   readonly names: readonly string[]
   /** Whether the last shutdown left a clean shutdown marker. */
   readonly cleanStart: boolean

@@ -38,7 +38,7 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
     if (isUnsynced && unsyncedPosition < 0) unsyncedPosition = scanner.position
     const reason = step === 'end' ? null : rejectionReason(step, scanner, { endOffset, leaderEpoch, isUnsynced })
     if (step === 'end' || reason !== null) {
-      // A rejected batch may claim to lie below `verifyFrom`.
+      // `unsyncedPosition` is still unset if the rejected batch has an offset below `verifyFrom`.
       if (unsyncedPosition < 0) unsyncedPosition = scanner.position
       return { validBytes: scanner.position, endOffset, unsyncedPosition, reason }
     }

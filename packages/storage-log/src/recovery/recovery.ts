@@ -98,7 +98,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
 
   const endOffset = (segments.at(-1) as Segment).endOffset
   const startOffset = decideLogStart(options, start, endOffset)
-  // Trust only the partition's own file: a lost first segment may have raised the directory's checkpointed log start.
+  // Do not use the directory's checkpoint here: the loss of the first segment may itself have raised that offset.
   if (start.isOwn) lost.truncateFromStart(startOffset)
   if (lost.problem !== null) assumeAllLost({ ...options, lost }, startOffset, endOffset)
   if (endOffset < startOffset) return resetToLogStart(options, files, segments, startOffset)
@@ -138,8 +138,8 @@ function findLogStart({ context, logStartOffset }: RecoverOptions): StoredLogSta
 }
 
 /**
- * The offset below which segments may be deleted. A fallback log start offset counts only if it is within the log,
- * because the log may since have been reset to a lower offset.
+ * The offset below which segments may be deleted. A log start offset from the backup copy or the checkpoint counts only
+ * if it is within the log, because the log may since have been reset to a lower offset.
  */
 function deletableBelow(start: StoredLogStart, names: readonly string[]): number {
   if (start.isOwn) return start.offset
@@ -173,12 +173,12 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
     const consequence = 'compaction gaps are read from the index files again'
     probe.fileIgnored({ path: gaps.path, problem: gaps.problem, consequence })
   }
-  const isFileDue = gaps.problem !== null || (!gaps.hadFile && firstDirtyOffset > 0)
+  const mustWriteGapsFile = gaps.problem !== null || (!gaps.hadFile && firstDirtyOffset > 0)
   try {
     lost.save()
-    if (isFileDue || unrecorded.length > 0) gaps.record(unrecorded, segments)
+    if (mustWriteGapsFile || unrecorded.length > 0) gaps.record(unrecorded, segments)
   } catch (error) {
-    // A full disk must not keep the log offline. The next open detects the same holes again.
+    // A full disk must not keep the log offline. The next open detects the same lost ranges again.
     if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   }
 }
@@ -190,7 +190,7 @@ function recordLostTail(options: RecoverOptions & { lost: LostRanges }, fromOffs
   options.lowerRecoveryPoint(fromOffset)
 }
 
-/** Marks all offsets as lost. The `lost-ranges` file is corrupt, and its existence proves that some were lost. */
+/** Marks all offsets as lost, for a corrupt `lost-ranges` file: the file proves a loss, but not of which offsets. */
 function assumeAllLost(
   { lost, probe }: RecoverOptions & { lost: LostRanges },
   startOffset: number,
@@ -245,7 +245,7 @@ function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, checkpoint: numbe
   try {
     active.load()
     if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
-    // The plan has dropped a checkpoint that lies among deleted records.
+    // `plan.recoveryPoint` omits a checkpoint at or below the log start offset, so compare with both.
     return active.endOffset === Math.max(plan.recoveryPoint, checkpoint)
   } catch (error) {
     if (error instanceof LogCorrupt) return false
@@ -370,7 +370,7 @@ function* epochStartsOf(
     const scanner = segment.scan()
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      // An unsaved epoch has lost no batches to compaction, so it starts at its first batch and not in a gap.
+      // An epoch that is not in `savedEpochs` was never compacted, so it starts exactly at its first batch.
       yield savedEpochs.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
     }
   }

@@ -3,7 +3,7 @@ import { crc32c, type DiskFile } from '@streambus/base'
 import { CRC_START, HEADER_BYTES } from '@streambus/protocol/records'
 import { StoredBatch } from './stored-batch.ts'
 
-/** `bad`: the bytes at `position` are not a whole batch. */
+/** What the scanner found at `position`. `bad` means that the bytes there are not a whole batch. */
 export type ScanStep = 'batch' | 'end' | 'bad'
 
 /** The read size of a lookup, which scans at most one index interval. */

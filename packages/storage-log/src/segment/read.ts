@@ -35,7 +35,7 @@ class PooledRead implements ReadResult {
   }
 }
 
-/** The chunk size of a deferred read that has no initial chunk. */
+/** The chunk size for streaming a result of which only the first batch header has been read. */
 export const CHUNK_BYTES = 64 * 1024
 
 export interface ReadHost {
@@ -198,7 +198,7 @@ function invalidSizeError({ path }: Segment, position: number, firstBytes: numbe
   return new LogCorrupt({ path, position, reason, quarantined: null })
 }
 
-/** The end of the last whole batch below `untilOffset`, and one past its last offset. */
+/** Finds the last whole batch below `untilOffset` in a buffer: its end position and the offset that follows it. */
 class WholeBatches {
   endBytes = 0
   nextOffset = -1

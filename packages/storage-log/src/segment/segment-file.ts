@@ -13,7 +13,7 @@ export interface SegmentFileOptions {
   readonly onSyncNeeded: () => void
 }
 
-/** A data file borrowed by a deferred read. It stays readable even if the segment is deleted or replaced. */
+/** A data file kept open for a streamed read. It stays readable even if the segment is deleted or replaced. */
 export interface BorrowedFile {
   /** Whether only borrowers keep the file open, as after the segment was deleted or replaced. */
   readonly isHeldByBorrowers: boolean
@@ -30,7 +30,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   readonly path: string
   readonly #options: SegmentFileOptions
   #handle: DiskFile | null = null
-  /** Writes since creation, and how many of them a completed fsync covers. */
+  /** The number of writes so far. `#syncedWrites` counts those that a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
   #syncsInFlight = 0

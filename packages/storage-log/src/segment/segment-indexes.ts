@@ -45,7 +45,7 @@ export class SegmentIndexes {
   #offsets = new OffsetIndex()
   #timeIndex = new TimeIndex()
   #abortedTransactions: AbortedTransaction[] = []
-  /** All transactions aborted by markers below this offset are known. −1 if the index is not loaded. */
+  /** The offset below which the list of aborted transactions is complete, or −1 if the index is not loaded. */
   #abortedUntil = -1
   #footerEndOffset = -1
   #maxTimestampMs = -1
@@ -145,7 +145,7 @@ export class SegmentIndexes {
     this.#isLoaded = false
   }
 
-  // Takes four numbers to avoid allocating an object on every append.
+  // Indexes an appended batch. The fields are separate parameters to avoid an allocation per append.
   add(position: number, sizeBytes: number, lastOffset: number, maxTimestamp: number): void {
     this.#updateMaxTimestamp(lastOffset, maxTimestamp)
     if (this.#bytesSinceEntry > this.#intervalBytes) {
@@ -157,7 +157,7 @@ export class SegmentIndexes {
     this.#bytesSinceEntry += sizeBytes
   }
 
-  /** Extends the range in which all aborted transactions are known to `endOffset`, if it ended at `fromOffset`. */
+  /** Advances `abortedUntil` to `endOffset`, provided that it is currently `fromOffset`. */
   extendAborted(fromOffset: number, endOffset: number): void {
     if (this.#abortedUntil === fromOffset) this.#abortedUntil = endOffset
   }
@@ -212,8 +212,8 @@ export class SegmentIndexes {
     this.reset()
     const file = this.#readFooter()
     // A segment this small has no index entries. Skipping its files speeds up startup with thousands of logs.
-    const isShort = this.#segment.sizeBytes <= this.#intervalBytes
-    if (file === null || isShort || !this.#readEntries()) return this.#resumeAtStart()
+    const isTooSmallToIndex = this.#segment.sizeBytes <= this.#intervalBytes
+    if (file === null || isTooSmallToIndex || !this.#readEntries()) return this.#resumeAtStart()
     const { aborted, footer } = file
     const relativeOffsetMax = Math.min(offset, footer.endOffset) - this.#segment.baseOffset - 1
     const entry = this.#offsets.floorByOffset(relativeOffsetMax)

@@ -12,7 +12,7 @@ export function createSegment(context: SegmentContext, baseOffset: number, nowMs
   return segment
 }
 
-/** Opens an existing segment. `nextBaseOffset`: where the next one begins, −1 for the last. Throws DiskError. */
+/** Opens an existing segment. `nextBaseOffset` is −1 for the last segment. Throws DiskError. */
 export function openSegment(
   context: SegmentContext,
   options: { baseOffset: number; nextBaseOffset: number; nowMs: number }

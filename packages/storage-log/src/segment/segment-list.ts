@@ -17,7 +17,7 @@ export interface IndexFiles {
 /** The segments of one log by base offset; the last one is active. */
 export class SegmentList implements IndexFiles {
   readonly #segments: Segment[]
-  /** Segments that could not be read, with the cause and the monotonic time from which on they are tried again. */
+  /** Segments that could not be read, with the cause and the monotonic time at which reads may be retried. */
   readonly #offlineSegments = new Map<Segment, { cause: Error; untilMs: number }>()
   readonly #clock: Clock
   #inactiveBytes = 0

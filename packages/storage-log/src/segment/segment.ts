@@ -28,7 +28,7 @@ export interface SegmentOptions {
   readonly sizeBytes: number
   /** One past the last offset, or −1 if it must be read from the batches. */
   readonly endOffset: number
-  /** When the file was created or opened; stands in for the age of records without timestamps. */
+  /** When the file was created or opened. It determines the age of records that have no timestamps. */
   readonly createdMs: number
 }
 
@@ -174,13 +174,13 @@ export class Segment {
   }
 
   /**
-   * Makes a written batch part of the segment. `maxTimestampMs` may be −1; `isKnown` is false for a marker whose
-   * transaction has not been replayed yet (see `setAborted`).
+   * Adds a written batch to the segment's size, end offset and indexes. `maxTimestampMs` may be −1. `areAbortsKnown` is
+   * false for a marker whose transaction has not been replayed yet (see `setAborted`).
    */
   // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
-  publish(lastOffset: number, maxTimestampMs: number, batchBytes: number, isKnown: boolean): void {
+  publish(lastOffset: number, maxTimestampMs: number, batchBytes: number, areAbortsKnown: boolean): void {
     this.#indexes.add(this.sizeBytes, batchBytes, lastOffset, maxTimestampMs)
-    if (isKnown) this.#indexes.extendAborted(this.endOffset, lastOffset + 1)
+    if (areAbortsKnown) this.#indexes.extendAborted(this.endOffset, lastOffset + 1)
     if (this.sizeBytes === 0) this.#firstTimestampMs = maxTimestampMs
     this.sizeBytes += batchBytes
     this.endOffset = lastOffset + 1
@@ -217,8 +217,8 @@ export class Segment {
   }
 
   /**
-   * How many bytes of `bytes`, read from `position` (a batch boundary), may be skipped when looking for the last whole
-   * batch below `untilOffset`: everything up to an indexed batch whose header in `bytes` matches its index entry.
+   * Uses the index to shorten the search for the last whole batch below `untilOffset` in `bytes`, which were read at
+   * the batch boundary `position`. Returns the number of bytes to skip, or 0 if no index entry matches its batch.
    */
   skippable(bytes: Buffer, position: number, untilOffset: number): number {
     if (!this.#indexes.isLoaded) return 0
@@ -239,8 +239,8 @@ export class Segment {
   }
 
   /**
-   * The end of the last whole batch below `untilOffset` that ends at or before `limit`, and one past its last offset;
-   * `position` itself when there is none. `position` is where a batch begins. Null when the indexes are unusable.
+   * Finds where a read from the batch boundary `position` ends: after the last whole batch that is below `untilOffset`
+   * and within the byte position `limit`, or at `position` if no batch fits. Null if the indexes are unusable.
    */
   findEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
     if (limit >= this.sizeBytes && this.endOffset >= 0 && this.endOffset <= untilOffset) {
@@ -340,8 +340,8 @@ export class Segment {
   }
 
   /**
-   * Prepares a recovery scan by loading the index entries below `offset`. Returns the position from which the batches
-   * must be published again.
+   * Prepares a recovery scan by loading the index entries below `offset`. Returns the position from which the caller
+   * must pass each batch to `publish`.
    */
   beginReplay(offset: number): number {
     const start = this.#indexes.resume(offset)

@@ -29,7 +29,7 @@ export class StoredBatch {
     return (this.attributes & header.CONTROL_BIT) !== 0
   }
 
-  /** The broker set the timestamp of all records to `maxTimestamp`. */
+  /** Whether the batch uses LogAppendTime, in which case every record has the timestamp `maxTimestamp`. */
   get isLogAppendTime(): boolean {
     return (this.attributes & header.LOG_APPEND_TIME_BIT) !== 0
   }
@@ -80,7 +80,7 @@ export class VarintCursor {
     return this.at >= this.#bytes.length
   }
 
-  /** Uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
+  /** Reads the next varint. It uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
   varint(): number {
     let zigzagValue = 0
     let scale = 1

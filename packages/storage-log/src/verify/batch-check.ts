@@ -21,7 +21,7 @@ import { RecordCheck } from './record-check.ts'
 /** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
 
-/** Checks that a header is valid and its batch fits in `remainingBytes`. Returns the problem and its byte, or null. */
+/** Checks that a header is valid and its batch fits in `remainingBytes`. Returns the problem, or null. */
 export function frameProblem(batch: StoredBatch, remainingBytes: number): { at: number; message: string } | null {
   if (batch.magic !== MAGIC) {
     const legacyNote = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
@@ -47,7 +47,7 @@ export class BatchCheck {
     this.#decompressedBytesMax = decompressedBytesMax
   }
 
-  /** `bytes` is the whole batch that begins at `position`. Returns the number of its records. */
+  /** Checks `bytes`, the whole batch at file position `position`, and returns its record count. */
   run(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): number {
     const count = readRecordCount(bytes, 0)
     const problem = headerProblem(batch, count)

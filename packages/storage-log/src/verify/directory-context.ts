@@ -11,11 +11,11 @@ const CLEAN_MARKER = '.kafka_cleanshutdown'
 
 /** A log directory's shutdown state and checkpoints. The maps are keyed by partition directory name. */
 export interface DirectoryContext {
-  /** The last shutdown was clean: everything was fsynced and the checkpoints are exact. */
+  /** Whether the last shutdown was clean, so that everything was fsynced and the checkpoints are exact. */
   readonly isClean: boolean
   readonly recoveryPoints: ReadonlyMap<string, number>
   readonly logStarts: ReadonlyMap<string, number>
-  /** First dirty offsets; null if unknown. A log directory without the file was never compacted. */
+  /** The first dirty offsets from the cleaner checkpoint, or null if unknown. No file means no compaction. */
   readonly cleaned: ReadonlyMap<string, number> | null
   /** Whether Apache Kafka wrote the directory, whose checkpoint files then have no checksums. Default: false. */
   readonly isKafka?: boolean
@@ -40,7 +40,7 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
     if (isCorrupt)
       reporterFor(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is corrupt')
   }
-  // These logs may end below their recovery point until the next startup replays the journal.
+  // A log with journal entries may end below its recovery point until the next startup replays the journal.
   for (const name of parts.keys()) recoveryPoints?.delete(name)
   return {
     isClean: readMarker(disk, `${logDirectory}/${CLEAN_MARKER}`, report, isKafka),

@@ -17,7 +17,7 @@ export interface EntryFile {
 export class EntryReader {
   readonly fileBytes: number
   bytes: Buffer = Buffer.alloc(0)
-  /** Byte of the file where the current entry begins. */
+  /** The file position of the current entry. */
   position = 0
   count = 0
   isAtEnd = false

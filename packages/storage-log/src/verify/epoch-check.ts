@@ -18,7 +18,7 @@ export class EpochsCheck {
   #entryIndex = -1
   /** The last epoch reported, so that each epoch has only one finding. */
   #reportedEpoch = -2
-  /** A finding that applies only after a clean shutdown. Before that, the file may lack the latest epochs. */
+  /** Describes a newer epoch that the checkpoint lacks. That is an error only after a clean shutdown. */
   #unsavedEpochProblem: string | null = null
 
   /** Throws DiskError. */
@@ -34,7 +34,7 @@ export class EpochsCheck {
     if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#startOffsets = rows.map(row => row[1] as number)
-    // Kafka trims this file when the log start moves, and checkpoints the log start up to a minute later.
+    // Kafka's checkpointed log start can lag a minute behind this file, so also use the first epoch's start offset.
     this.#logStartOffset = Math.max(logStartOffset, isKafka ? (this.#startOffsets[0] ?? 0) : 0)
     for (let i = 1; i < rows.length; i++) this.#checkIncreasing(i)
   }

@@ -40,7 +40,7 @@ export interface StoredFileName {
   readonly baseOffset: number
   /** The suffixes, outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
   readonly suffixes: readonly FileSuffix[]
-  /** Position in the segment where the bytes of a `.torn` file were; else 0. */
+  /** For a `.torn` file (a saved torn tail), its original position in the segment; otherwise 0. */
   readonly tornPosition: number
 }
 

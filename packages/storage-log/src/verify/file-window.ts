@@ -23,8 +23,8 @@ export class FileWindow {
   }
 
   /**
-   * `bytes` bytes from `position`, fewer at the end of the file; valid until the next call. Null when that is above
-   * the limit. Throws DiskError.
+   * Returns up to `bytes` bytes from `position`, as a view that is valid until the next call. Returns null if the view
+   * would exceed `bytesMax`. Throws DiskError.
    */
   view(position: number, bytes: number): Buffer | null {
     const length = Math.min(bytes, this.fileBytes - position)

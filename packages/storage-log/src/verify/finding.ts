@@ -53,7 +53,7 @@ export interface CheckedFile {
   readonly counts: Readonly<Record<string, number>>
 }
 
-/** Receives the results. Calls for one partition come in any order, but `file` follows the findings of that file. */
+/** Receives the results in any order, except that `file` is called after all findings about that file. */
 export interface VerifyReport {
   finding(finding: Finding): void
   file(file: CheckedFile): void

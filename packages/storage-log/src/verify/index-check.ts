@@ -18,15 +18,15 @@ export interface IndexCheck {
 }
 
 /**
- * Offset index: (offset, position) means that a batch begins at the position, and that the offset is its last. Kafka
- * writes one entry for several batches that were appended together: then it is the last offset of the last of them.
+ * Checks that each offset index entry has a batch's position and last offset. Kafka writes one entry for several
+ * batches that were appended together, so the offset may also be the last offset of a later batch.
  */
 export class OffsetIndexCheck implements IndexCheck {
   readonly reader: EntryReader
   readonly #baseOffset: number
   #offset = -1
   #position = -1
-  /** The offset of an index entry that no batch has ended with yet, or −1 if none is pending. */
+  /** The offset of an index entry that is still to be matched with a batch's last offset, or −1. */
   #pendingOffset = -1
   #pendingEntryAt = 0
 
@@ -80,10 +80,7 @@ export class OffsetIndexCheck implements IndexCheck {
   }
 }
 
-/**
- * Time index: (timestamp, offset) means that the batch with the offset has this maximum timestamp, and that none before
- * has a later one.
- */
+/** Checks that each time index entry has its batch's maximum timestamp, and that no earlier batch exceeds it. */
 export class TimeIndexCheck implements IndexCheck {
   readonly reader: EntryReader
   readonly #baseOffset: number

@@ -8,7 +8,7 @@ export interface RecordBounds {
   readonly count: number
   readonly lastOffsetDelta: number
   readonly baseTimestamp: number
-  /** No record may have a later timestamp. */
+  /** The upper bound for the timestamps of the batch's records. */
   readonly maxTimestamp: number
 }
 
@@ -54,8 +54,8 @@ export class RecordCheck {
     cursor.at++
     const timestamp = bounds.baseTimestamp + this.#readVarint(end, VARLONG_BYTES_MAX)
     const delta = this.#readVarint(end)
-    this.#skip(end, 'key')
-    this.#skip(end, 'value')
+    this.#skipField(end, 'key')
+    this.#skipField(end, 'value')
     this.#checkHeaders(end)
     if (this.problem !== null) return lastDelta
     if (cursor.at !== end) return this.#fail('its fields do not match its declared length')
@@ -74,17 +74,17 @@ export class RecordCheck {
       this.#fail(`it cannot hold ${count} headers`)
     }
     for (let header = 0; header < count && this.problem === null; header++) {
-      this.#skip(end, 'key of a header', 0)
-      this.#skip(end, 'value of a header')
+      this.#skipField(end, 'key of a header', 0)
+      this.#skipField(end, 'value of a header')
     }
   }
 
   /** Skips a length-prefixed field. A length of −1 means null. */
-  #skip(end: number, fieldName: string, minimum = -1): void {
+  #skipField(end: number, fieldName: string, minLength = -1): void {
     if (this.problem !== null) return
     const length = this.#readVarint(end)
     if (this.problem !== null) return
-    if (length < minimum || this.#cursor.at + length > end)
+    if (length < minLength || this.#cursor.at + length > end)
       this.#fail(`the length ${length} of its ${fieldName} is wrong`)
     else if (length > 0) this.#cursor.at += length
   }

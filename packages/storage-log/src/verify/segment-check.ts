@@ -38,7 +38,7 @@ export interface LogScanState {
 export interface SegmentJob extends IndexesJob {
   /** The offset below which gaps may come from compaction; Infinity if unknown. */
   readonly cleanedBelow: number
-  /** A Kafka follower copies its leader's compaction gaps without recording them, also into its active segment. */
+  /** Whether Kafka wrote the log. A Kafka follower can have unrecorded compaction gaps, even in its active segment. */
   readonly isKafka: boolean
   readonly epochs: EpochsCheck | null
   readonly snapshots: SnapshotsCheck | null
@@ -68,7 +68,7 @@ class SegmentCheck {
   readonly #batch = new StoredBatch()
   readonly #fileBytes: number
   /** Whether this is the last segment after an unclean shutdown, to which the rules of log recovery apply. */
-  readonly #isTail: boolean
+  readonly #mayHaveTornTail: boolean
   /** The first offset that is not known to be durable. */
   readonly #unsyncedFrom: number
   #batchCount = 0
@@ -77,7 +77,7 @@ class SegmentCheck {
   /** The cached position of the next valid batch, or Infinity if there is none. */
   #nextValidAt = -1
   /** Whether the scan has reached a torn or zero-filled tail. */
-  #isEnded = false
+  #hasReachedTail = false
 
   constructor(job: SegmentJob, scan: LogScanState, file: DiskFile, indexes: SegmentIndexesCheck) {
     this.#job = job
@@ -88,16 +88,16 @@ class SegmentCheck {
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
     this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
-    this.#isTail = job.nextBaseOffset < 0 && !job.isClean
+    this.#mayHaveTornTail = job.nextBaseOffset < 0 && !job.isClean
     this.#unsyncedFrom = Math.max(job.recoveryPoint, job.baseOffset)
   }
 
   async run(): Promise<void> {
-    this.#begin()
+    this.#checkBaseOffset()
     let position = 0
     let reportedBytes = 0
-    while (position < this.#fileBytes && !this.#isEnded) {
-      position = this.#step(position)
+    while (position < this.#fileBytes && !this.#hasReachedTail) {
+      position = this.#checkBatchAt(position)
       if (position - reportedBytes >= PROGRESS_BYTES) {
         await this.#job.report.progress?.(position - reportedBytes)
         reportedBytes = position
@@ -108,7 +108,7 @@ class SegmentCheck {
   }
 
   /** Checks that the segment begins where the previous one ends, without overlap or gap. */
-  #begin(): void {
+  #checkBaseOffset(): void {
     const { baseOffset } = this.#job
     const { endOffset } = this.#scan
     if (endOffset > baseOffset) {
@@ -122,7 +122,7 @@ class SegmentCheck {
   }
 
   /** Checks the batch at `position`, and returns the next position to check. */
-  #step(position: number): number {
+  #checkBatchAt(position: number): number {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
     const remainingBytes = this.#fileBytes - position
     if (header.length < HEADER_BYTES) {
@@ -147,7 +147,7 @@ class SegmentCheck {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
     const { endOffset } = this.#scan
     const isUnsynced = lastOffset >= this.#unsyncedFrom
-    if (!this.#isTail || this.#scan.isAfterCorruption || !isUnsynced) return null
+    if (!this.#mayHaveTornTail || this.#scan.isAfterCorruption || !isUnsynced) return null
     const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
     if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
     const isEpochOlder = this.#batchCount > 0 && leaderEpoch < this.#scan.leaderEpoch
@@ -200,7 +200,8 @@ class SegmentCheck {
   }
 
   /**
-   * Rates a gap between segments. The previous index footer distinguishes compaction from a shortened or missing file.
+   * The severity of an offset gap between segments. The previous segment's index footer distinguishes compaction from a
+   * shortened or missing file.
    */
   #boundarySeverity(from: number): Severity {
     const { sealed } = this.#scan
@@ -209,7 +210,7 @@ class SegmentCheck {
     if (sealed?.endOffset === baseOffset) return sealed.logBytes === sealed.fileBytes ? 'info' : 'damage'
     if (sealed?.endOffset === from) return 'damage'
     if (from < cleanedBelow) return 'info'
-    // Earlier gaps show that the log is compacted. If this broker had compacted it, it would have a checkpoint.
+    // Earlier gaps without a cleaner checkpoint suggest a Kafka follower that replicated a compacted log.
     return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasHoles ? 'warning' : 'damage'
   }
 
@@ -325,21 +326,21 @@ class SegmentCheck {
     const zerosText = `${this.#fileBytes - position} zero bytes at the end`
     const isComplete =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
-    if (isComplete && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
+    if (isComplete && (!this.#mayHaveTornTail || endOffset >= this.#job.recoveryPoint)) {
       // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
-      const severity = this.#isTail ? 'info' : 'warning'
+      const severity = this.#mayHaveTornTail ? 'info' : 'warning'
       this.#addFinding(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
     } else {
       this.#reportUnreadable('zero-tail', position, `${zerosText}, where records should be`, this.#fileBytes)
       this.#scan.isAfterCorruption = true
     }
-    this.#isEnded = true
+    this.#hasReachedTail = true
     return true
   }
 
   /** Returns whether the bytes from `position` on are a torn tail, and reports it if so. */
   #reportIfTornTail(position: number, message: string): boolean {
-    if (!this.#isTail || this.#scan.isAfterCorruption) return false
+    if (!this.#mayHaveTornTail || this.#scan.isAfterCorruption) return false
     const { endOffset } = this.#scan
     const tail = { position, fileBytes: this.#fileBytes, endOffset, recoveryPoint: this.#unsyncedFrom }
     const kind = classifyBadTail(this.#file, tail)
@@ -362,7 +363,7 @@ class SegmentCheck {
         position,
         `${bytes}: torn by an unclean shutdown; the next start truncates them`
       )
-    this.#isEnded = true
+    this.#hasReachedTail = true
     return true
   }
 

@@ -148,7 +148,7 @@ export class ProducerReplay {
     let problems = 0
     for (const entry of snapshot.values()) {
       const replayedEntry = this.#state.get(entry.producerId)
-      const problem = replayedEntry === undefined ? 'the log has no batch from it' : difference(entry, replayedEntry)
+      const problem = replayedEntry === undefined ? 'the log has no batch from it' : mismatchOf(entry, replayedEntry)
       if (problem !== null && problems++ < PROBLEMS_MAX) {
         addFinding('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
       }
@@ -165,7 +165,7 @@ export class ProducerReplay {
   }
 }
 
-function difference(snapshot: ProducerEntry, replayedEntry: ProducerEntry): string | null {
+function mismatchOf(snapshot: ProducerEntry, replayedEntry: ProducerEntry): string | null {
   const pairs: readonly (readonly [string, number, number])[] = [
     ['epoch', snapshot.epoch, replayedEntry.epoch],
     ['last sequence', snapshot.lastSequence, replayedEntry.lastSequence],

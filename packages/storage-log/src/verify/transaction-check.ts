@@ -118,7 +118,7 @@ export class TransactionIndexCheck {
     const producerId = readInt64Rounded(bytes, 2)
     const firstOffset = readInt64Rounded(bytes, 10)
     const lastStableOffset = readInt64Rounded(bytes, 26)
-    // A transaction that was open before the replay began may have begun, or keep the last stable offset, below it.
+    // Accept any offset below the start of the replay: it may belong to a transaction that began before then.
     const { knownFrom } = this.#options
     const isFirstOffsetValid = firstOffset === transaction.firstOffset || (knownFrom > 0 && firstOffset < knownFrom)
     const isStableOffsetValid =

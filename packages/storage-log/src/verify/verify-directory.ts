@@ -33,8 +33,8 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     else reportFile(name, addFinding)
   }
   for (const name of partitions) {
-    const facts = await verifyPartition({ ...options, directory: `${directory}/${name}`, context })
-    options.onPartition?.(facts)
+    const summary = await verifyPartition({ ...options, directory: `${directory}/${name}`, context })
+    options.onPartition?.(summary)
   }
   if (disk.exists(`${directory}/${METADATA_LOG}`)) {
     const metadata = { ...options, directory: `${directory}/${METADATA_LOG}`, report: metadataLogReport(report) }

@@ -45,7 +45,7 @@ class PartitionCheck {
   readonly #name: string
   readonly #isClean: boolean
   readonly #recoveryPoint: number
-  /** Ascending base offsets. */
+  /** The base offsets of the segments, ascending. */
   #segments: number[] = []
   #snapshotOffsets: number[] = []
   #logStartOffset = 0

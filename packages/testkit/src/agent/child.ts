@@ -19,7 +19,7 @@ export interface ChildCommands extends AgentCommands {
 
 /** Runs the broker in this child process, and resolves with its exit code. */
 export async function runChild(isMemory: boolean): Promise<number> {
-  // The test process is gone. A graceful shutdown would wait for peers that are exiting, too.
+  // Exit at once if the test process dies. A graceful shutdown would wait for peers that are exiting too.
   const exit = (): void => void process.kill(process.pid, 'SIGKILL')
   if (!process.connected) exit()
   process.once('disconnect', exit)
@@ -28,7 +28,7 @@ export async function runChild(isMemory: boolean): Promise<number> {
   const state = await host.state()
   let startupOptions: StartupOptions
   try {
-    startupOptions = await prepare(isMemory)
+    startupOptions = await loadStartupOptions(isMemory)
   } catch (error) {
     if (!(error instanceof ConfigErrors) && (error as Error).name !== 'SpecError') throw error
     process.stderr.write(`${(error as Error).message}\n`)
@@ -54,7 +54,7 @@ export async function runChild(isMemory: boolean): Promise<number> {
 type StartupOptions = Pick<RunOptions, 'disk' | 'onStarted'>
 
 /** Sets up in-memory storage if requested, and loads the STREAMBUS_APPLY file as `streambus start` does. */
-async function prepare(isMemory: boolean): Promise<StartupOptions> {
+async function loadStartupOptions(isMemory: boolean): Promise<StartupOptions> {
   const file = process.env['STREAMBUS_APPLY']?.trim() ?? ''
   const config = (): Promise<Config> =>
     startConfig({ environment: process.env, readFile: configFile => readFileSync(configFile) })

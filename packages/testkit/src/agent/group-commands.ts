@@ -13,7 +13,7 @@ export interface PartitionLag {
   readonly partition: number
   /** Null if the group has no committed offset; the lag then counts from the log start. */
   readonly committedOffset: number | null
-  /** Null: the leader is unavailable. `records` excludes markers, aborted records and compaction gaps. */
+  /** The unread records, without markers, aborted records and compaction gaps. Null if the leader is unavailable. */
   readonly backlog: { readonly records: number; readonly endOffset: number } | null
   readonly hasOpenTransaction: boolean
 }
@@ -81,7 +81,7 @@ async function topicLags(
 ): Promise<PartitionLag[]> {
   const { data, lag } = context.parts()
   const partitions = partitionsOf(context, topic).indexes
-  // This also waits until the high watermark covers what was acknowledged with acks=1.
+  // The offset lookup also waits until the high watermark covers the records acknowledged with acks=1.
   const endOffsets = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
   const queries = partitions.map(partition => ({
     group,

@@ -15,7 +15,7 @@ export function memoryStorage(logDirs: readonly string[]): Disk {
   const roots = logDirs.map(withSeparator)
   const diskOf = (file: string): Disk => {
     const absolutePath = withSeparator(file)
-    // A log directory is created and fsynced through its parents.
+    // A log directory's parents are in memory too, because creating the directory changes and fsyncs them.
     return roots.some(root => absolutePath.startsWith(root) || root.startsWith(absolutePath)) ? memory : nodeDisk
   }
   return {

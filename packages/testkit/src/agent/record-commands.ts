@@ -37,13 +37,13 @@ const TOPICS_LISTED_MAX = 20
 export function recordCommands(context: AgentContext) {
   const { parts, admin } = context
   return {
-    /** Resolves with whether this broker has all committed metadata; false: no controller confirms it. */
+    /** Resolves with true if the controller confirms that this broker has all committed metadata. */
     catchUp: async () => parts().peers.isUpToDate(),
     /** Appends records, and returns the partition and offset of each. Auto-creates the topic if that is enabled. */
     appendRecords: (topic: string, records: readonly NewRecord[]) => appendRecords(context, topic, records),
     /** Reads a topic's records. Rejects unless every partition can be read. */
     readRecords: (read: TopicRead) => readRecords(context, read),
-    /** A GET request to the schema registry. Null: not found. */
+    /** Sends a GET request to the schema registry. Resolves with null if the resource is not found. */
     async getSchema(path: string, query = ''): Promise<unknown> {
       // The registry's code is not loaded for a broker without schemas.
       if (parts().controller.image.topicByName('_schemas') === undefined) return null
@@ -112,7 +112,7 @@ async function autoCreate({ parts, config }: AgentContext, topic: string): Promi
   if (errorCode !== undefined) throw new Error(`topic ${topic} was not created: ${errorByCode(errorCode).name}`)
 }
 
-/** Sets the `offset` of each acknowledged record. */
+/** Appends records to one partition, and sets the `offset` of each acknowledged record. */
 async function appendToPartition(
   { parts }: AgentContext,
   { topic, partition, producerId }: { readonly topic: string; readonly partition: number; readonly producerId: number },
@@ -170,8 +170,8 @@ export async function readRecords(context: AgentContext, read: TopicRead): Promi
         kind: isReadCommitted ? 'committed' : 'all',
         onUndecodable: fail,
         onRecord({ offset, timestamp, key, value, headers }) {
-          const copies = headers.map(header => ({ key: header.key, value: copyOf(header.value) }))
-          records.push({ partition, offset, timestamp, key: copyOf(key), value: copyOf(value), headers: copies })
+          const headerCopies = headers.map(header => ({ key: header.key, value: copyOf(header.value) }))
+          records.push({ partition, offset, timestamp, key: copyOf(key), value: copyOf(value), headers: headerCopies })
           return true
         }
       })

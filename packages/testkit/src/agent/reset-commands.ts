@@ -24,7 +24,7 @@ const LEADER_TIMEOUT_MS = 200
 export function resetCommands(context: AgentContext) {
   const { parts } = context
   return {
-    /** `timeoutMs`: how long to wait for the leader of `_schemas`. */
+    /** Captures the state that `reset()` restores. Waits up to `timeoutMs` for the leader of `_schemas`. */
     baseline: async (timeoutMs: number): Promise<Baseline> => ({
       metadata: parts().controller.image.records(),
       schemas: await schemaRecords(context, timeoutMs)
@@ -34,7 +34,7 @@ export function resetCommands(context: AgentContext) {
       const { runtime, coordinator, topic } = parts().coordinators.transactions
       const cleared = runtime.activePartitions().length
       const deletions = Array.from(parts().coordinators.transactions.all(), async ({ transactionalId, state }) => {
-        // A new epoch aborts the transaction and waits for its markers.
+        // Bumping the producer epoch aborts the open transaction and waits for its markers.
         if (state === 'Ongoing' || state.startsWith('Prepare'))
           await coordinator.init(transactionalId, { timeoutMs: 1, current: null })
         await runtime.execute(transactionalId, shard => shard.delete(transactionalId))
@@ -108,7 +108,7 @@ async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<
 async function restoredSchemas(context: AgentContext, baseline: readonly NewRecord[]): Promise<NewRecord[] | null> {
   const currentRecords = await schemaRecords(context, LEADER_TIMEOUT_MS)
   if (isDeepStrictEqual(currentRecords, baseline)) return null
-  // A client may have cached an id, which must never come to mean another schema.
+  // Reserve the schema ids used so far. Clients may have cached them, so they must never be reused.
   const { idReservations } = await import('@streambus/schema-registry')
   const restoredRecords = [...baseline, ...idReservations([...baseline, ...currentRecords])]
   return isDeepStrictEqual(currentRecords, restoredRecords) ? null : restoredRecords

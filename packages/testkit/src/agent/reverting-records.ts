@@ -25,7 +25,7 @@ export function topicTemplates(snapshot: readonly MetadataRecord[]): Map<string,
   return new Map(topics.map(topic => [topic.name, topic]))
 }
 
-/** Creates the topic, empty and with its preferred leaders. Every broker must be live. */
+/** The metadata records that create an empty topic with its preferred leaders. Every broker must be live. */
 export function topicRecords({ name, partitions, configs }: TopicTemplate, id: string): MetadataRecord[] {
   const partitionRecords = partitions.map(({ replicas }, index): MetadataRecord => {
     const state = { leader: replicas[0] ?? -1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }

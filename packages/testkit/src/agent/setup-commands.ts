@@ -1,5 +1,5 @@
-// Agent commands that a starter uses to wait for the cluster, and to apply the options `apply`, `topics` and
-// `registry`. They bypass the listeners, so they work with any security settings.
+// Agent commands for startup: they wait for the cluster, and apply the options `apply`, `topics` and `registry`. They
+// bypass the listeners, so they work with any security settings.
 import type { Spec } from '@streambus/apply'
 import { type BrokerMetrics, type Sample, samplesOf } from '@streambus/metrics'
 import { createTopicsApi, describeQuorumApi, metadataApi } from '@streambus/protocol'
@@ -7,7 +7,7 @@ import { newTopicsOf, type TopicSchema, type Topics, throwIfNotCreated, topicEnt
 import type { AgentContext } from './context.ts'
 
 const TIMEOUT_MS = 30_000
-/** Leaves the choice to the broker (KIP-464). */
+/** Selects the broker's default partition count or replication factor in CreateTopics (KIP-464). */
 const BROKER_DEFAULT = -1
 
 export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: BrokerMetrics) {
@@ -69,7 +69,7 @@ export function clusterCommands({ nodeId, parts, admin }: AgentContext) {
       const { brokers } = await send(metadataApi, { topics: [] })
       return { liveBrokers: brokers.length, voters: quorum.topics[0]?.partitions[0]?.currentVoters.length ?? 0 }
     },
-    /** Rejects unless a controller confirms that this broker has the latest metadata. */
+    /** Whether `brokerId` is fenced. Rejects unless the controller confirms that the local metadata is current. */
     async isFenced(brokerId: number) {
       const { peers, controller } = parts()
       if (!(await peers.isUpToDate())) throw new Error('there is no controller')

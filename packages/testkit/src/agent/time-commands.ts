@@ -5,8 +5,8 @@ import type { AgentContext } from './context.ts'
 
 /** Stores the time skips in the first log directory, so that a later `startBroker` on the same `dataDir` has them. */
 const TIME_SKIPS_FILE = 'testkit-time-skips.json'
-/** After this time, `expireCoordinatorState` reports what it is waiting for. */
-const MARKERS_MS_MAX = 1_000
+/** How long `expireCoordinatorState` waits for the coordinators' writes before it reports them as pending. */
+const COORDINATOR_TIMEOUT_MS = 1_000
 
 /** Offsets by `topic-partition`. */
 export type EndOffsets = ReadonlyMap<string, number>
@@ -15,7 +15,7 @@ export type PendingWork = string | null
 
 /** The time that `advanceTime` has skipped on one broker. */
 export class SkippedTime {
-  /** The broker's clock with the skips. */
+  /** The broker's clock, extended with the list of time skips. */
   readonly clock: Clock
   readonly #skips: TimeSkip[] = []
   readonly #disk: BrokerOptions['disk']
@@ -90,7 +90,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime) {
     /** Checks that `endOffsets` covers every partition with a leader, and that local ISR members have reached them. */
     checkReplicated: async (endOffsets: EndOffsets) => checkReplicated(context, endOffsets),
     expireCoordinatorState: () => expireCoordinatorState(context, time.clock),
-    /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
+    /** Runs retention, producer id expiry and compaction, and expires the delays and backoffs of share groups. */
     async expireLogs() {
       await parts().maintenance.catchUp()
       parts().shares.catchUp()
@@ -118,7 +118,7 @@ function checkReplicated({ nodeId, parts }: AgentContext, endOffsets: EndOffsets
 async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<PendingWork> {
   const timeout = Promise.withResolvers<PendingWork>()
   const pendingReason = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
-  const timer = clock.after(MARKERS_MS_MAX, () => timeout.resolve(pendingReason))
+  const timer = clock.after(COORDINATOR_TIMEOUT_MS, () => timeout.resolve(pendingReason))
   try {
     return (await Promise.race([parts().coordinators.catchUp(), timeout.promise])) ?? null
   } catch (error) {

@@ -10,15 +10,15 @@ import { search } from './search.ts'
 export interface ChaosOptions<Target = TestBroker> {
   /** The seed of the first run; each further run adds 1. `STREAMBUS_TEST_SEED` overrides it. Default: random. */
   readonly seed?: number
-  /** The number of schedules to try. Default: 20, or 1 with `schedule`. */
+  /** The number of test runs, each with different faults. Default: 20, or 1 with `schedule`. */
   readonly runs?: number
   /** Starts a new broker or cluster for each run. Default: `() => startBroker({ memory: true })`. */
   readonly start?: () => Promise<Target>
-  /** Replays exactly these faults, as a failure prints them. */
+  /** The exact faults to replay, as printed by a failed run. */
   readonly schedule?: readonly ChaosFault[]
-  /** A run that takes longer fails. Default: 90,000, because a lost response can cost a client's session timeout. */
+  /** The timeout of one run. Default: 90,000, because a lost response can stall a client for its session timeout. */
   readonly timeoutMs?: number
-  /** After this time, shrinking starts no further run. Default: 30,000. */
+  /** The time budget for reducing a failure to fewer faults. No further run starts after it. Default: 30,000. */
   readonly shrinkMs?: number
   /** Ends the current run and rejects. Pass the test runner's signal, so that its timeout leaves nothing running. */
   readonly signal?: AbortSignal

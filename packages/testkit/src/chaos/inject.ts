@@ -7,15 +7,15 @@ import type { LoggedRequest } from '../faults/types.ts'
 import type { ChaosFault } from './schedule.ts'
 
 /**
- * A request waits for the cluster change that it triggers, so that it sees the effect in every run. The wait is
- * limited, because a KIP-848 rebalance needs the heartbeat that is waiting.
+ * How long a request waits for the leader move or rebalance that it triggers, which makes runs repeatable. The wait is
+ * limited, because the waiting request may be a heartbeat that a KIP-848 rebalance needs.
  */
-const HOLD_MS_MAX = 500
+const CHANGE_TIMEOUT_MS = 500
 
 export class Injector {
   /** The faults injected so far, in request order. */
   readonly injected: ChaosFault[] = []
-  /** The user's crash hook. */
+  /** The crash hook from `onCrash`, which kills and restarts the application under test. */
   restart: (() => unknown) | null = null
   readonly #target: Controls
   readonly #scheduledFaults: Map<string, ChaosFault>
@@ -85,12 +85,12 @@ export class Injector {
   }
 
   async #awaitClusterChange(scheduledFault: ChaosFault, request: LoggedRequest): Promise<void> {
-    // A change fails if it does not apply: there is only one replica, or the group has no members.
+    // Do not count a fault that cannot apply, as when there is only one replica or the group has no members.
     const change = this.#changeCluster(scheduledFault, request).catch(
       () => void this.injected.splice(this.injected.indexOf(scheduledFault), 1)
     )
     this.#changes.push(change)
-    await waitAtMost(nodeClock, HOLD_MS_MAX, change)
+    await waitAtMost(nodeClock, CHANGE_TIMEOUT_MS, change)
   }
 
   async #changeCluster(
@@ -104,7 +104,7 @@ export class Injector {
         group === null ? { transactionalId: transactionalId ?? '' } : { group }
       ))
     }
-    // The first partition of the topic that the request's broker leads.
+    // Move the leader of the first partition of the topic that is led by the broker that received the request.
     const [topic = ''] = topics
     for (let partition = 0; ; partition++) {
       const state = await rig.anyAgent.partitionState(topic, partition)

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { type ChaosFault, printFault } from './schedule.ts'
 
-/** The broker ignores `STREAMBUS_TEST_*`, but fails to start with any other unknown `STREAMBUS_*` variable. */
+/** Sets the seed. The prefix `STREAMBUS_TEST_` is needed: a broker rejects other unknown `STREAMBUS_*` variables. */
 export const SEED_VARIABLE = 'STREAMBUS_TEST_SEED'
 
 const EFFECTS: Readonly<Record<ChaosFault['fault'], string>> = {
@@ -24,16 +24,16 @@ export interface ChaosFailure {
   readonly injected: number
   readonly faults: readonly ChaosFault[]
   readonly shrinking: 'complete' | 'incomplete' | 'replay'
-  /** False if the same faults passed when they were tried again. */
+  /** False if the test passed when it was rerun with the same faults. */
   readonly isReproduced: boolean
   readonly cause: unknown
 }
 
-/** `cause` is the error that the test threw first. */
+/** The error of a failed chaos test. `cause` is the error that the test threw first. */
 export class ChaosError extends Error {
   override readonly name = 'ChaosError'
   readonly seed: number
-  /** The faults that the failure needs, for the option `schedule`. Empty if the test fails without faults. */
+  /** The faults that reproduce the failure, for the option `schedule`. Empty if the test fails without faults. */
   readonly schedule: readonly ChaosFault[]
 
   /** @internal */

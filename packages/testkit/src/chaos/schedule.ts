@@ -14,10 +14,10 @@ const MEMBER_FAULTS = ['rebalance', 'moveCoordinator', 'crash'] as const
 const TRANSACTION_FAULTS = ['moveCoordinator', 'crash'] as const
 
 /**
- * Admin APIs are absent: tests use them to arrange and assert. Add new APIs at the end, so that each seed keeps its
- * faults.
+ * The possible faults of each API. Admin APIs get none, because tests use them for setup and assertions. Add new APIs
+ * at the end, so that each seed keeps its faults.
  */
-const TARGETS = {
+const FAULTS_BY_API = {
   Produce: { isFrequent: true, errors: PRODUCE_ERRORS, faults: LEADER_FAULTS },
   Fetch: { isFrequent: true, errors: LEADER_ERRORS, faults: LEADER_FAULTS },
   ListOffsets: { isFrequent: false, errors: LEADER_ERRORS, faults: [] },
@@ -39,50 +39,50 @@ const TARGETS = {
   ShareAcknowledge: { isFrequent: true, errors: ['SHARE_SESSION_NOT_FOUND'], faults: LEADER_FAULTS }
 } as const
 
-type ChaosApi = keyof typeof TARGETS
+type ChaosApi = keyof typeof FAULTS_BY_API
 
 /** One fault, injected at the `nth` request of an API, counted from 1 over all clients and brokers. */
 export type ChaosFault = { readonly api: ChaosApi; readonly nth: number } & (
-  | { readonly fault: 'error'; readonly error: (typeof TARGETS)[ChaosApi]['errors'][number] }
+  | { readonly fault: 'error'; readonly error: (typeof FAULTS_BY_API)[ChaosApi]['errors'][number] }
   | { readonly fault: 'delay' | 'throttle'; readonly ms: number }
   | { readonly fault: 'disconnect' | 'dropResponse' | 'rebalance' | 'moveLeader' | 'moveCoordinator' | 'crash' }
 )
 
-/** Fewer than the five retries of KafkaJS, the lowest default among the clients. */
+/** The limit is below the five retries of KafkaJS, the lowest default among the clients. */
 export const FAULTS_PER_API_MAX = 3
 const DELAY_MS_MAX = 300
-/** The choices for the highest request number at which a frequent API gets a fault. Small values suit short tests. */
-const HORIZONS = [8, 32, 32, 256]
-const RARE_HORIZON = 6
+/** A frequent API gets faults only in its first N requests, with N picked from these. A small N suits short tests. */
+const REQUEST_LIMITS = [8, 32, 32, 256]
+const RARE_API_LIMIT = 6
 
 /** Generates a schedule from the seed alone. A run skips faults that it does not reach, or that do not apply. */
 export function scheduleOf(seed: number): ChaosFault[] {
   const prng = new SeededPrng(seed)
-  const horizon = prng.pick(HORIZONS)
-  return (Object.keys(TARGETS) as ChaosApi[]).flatMap(api => {
-    const { isFrequent } = TARGETS[api]
+  const limit = prng.pick(REQUEST_LIMITS)
+  return (Object.keys(FAULTS_BY_API) as ChaosApi[]).flatMap(api => {
+    const { isFrequent } = FAULTS_BY_API[api]
     const count = isFrequent ? 1 + prng.below(FAULTS_PER_API_MAX) : Number(prng.chance(1 / 3))
-    // Log-uniform, because every test has early requests, and few have late ones.
-    const position = (): number => Math.floor(((isFrequent ? horizon : RARE_HORIZON) + 1) ** (prng.u32() / 2 ** 32))
+    // Pick request numbers log-uniformly, because every test has early requests, and few have late ones.
+    const position = (): number => Math.floor(((isFrequent ? limit : RARE_API_LIMIT) + 1) ** (prng.u32() / 2 ** 32))
     const positions = [...new Set(Array.from({ length: count }, position))].sort((a, b) => a - b)
     return positions.map(nth => faultAt(api, nth, prng))
   })
 }
 
 function kindsOf(api: ChaosApi): ChaosFault['fault'][] {
-  const { errors, faults } = TARGETS[api]
+  const { errors, faults } = FAULTS_BY_API[api]
   return [...NETWORK_FAULTS, ...faults, ...(errors.length > 0 ? (['error'] as const) : [])]
 }
 
 function faultAt(api: ChaosApi, nth: number, prng: SeededPrng): ChaosFault {
-  // A lost response counts twice, because it is the only fault that hides a request's outcome from the client.
+  // Double the weight of `dropResponse`, the only fault that hides a request's outcome from the client.
   const fault = prng.pick([...kindsOf(api), 'dropResponse'] as const)
-  if (fault === 'error') return { api, nth, fault, error: prng.pick(TARGETS[api].errors) }
+  if (fault === 'error') return { api, nth, fault, error: prng.pick(FAULTS_BY_API[api].errors) }
   if (fault === 'delay' || fault === 'throttle') return { api, nth, fault, ms: 1 + prng.below(DELAY_MS_MAX) }
   return { api, nth, fault }
 }
 
-/** Throws for a fault that could not be injected, so that an edited schedule cannot pass by a typo. */
+/** Throws for an invalid fault, so that a typo in an edited schedule cannot make the test pass. */
 export function checkSchedule(schedule: readonly ChaosFault[]): void {
   const usedRequests = new Set<string>()
   for (const entry of schedule) {
@@ -95,12 +95,12 @@ export function checkSchedule(schedule: readonly ChaosFault[]): void {
 
 function problemOf(entry: ChaosFault): string | null {
   const { api, nth } = entry
-  if (!Object.hasOwn(TARGETS, api)) return `api must be one of ${Object.keys(TARGETS).join(', ')}`
+  if (!Object.hasOwn(FAULTS_BY_API, api)) return `api must be one of ${Object.keys(FAULTS_BY_API).join(', ')}`
   if (!Number.isSafeInteger(nth) || nth < 1) return 'nth must be a positive integer'
   if (!kindsOf(api).includes(entry.fault)) return `fault must be one of ${kindsOf(api).join(', ')}`
   const knownFields = ['api', 'nth', 'fault']
   if (entry.fault === 'error') {
-    const errors: readonly string[] = TARGETS[api].errors
+    const errors: readonly string[] = FAULTS_BY_API[api].errors
     if (!errors.includes(entry.error)) return `error must be one of ${errors.join(', ')}`
     knownFields.push('error')
   }

@@ -26,13 +26,13 @@ export async function search(plan: Search): Promise<ChaosFault[]> {
   for (let index = 0; index < plan.runs; index++) {
     const seed = (plan.seed + index) >>> 0
     const { injected, failure } = await plan.run(seed, plan.schedule ?? scheduleOf(seed))
-    if (failure !== null) throw await explain(plan, { seed, injected, failure })
+    if (failure !== null) throw await shrinkAndReport(plan, { seed, injected, failure })
     injectedFaults.push(...injected)
   }
   return injectedFaults
 }
 
-async function explain(
+async function shrinkAndReport(
   { run, clock, shrinkMs, schedule }: Search,
   failedRun: { readonly seed: number; readonly failure: NonNullable<Outcome['failure']> } & Pick<Outcome, 'injected'>
 ): Promise<ChaosError> {
@@ -45,7 +45,7 @@ async function explain(
   let isReproduced = false
   const attempt = async (faults: readonly ChaosFault[]): Promise<Outcome['injected'] | null> => {
     const outcome = await run(seed, faults)
-    // A timeout does not reproduce a failed assertion, or the reverse. Messages vary too much to be compared.
+    // Two failures match if both or neither are timeouts. Their messages vary too much to be compared.
     if (outcome.failure?.isTimeout !== failure.isTimeout) return null
     isReproduced = true
     return outcome.injected

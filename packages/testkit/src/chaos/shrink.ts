@@ -1,9 +1,9 @@
 // Reduces a failing schedule to the faults that the failure needs.
 
 export interface ShrinkResult<T> {
-  /** The last list that failed. Empty if the failure needs no fault. */
+  /** The shortest list of faults with which the test failed. Empty if it fails without faults. */
   readonly faults: readonly T[]
-  /** False if the budget ran out before every single removal was tried. */
+  /** False if the time budget ended before the removal of each single fault was tried. */
   readonly isMinimal: boolean
 }
 
@@ -17,8 +17,8 @@ export interface ShrinkOptions<T> {
 const PASSES_TO_KEEP = 3
 
 /**
- * Delta debugging: removes halves, then quarters, down to single faults. A removal is accepted only after a run has
- * failed, so a flaky failure can make the result longer, but never one that was not seen to fail.
+ * Delta debugging: removes halves of the faults, then quarters, down to single faults. A removal is accepted only if
+ * the test still fails. With a flaky test the result may not be minimal, but it has failed at least once.
  */
 export async function shrink<T>(
   failingFaults: readonly T[],

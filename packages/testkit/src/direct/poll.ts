@@ -17,8 +17,8 @@ const GRACE_MS = 500
 export type Observation<T> = { readonly value: T } | { readonly seen: string }
 
 /**
- * Throws `${expected} within … ms: ${seen}`. An error of `observe` ends the wait at once. The first attempt gets at
- * least the default timeout, so that the result of a short wait does not depend on the machine's speed.
+ * Calls `observe` until it returns a value or throws. On a timeout, throws `${expected} within … ms: ${seen}`. The
+ * first attempt gets at least the default timeout, so that a short wait does not depend on the machine's speed.
  */
 export async function poll<T>(
   expected: string,
@@ -46,7 +46,7 @@ export class Pending {
   }
 }
 
-/** Unlike `poll`, lets every attempt finish. On a timeout, throws `${message} … s`, with the last reason. */
+/** Retries while `attempt` returns `Pending`, until the timeout. Unlike `poll`, it lets every attempt finish. */
 export async function retryWhilePending<T>(
   message: string,
   { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
@@ -68,8 +68,8 @@ export function errorAsObservation(error: Error): { readonly seen: string } {
 }
 
 /**
- * The agent of a broker that has all committed metadata, and so is not cut off by a network partition. Without a
- * metadata quorum it is any agent, because partition leaders may still serve.
+ * Returns the agent of a broker that has all committed metadata, and so is not isolated by a network partition. Without
+ * a metadata quorum it returns any agent, because partition leaders may still serve requests.
  */
 export async function currentAgent(rig: Rig): Promise<AgentCommands> {
   const confirmations = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))

@@ -16,7 +16,7 @@ const OPTIONS: Readonly<Record<keyof RecordsOptions, Rule>> = {
   as: oneOf('auto', 'string', 'buffer'),
   where: [value => typeof value === 'function', 'a function']
 }
-/** `waitForRecords` retries on its own, so each read must fail in time for the timeout message to name the cause. */
+/** The timeout of one read in `waitForRecords`. It is short, so that the final error can include the read's error. */
 const ATTEMPT_TIMEOUT_MS = 200
 const RECORDS_SHOWN = 10
 const ONE_LINE = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200, maxArrayLength: 10 }
@@ -88,7 +88,7 @@ class TopicReader<Value> {
     const { where } = this.#options
     return this.#records.filter(record => {
       const isSelected = where === undefined || where(record)
-      // A promise is truthy, and would select every record.
+      // Reject an async filter: its promise is truthy, and would select every record.
       if (types.isPromise(isSelected)) throw new TypeError('where must not be asynchronous')
       return isSelected
     })

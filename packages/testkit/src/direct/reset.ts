@@ -4,11 +4,11 @@ import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
 import type { Rig } from '../rig/rig.ts'
 import { currentAgent, errorAsObservation, FAILOVER_MS, poll } from './poll.ts'
 
-/** A broker that was fenced or restarted must rejoin, and its coordinators must load. */
+/** Allows time for a fenced or restarted broker to rejoin and to load its coordinators. */
 const RESET_TIMEOUT_MS = 30_000
 
 interface InitialState {
-  /** An error if `_schemas` could not be read, which fails a reset but not the start. */
+  /** The state to restore, or the error from capturing it. That error fails `reset()`, but not startup. */
   readonly baseline: Baseline | Error
   /** Restarts or resumes the brokers that are down. */
   readonly restartDownBrokers: () => Promise<void>

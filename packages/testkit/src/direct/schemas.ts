@@ -73,7 +73,7 @@ async function codecOf(registry: Registry, registeredSchema: RegisteredSchema): 
 
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown }
 
-/** `JSON.stringify` writes these as `{}`. */
+/** Whether `JSON.stringify` would lose the value's contents and write `{}`. */
 function isOpaque(value: unknown): value is object {
   return types.isPromise(value) || types.isMap(value) || types.isSet(value) || types.isAnyArrayBuffer(value)
 }

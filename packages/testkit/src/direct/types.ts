@@ -11,13 +11,13 @@ export interface RecordToProduce {
   readonly value: unknown
   /** The record headers. An array value writes one header per element. */
   readonly headers?: Readonly<Record<string, HeaderValue | readonly HeaderValue[]>> | undefined
-  /** Default: by the key's murmur2 hash; records without a key go round-robin from partition 0. */
+  /** The target partition. Default: by the key's murmur2 hash, or round-robin from partition 0 without a key. */
   readonly partition?: number | undefined
   /** Default: the broker's time. */
   readonly timestamp?: number | Date | undefined
 }
 
-/** A string or bytes stand for `{ value }`. */
+/** A record to produce. A string or byte array is shorthand for `{ value }`. */
 export type Producible = string | Uint8Array | RecordToProduce
 
 export interface ProducedRecord {
@@ -28,7 +28,7 @@ export interface ProducedRecord {
 export interface TopicRecord<Value = unknown> extends ProducedRecord {
   readonly timestamp: number
   readonly key: unknown
-  /** Null for a tombstone. */
+  /** The decoded value, or null for a tombstone. */
   readonly value: Value
   /** The record headers, as text or, if binary, as bytes. The values of a repeated header form an array. */
   readonly headers: Readonly<Record<string, HeaderValue | readonly HeaderValue[]>>
@@ -61,7 +61,7 @@ export interface WaitForRecordsOptions<Value = unknown> extends RecordsOptions<V
 export interface WaitForLagOptions extends WaitOptions {
   /** The highest total lag to accept. Default: 0. */
   readonly max?: number
-  /** Default: the topics that the group is assigned or has committed offsets for. */
+  /** The topics whose lag counts. Default: those that the group is assigned or has committed offsets for. */
   readonly topics?: readonly string[]
 }
 

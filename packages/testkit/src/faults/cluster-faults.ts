@@ -49,7 +49,7 @@ export class ClusterFaults {
   async moveCoordinator(key: CoordinatorKey): Promise<number> {
     const action = `move the coordinator of ${key.key}`
     const { topic, partition } = await retryAction(action, async () => {
-      const [{ agent }] = await this.#quorumSide(action)
+      const [{ agent }] = await this.#requireMajority(action)
       return (await agent.coordinatorPartition(key)) ?? new Pending('its internal topic cannot be created')
     })
     const nodeId = await this.#move(action, topic, partition)
@@ -87,7 +87,7 @@ export class ClusterFaults {
     return { clear: () => this.heal(remove) }
   }
 
-  /** If `change` ends a partition, waits until the brokers have rejoined. */
+  /** Runs `change`. If it heals a network partition, waits until the brokers have rejoined. */
   async heal(change: () => Promise<void>): Promise<void> {
     const wasPartitioned = this.#rig.faults.state.partitions.length > 0
     await change()
@@ -97,12 +97,12 @@ export class ClusterFaults {
   /** Waits until the majority side is unfenced and unreachable brokers are fenced. Does not wait without a quorum. */
   #waitForFencing(action: string): Promise<true> {
     return retryAction(action, async () => {
-      const side = this.#withQuorum(await this.#nodes())
+      const side = this.#majoritySide(await this.#nodes())
       for (const { nodeId, brokers } of side) {
-        for (const { nodeId: other, isFenced } of brokers) {
-          const isUnreachable = !canReach(this.#rig.faults.state, nodeId, other)
-          if (isUnreachable && !isFenced) return new Pending(`broker ${other} is not fenced`)
-          if (isFenced && side.some(node => node.nodeId === other)) return new Pending(`broker ${other} is fenced`)
+        for (const { nodeId: peerId, isFenced } of brokers) {
+          const isUnreachable = !canReach(this.#rig.faults.state, nodeId, peerId)
+          if (isUnreachable && !isFenced) return new Pending(`broker ${peerId} is not fenced`)
+          if (isFenced && side.some(node => node.nodeId === peerId)) return new Pending(`broker ${peerId} is fenced`)
         }
       }
       return true
@@ -113,7 +113,7 @@ export class ClusterFaults {
     const stateOn = ({ agent }: Node): Promise<PartitionState | null> => agent.partitionState(topic, partition)
     let formerLeader = -1
     return retryAction(action, async () => {
-      const nodes = await this.#quorumSide(action)
+      const nodes = await this.#requireMajority(action)
       if (nodes[0].brokers.length === 1) throw new Error(`cannot ${action}: there is only one broker; use startCluster`)
       const states = await Promise.all(nodes.map(node => stateOn(node).catch(() => null)))
       const knownStates = states.filter(state => state !== null)
@@ -124,11 +124,11 @@ export class ClusterFaults {
       if (state.leader < 0) return new Pending('the partition has no leader')
       if (formerLeader < 0) formerLeader = state.leader
       if (state.leader !== formerLeader) {
-        const isKnown =
+        const isLeaderReady =
           states.every(other => other?.leader === state.leader) && knownStates.some(other => other.isLocalLeader)
-        return isKnown ? state.leader : new Pending(`broker ${state.leader} has not taken over`)
+        return isLeaderReady ? state.leader : new Pending(`broker ${state.leader} has not taken over`)
       }
-      // The replicas rotate, so repeated moves visit all of them.
+      // Start after the former leader in the replica list, so that repeated moves cycle through all replicas.
       const index = state.replicas.indexOf(formerLeader)
       const otherReplicas = [...state.replicas.slice(index + 1), ...state.replicas.slice(0, index)]
       const runningReplicas = otherReplicas.filter(nodeId => nodes.some(node => node.nodeId === nodeId))
@@ -151,7 +151,7 @@ export class ClusterFaults {
     run: (agent: AgentCommands) => Promise<T | Pending>
   ): Promise<T> {
     return retryAction(action, async () => {
-      const nodes = await this.#quorumSide(action)
+      const nodes = await this.#requireMajority(action)
       try {
         await nodes[0].agent.coordinatorPartition(key)
         for (const { agent } of nodes) if (await agent.isCoordinator(key)) return await run(agent)
@@ -178,7 +178,7 @@ export class ClusterFaults {
   }
 
   /** The brokers that reach a majority of the voters. */
-  #withQuorum(nodes: readonly Node[]): Node[] {
+  #majoritySide(nodes: readonly Node[]): Node[] {
     const { state } = this.#rig.faults
     return nodes.filter(({ nodeId, voters }) => {
       const reachableVoters = nodes.filter(
@@ -188,8 +188,8 @@ export class ClusterFaults {
     })
   }
 
-  async #quorumSide(action: string): Promise<[Node, ...Node[]]> {
-    const [first, ...rest] = this.#withQuorum(await this.#nodes())
+  async #requireMajority(action: string): Promise<[Node, ...Node[]]> {
+    const [first, ...rest] = this.#majoritySide(await this.#nodes())
     if (first === undefined) throw new Error(`cannot ${action}: too few brokers are running and connected for a quorum`)
     return [first, ...rest]
   }

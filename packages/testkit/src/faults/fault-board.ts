@@ -1,4 +1,4 @@
-// Keeps the faults of one test setup in the test process, which makes counts exact across brokers and restarts.
+// Tracks injected faults in the test process, so that their hit counts are exact across brokers and restarts.
 import type { AgentCommands } from '../agent/agent.ts'
 import type { FaultHost, FaultState, Rule, RuleAction } from './fault-state.ts'
 import type { LoggedRequest, RequestFaultHandle, RequestFilter, RequestLog } from './types.ts'
@@ -21,7 +21,7 @@ export class FaultBoard {
   }
   readonly host: FaultHost = {
     claimFaults: async (ruleIds, request) => {
-      const claimedRules = this.#claim(ruleIds, request.topics)
+      const claimedRules = this.#selectRules(ruleIds, request.topics)
       const action = await this.#interceptor?.(request)
       return action ? [...claimedRules, { ...action, id: ++this.#lastRuleId }] : claimedRules
     },
@@ -66,7 +66,7 @@ export class FaultBoard {
         return hitCounter.hits
       },
       clear: async () => {
-        await this.#disarm(id)
+        await this.#removeRule(id)
         await this.#callAgents(agent => agent.endDelays(id, false))
       }
     }
@@ -103,8 +103,8 @@ export class FaultBoard {
     return this.change({ logGeneration: this.state.logGeneration + 1 })
   }
 
-  /** A request gets at most one delay, one throttle and one failure per topic; the oldest fault goes first. */
-  #claim(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
+  /** Selects a request's faults, oldest first: at most one delay, one throttle, and one failure for each topic. */
+  #selectRules(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
     const claimedRules: Rule[] = []
     const unaffectedTopics = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
     const isApplicable = ({ kind, topic }: Rule): boolean => {
@@ -117,12 +117,12 @@ export class FaultBoard {
       const hitCounter = this.#hitCounters.get(rule.id)
       if (hitCounter === undefined || !ruleIds.includes(rule.id) || !isApplicable(rule)) continue
       claimedRules.push(rule)
-      if (++hitCounter.hits === hitCounter.count) void this.#disarm(rule.id)
+      if (++hitCounter.hits === hitCounter.count) void this.#removeRule(rule.id)
     }
     return claimedRules
   }
 
-  #disarm(id: number): Promise<void> {
+  #removeRule(id: number): Promise<void> {
     this.#hitCounters.delete(id)
     return this.change({ rules: this.state.rules.filter(rule => rule.id !== id) })
   }

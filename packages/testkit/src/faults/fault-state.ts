@@ -6,7 +6,7 @@ export type RuleAction =
   | { readonly kind: 'delay' | 'throttle'; readonly ms: number }
   | { readonly kind: 'dropResponse' | 'disconnect' }
 
-/** An armed request fault. */
+/** An active request fault: which requests it matches, and what it does to them. */
 export type Rule = RequestFilter & RuleAction & { readonly id: number }
 
 export interface FaultState {
@@ -17,7 +17,7 @@ export interface FaultState {
   isIntercepted: boolean
   /** The node ids of each `fillDisk`; null means all brokers. */
   fullDisks: readonly (readonly number[] | null)[]
-  /** One side of each network partition. */
+  /** For each network partition, the node ids on one of its two sides. */
   partitions: readonly (readonly number[])[]
   /** The inter-broker addresses by node id, also of stopped brokers. */
   readonly addresses: Map<number, string>
@@ -30,7 +30,7 @@ export interface FaultHost {
   claimFaults(ruleIds: readonly number[], request: LoggedRequest): Promise<readonly Rule[]>
   /** Resolves once the state is newer than `version`. A paused or starting broker learns of changes this way. */
   nextFaults(broker: { readonly nodeId: number; readonly address: string }, version: number): Promise<FaultState>
-  /** Reports that a broker has logged its first request, so that the combined log is incomplete without that broker. */
+  /** Reports a broker's first logged request. If that broker later stops, it is listed in `missingBrokers`. */
   requestLogStarted(nodeId: number, generation: number): Promise<void>
 }
 

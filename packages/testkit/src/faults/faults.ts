@@ -1,4 +1,4 @@
-// `faults` and `requests`: checks their arguments, which JavaScript callers may get wrong, and arms the faults.
+// Implements `faults` and `requests`: validates their arguments and activates the faults.
 import { inspect } from 'node:util'
 import { Errors } from '@streambus/protocol'
 import { namesTopics } from '../agent/faults/api-shapes.ts'
@@ -15,11 +15,11 @@ const FIELDS_BY_FAULT = { error: ['error'], delay: ['ms'], throttle: ['ms'], dro
 export function createFaults(rig: Rig): Faults {
   const cluster = new ClusterFaults(rig)
   return {
-    error: fault => arm(rig, 'error', fault),
-    delay: fault => arm(rig, 'delay', fault),
-    dropResponse: (fault = {}) => arm(rig, 'dropResponse', fault),
-    disconnect: (fault = {}) => arm(rig, 'disconnect', fault),
-    throttle: fault => arm(rig, 'throttle', fault),
+    error: fault => addFault(rig, 'error', fault),
+    delay: fault => addFault(rig, 'delay', fault),
+    dropResponse: (fault = {}) => addFault(rig, 'dropResponse', fault),
+    disconnect: (fault = {}) => addFault(rig, 'disconnect', fault),
+    throttle: fault => addFault(rig, 'throttle', fault),
     rebalance: async group => cluster.rebalance(checkedString('group', group)),
     moveLeader: async (topic, partition = 0) =>
       cluster.moveLeader(checkedString('topic', topic), checkedInteger('partition', partition, 0)),
@@ -47,7 +47,7 @@ export async function readRequests(rig: Rig, filter: RequestFilter): Promise<Req
   return rig.faults.requests(filter)
 }
 
-async function arm(
+async function addFault(
   rig: Rig,
   kind: RequestFaultKind,
   fault: FaultScope & { readonly error?: string; readonly ms?: number }

@@ -7,7 +7,7 @@ export type ErrorName = Exclude<AnyErrorName, 'NONE'>
 /** A request matches if it matches every given field. */
 export interface RequestFilter {
   readonly api?: ApiName
-  /** The request names this topic, by name or by id. */
+  /** Matches requests that refer to this topic, by name or by id. */
   readonly topic?: string
   readonly clientId?: string
 }

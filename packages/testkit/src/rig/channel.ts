@@ -6,24 +6,24 @@ export interface Port extends EventEmitter {
   send?(message: object, callback: (error: Error | null) => void): boolean
 }
 
-type Call = { readonly id: number; readonly name: string; readonly args: unknown[] }
-type Reply = { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: unknown }
+type IpcRequest = { readonly id: number; readonly name: string; readonly args: unknown[] }
+type IpcResponse = { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: unknown }
 type Functions = Record<string, (...args: unknown[]) => Promise<unknown>>
 
 /** Serves `handlers`, and returns proxies for the other process's functions. Calls reject once that process exits. */
 export function openChannel<Remote extends object>(port: Port, handlers: object): Remote {
   const pendingCalls = new Map<number, PromiseWithResolvers<unknown>>()
-  const send = (message: Call | Reply): Promise<void> =>
+  const send = (message: IpcRequest | IpcResponse): Promise<void> =>
     new Promise((resolve, reject) => port.send?.(message, error => (error === null ? resolve() : reject(error))))
-  const serve = async ({ id, name, args }: Call): Promise<void> => {
+  const serve = async ({ id, name, args }: IpcRequest): Promise<void> => {
     try {
       await send({ id, result: await (handlers as Functions)[name]?.(...args) })
     } catch (error) {
-      // A failure of this send means that the caller is gone.
+      // Ignore a send error, which means that the calling process has exited.
       await send({ id, error }).catch(() => {})
     }
   }
-  port.on('message', (message: Call | Reply) => {
+  port.on('message', (message: IpcRequest | IpcResponse) => {
     if ('name' in message) return void serve(message)
     if ('error' in message) pendingCalls.get(message.id)?.reject(message.error)
     else pendingCalls.get(message.id)?.resolve(message.result)

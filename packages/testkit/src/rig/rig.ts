@@ -4,7 +4,7 @@ import type { AgentHost, AgentState } from '../agent/context.ts'
 import { FaultBoard } from '../faults/fault-board.ts'
 
 export interface RigNode {
-  /** Null while the broker is starting, stopped or paused. */
+  /** The commands that the testkit can run inside this broker. Null while it is starting, stopped or paused. */
   readonly agent: AgentCommands | null
 }
 

@@ -15,7 +15,7 @@ export interface NodeOptions {
 }
 
 export interface BrokerNode extends RigNode {
-  /** Null until the first start. */
+  /** The broker's bound addresses, or null before its first start. */
   readonly addresses: Addresses | null
   /** Whether the broker has started and not exited. A paused broker counts as running. */
   readonly isRunning: boolean

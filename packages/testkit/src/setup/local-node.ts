@@ -90,7 +90,7 @@ export class LocalNode implements BrokerNode {
   }
 
   async #start(signal: AbortSignal): Promise<void> {
-    // The caller of `stop` or `kill` has received this error.
+    // Wait for the previous shutdown. Its error has already gone to the caller of `stop` or `kill`.
     await this.#shutdown?.catch(() => {})
     const { rig } = this.#options
     const run = createAgent(await this.#brokerOptions(signal), rig.host, rig.state)
@@ -103,7 +103,7 @@ export class LocalNode implements BrokerNode {
   }
 
   async #shutDown(isClean: boolean): Promise<void> {
-    // A broker without a quorum would never finish starting.
+    // Cancel a start in progress, because a broker without a quorum would never finish starting.
     this.#cancelStart.abort()
     if (this.#pendingStart !== null) await this.#pendingStart.catch(() => {})
     if (this.#isRunning) {
@@ -129,7 +129,7 @@ export class LocalNode implements BrokerNode {
       logControl: control,
       version: VERSION,
       onFatal: error => this.#fail(error, log),
-      onLeft: error => error !== undefined && this.#abort(error)
+      onLeft: error => error !== undefined && this.#handleFatalError(error)
     }
   }
 
@@ -154,11 +154,11 @@ export class LocalNode implements BrokerNode {
     if (this.fatal !== null) return
     this.fatal = error
     log.fatal('the broker is stopping because of a fatal error', { event: 'fatal', err: error })
-    this.#abort(error)
+    this.#handleFatalError(error)
   }
 
-  #abort(error: Error): void {
-    // The caller of `stop` or `kill` receives this error.
+  #handleFatalError(error: Error): void {
+    // Ignore a shutdown error here. A later `stop` or `kill` rejects with it.
     this.kill().catch(() => {})
     this.#options.onFatal(error)
   }

@@ -22,7 +22,7 @@ export function levelOf({ level }: Logger): Level {
 
 /** @internal A line that is not the broker's JSON, such as a warning of Node, is logged as a warning. */
 export function forwardLine(logger: Logger, line: string): void {
-  // The logger adds its own time, and `service` would overwrite the name of the service that embeds the broker.
+  // Drop `timestamp`, which the logger adds itself, and `service`, which would overwrite the application's name.
   const { level, message, timestamp: _, service: __, err, ...fields } = parse(line)
   const error = err === undefined ? {} : { err: errorOf(err) }
   try {
@@ -44,7 +44,7 @@ function parse(text: string): Line {
     const line = JSON.parse(text) as Line
     if (LEVELS.includes(line.level)) return line
   } catch {
-    // Not JSON.
+    // The line is not JSON.
   }
   return { level: 'warn', message: text.trimEnd() }
 }

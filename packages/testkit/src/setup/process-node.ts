@@ -15,7 +15,7 @@ import type { ProcessOptions } from './options.ts'
 import { reapOnExit } from './reaper.ts'
 import { type Settings, withBoundPorts } from './settings.ts'
 
-const MAIN = fileURLToPath(new URL('../agent/child-main.js', import.meta.url))
+const CHILD_SCRIPT = fileURLToPath(new URL('../agent/child-main.js', import.meta.url))
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
 /** How long to wait for output after an exit. A child of the launcher command may keep the pipes open. */
@@ -23,10 +23,10 @@ const OUTPUT_MS_MAX = 1_000
 const OUTPUT_CHARACTERS_MAX = 64 * 1024
 const READY_LINE = 'streambus ready'
 
-interface Run {
+interface BrokerProcess {
   readonly child: ChildProcess
   readonly commands: ChildCommands
-  /** Resolves with the exit code, once the output is read. Null: a signal ended the process. */
+  /** Resolves with the exit code after all output is read, or with null if a signal killed the process. */
   readonly exited: Promise<number | null>
   state: 'starting' | 'ready' | 'stopping'
   isPaused: boolean
@@ -39,7 +39,7 @@ export class ProcessNode implements BrokerNode {
   output = ''
   readonly #options: NodeOptions & ProcessOptions
   #settings: Settings
-  #run: Run | null = null
+  #run: BrokerProcess | null = null
 
   constructor(options: NodeOptions & ProcessOptions) {
     this.#options = options
@@ -63,7 +63,7 @@ export class ProcessNode implements BrokerNode {
     return this.#currentRun.child.pid as number
   }
 
-  get #currentRun(): Run {
+  get #currentRun(): BrokerProcess {
     if (this.#run === null || !this.isRunning) throw new Error('the broker is not running')
     return this.#run
   }
@@ -79,7 +79,7 @@ export class ProcessNode implements BrokerNode {
       this.#settings = withBoundPorts(this.#settings, addresses)
     }
     const host: ChildHost = Object.assign(Object.create(this.#options.rig.host) as ChildHost, { started })
-    const run: Run = {
+    const run: BrokerProcess = {
       child,
       commands: openChannel(child, host),
       exited: exitOf(child),
@@ -136,7 +136,7 @@ export class ProcessNode implements BrokerNode {
   async terminate(): Promise<number | null> {
     const run = this.#currentRun
     if (run.isPaused) this.resume()
-    // A second request would make the broker exit at once.
+    // Request the shutdown only once, because a second request would make the broker exit immediately.
     if (run.state !== 'stopping') {
       if (process.platform === 'win32') run.commands.shutDown().catch(() => {})
       else run.child.kill('SIGTERM')
@@ -148,15 +148,15 @@ export class ProcessNode implements BrokerNode {
 
   #spawn(): ChildProcess {
     const { launcher = [], nodeArguments = [], descriptorsMax: limit, memory, logger, onOutput } = this.#options
-    const node = [...launcher, process.execPath, ...nodeArguments, MAIN, ...(memory ? ['--memory'] : [])]
-    const [command, ...rest] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
-    const child = spawn(command as string, rest, {
+    const node = [...launcher, process.execPath, ...nodeArguments, CHILD_SCRIPT, ...(memory ? ['--memory'] : [])]
+    const [command, ...args] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
+    const child = spawn(command as string, args, {
       env: { ...inheritedEnvironment(), ...this.#options.environment, ...environmentOf(this.#settings) },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       serialization: 'advanced',
       windowsHide: true
     })
-    // On Windows, the job object kills the child with this process, and its pid may be reused at once.
+    // Windows needs no cleanup process: its job object kills the child, whose pid may then be reused at once.
     if (child.pid !== undefined && process.platform !== 'win32') child.once('exit', reapOnExit(child.pid))
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -168,8 +168,8 @@ export class ProcessNode implements BrokerNode {
     return child
   }
 
-  /** Reports a crash. External signals do not count, nor does exit code 0, which means the broker left its cluster. */
-  #onExit({ state, child }: Run, code: number | null): void {
+  /** Calls `onFatal` after a crash, but not after an external signal or exit code 0 (the broker left its cluster). */
+  #onExit({ state, child }: BrokerProcess, code: number | null): void {
     const hasCrashed = code === null ? /ABRT|SEGV|BUS|ILL|TRAP/.test(child.signalCode ?? '') : code !== 0
     if (state !== 'ready' || !hasCrashed) return
     const error = new Error(`the broker exited with ${code ?? child.signalCode}; its output:\n${this.output}`)
@@ -187,8 +187,8 @@ function exitOf(child: ChildProcess): Promise<number | null> {
   })
 }
 
-/** Resolves with null when the broker has printed its ready line. */
-async function startProblem({ child, exited }: Run): Promise<string | null> {
+/** Resolves with the reason why startup failed, or with null once the broker has printed its ready line. */
+async function startProblem({ child, exited }: BrokerProcess): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const timer = nodeClock.after(READY_MS_MAX, () => resolve('was not ready in time'))
   void exited.then(code => resolve(`exited with code ${code} before it was ready`))

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import path from 'node:path'
 
-/** Plain JavaScript without imports, so that it starts quickly and needs no file in the package. */
+/** The cleanup process's code. It is inline JavaScript, so that it starts quickly and needs no file in the package. */
 const SCRIPT = `
 const targets = new Set()
 const attempt = action => { try { action() } catch {} }
@@ -35,7 +35,7 @@ export function reapOnExit(target: number | string): () => void {
   return () => send('delete')
 }
 
-/** Null if this process may not spawn others; `stop` then remains the only cleanup. */
+/** Spawns the cleanup process and returns its pipe. Null if spawning is forbidden; then only `stop` cleans up. */
 function startReaper(): Socket | null {
   try {
     const child = spawn(process.execPath, ['-e', SCRIPT], {

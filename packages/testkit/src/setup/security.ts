@@ -19,23 +19,23 @@ export interface SecuritySetup {
   /** The settings of each broker. */
   readonly settings: readonly Settings[]
   readonly credentials: Credentials
-  /** The position of the listener that accepts the credentials. */
+  /** The index in `listeners` of the listener that accepts the credentials. */
   readonly listener: number
 }
 
-/** These would replace the generated certificate, user or token, so the returned credentials would not work. */
+/** Settings that conflict with `secure`, because they would replace the generated certificate, user or token. */
 const GENERATED_FILE_SETTINGS =
   /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
 
-/** Sets up TLS and SASL. Existing files below `home` are reused, so credentials stay valid for the same `dataDir`. */
-export async function secure(brokers: readonly Settings[], home: string, starter: string): Promise<SecuritySetup> {
+/** Sets up TLS and SASL. Files in `baseDir` are reused, so credentials stay valid for the same `dataDir`. */
+export async function secure(brokers: readonly Settings[], baseDir: string, starter: string): Promise<SecuritySetup> {
   const conflict = brokers.flatMap(Object.keys).find(name => GENERATED_FILE_SETTINGS.test(name))
   if (conflict !== undefined) {
     throw new TypeError(`secure and the setting ${conflict} are mutually exclusive: secure generates that file`)
   }
   const load = (flags: Settings) => loadConfig({ flags, flagsFrom: starter, willHaveClusterCa: true })
   const baseConfigs = await Promise.all(brokers.map(load))
-  const directory = path.join(home, SECURE_DIRECTORY)
+  const directory = path.join(baseDir, SECURE_DIRECTORY)
   const files = filesIn(directory)
   await makeFiles({ directory, hosts: baseConfigs.flatMap(hostsOf), nowMs: nodeClock.wallMs(), isRenewal: false })
   const settings = baseConfigs.map((config, index) => ({ ...brokers[index], ...secureSettings(config, files) }))

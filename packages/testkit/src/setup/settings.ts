@@ -14,7 +14,7 @@ export function testDefaults(host: string): Settings {
     'admin.listener': address,
     // The admin port also serves the schema registry.
     'schema.registry.listener': 'none',
-    // Clusters enable this explicitly.
+    // A single broker needs no inter-broker listener. `startCluster` overrides this setting.
     'cluster.listener': 'none',
     // Skip discovery: no existing cluster can know a test broker's newly chosen port.
     'cluster.discovery.ms': '0',

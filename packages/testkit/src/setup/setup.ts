@@ -32,7 +32,7 @@ export interface NodePlan<Node> {
 export interface Plan<Node> {
   readonly starter: string
   readonly nodes: readonly NodePlan<Node>[]
-  /** Each broker of a cluster has a subdirectory, and an `instance` label on its metrics. */
+  /** If true, each broker gets its own subdirectory, and an `instance` label on its metrics. */
   readonly isCluster?: boolean
   /** A metric collector that also works for a stopped broker. Default: query the running brokers' agents. */
   readonly collect?: (node: Node, name: string) => Promise<readonly Sample[]>
@@ -111,7 +111,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     return allSettled(this.nodes.map(node => node.kill()))
   }
 
-  /** Rejects once with a fatal error that no `onFatal` has received. */
+  /** Stops all brokers and cleans up. If a broker had a fatal error and `onFatal` is unset, the first call rejects. */
   async stop(): Promise<void> {
     try {
       if (this.#plan.isCluster === true && this.#options.dataDir === undefined) await this.kill()
@@ -127,7 +127,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
   }
 
-  /** After `stop`, a temporary directory starts empty. */
+  /** Prepares a restart after `stop` by re-creating the temporary directories, which are then empty. */
   #reopen(): void {
     const { memory = false, dataDir } = this.#options
     if (memory || (this.secured !== null && dataDir === undefined)) {
@@ -159,8 +159,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
       allSettings = await Promise.all(allSettings.map(withFreePorts))
     if (secure === true) {
-      const home = memory ? this.#temporaryDirectory() : this.dataDir
-      this.secured = await (await import('./security.ts')).secure(allSettings, home, starter)
+      const baseDir = memory ? this.#temporaryDirectory() : this.dataDir
+      this.secured = await (await import('./security.ts')).secure(allSettings, baseDir, starter)
       allSettings = this.secured.settings
     }
     const nodeOptions = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
@@ -197,7 +197,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     this.#removeSamples = null
   }
 
-  /** A broker that is down has no series, as in Prometheus. */
+  /** Collects a metric from the running brokers. A broker that is down has no series, as in Prometheus. */
   async #collectFromAgents(name: string): Promise<Sample[]> {
     const nodeSamples = this.nodes.map(async ({ agent }, index) => {
       const samples = (await agent?.metricSamples(name).catch(() => [])) ?? []
@@ -242,7 +242,7 @@ async function allSettled(promises: readonly Promise<void>[]): Promise<void> {
   if (failure?.status === 'rejected') throw failure.reason
 }
 
-/** Throws with the file's errors, before anything is started. */
+/** Loads and validates the `apply` file, so that its errors are thrown before any broker starts. */
 async function checkedSpec(file: string): Promise<Spec> {
   const { checkBeforeStart, loadSpec } = await import('@streambus/apply')
   const spec = loadSpec(file, process.env)

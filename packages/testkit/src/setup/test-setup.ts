@@ -12,7 +12,7 @@ type RunningSetup = Pick<Setup, 'rig' | 'nodes' | 'secured' | 'dataDir' | 'regis
 export abstract class TestSetup extends Controls {
   /** The bootstrap servers, as a comma-separated list of 'host:port'. */
   readonly bootstrap: string
-  /** 'http://host:port' of the admin port, in a cluster the first broker's; https with `secure`. */
+  /** The admin port's URL, 'http://host:port' (https with `secure`). In a cluster, it is the first broker's. */
   readonly adminUrl: string
   /** The base URL for schema registry clients. */
   readonly schemaRegistryUrl: string
@@ -23,8 +23,8 @@ export abstract class TestSetup extends Controls {
   /** The generated TLS and SASL credentials, or null unless `secure` is set. */
   readonly credentials: Credentials | null
   /**
-   * Every metric: `await broker.registry.metrics()`. It is the option `registry`, if that was given. In a cluster, the
-   * label `instance` is the node id.
+   * The prom-client registry with all broker metrics: `await broker.registry.metrics()`. It is the option `registry`,
+   * if that was given. In a cluster, the label `instance` is the node id.
    */
   declare readonly registry: Registry
   /** The fatal error that stopped a broker, such as a failed fsync; otherwise null. */
@@ -50,7 +50,7 @@ export abstract class TestSetup extends Controls {
   /** Shuts down, and removes the data unless `dataDir` was given. Rejects if a fatal error has stopped a broker. */
   abstract stop(): Promise<void>
 
-  /** Like `kill -9`: nothing is fsynced or marked clean. The data is kept. */
+  /** Like `kill -9`: stops without an fsync or a clean shutdown marker. The data is kept. */
   abstract kill(): Promise<void>
 }
 

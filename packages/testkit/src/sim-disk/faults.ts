@@ -11,8 +11,8 @@ export interface Fault {
   /** Limits a `read` or `write` fault to accesses that overlap this byte range. Default: all accesses. */
   readonly range?: ByteRange
   /**
-   * For `sync`: the pages that could not be written count as clean afterwards, as on Linux. Reads show them, a later
-   * sync succeeds, and a power loss restores the old contents. Default false: they stay dirty.
+   * For `sync`: marks the unwritten pages clean, as Linux does. Reads still return the new data and a later fsync
+   * succeeds, but a power loss restores the old data. Default: false, so the pages stay dirty.
    */
   readonly marksClean?: boolean
 }
@@ -51,10 +51,10 @@ export class Faults {
         path.includes(armedFault.fault.path ?? '') &&
         overlaps(armedFault.fault, access)
     )
-    const armed = this.#armedFaults[index]
-    if (armed === undefined) return null
-    if (armed.isOnce) this.#armedFaults.splice(index, 1)
-    return armed.fault
+    const match = this.#armedFaults[index]
+    if (match === undefined) return null
+    if (match.isOnce) this.#armedFaults.splice(index, 1)
+    return match.fault
   }
 
   clearOneTimeFaults(): void {
@@ -82,7 +82,7 @@ export class Faults {
     }
   }
 
-  /** True when `finish` will be called at the end of a stall. */
+  /** If fsyncs of `path` are stalled, defers `finish` until the stall ends and returns true. */
   isStalled(path: string, finish: () => void): boolean {
     const stall = [...this.#stalls].find(candidate => path.includes(candidate.path))
     stall?.waiting.push(finish)

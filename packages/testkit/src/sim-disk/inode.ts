@@ -2,7 +2,7 @@
 /** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512
 
-/** Numbers changes in the order in which they were made, over all files and directories of one disk. */
+/** A counter that orders the changes of all files and directories on one disk. */
 export interface Sequence {
   next: number
 }
@@ -44,7 +44,7 @@ export class MemoryInode {
   #unsyncedChanges: UnsyncedChange[] = []
   size: number
 
-  /** `content` is on the device already. */
+  /** `content` is the initial data, which counts as durable. */
   constructor(id: number, sequence: Sequence, content: Buffer = Buffer.alloc(0)) {
     this.id = id
     this.#sequence = sequence
@@ -94,11 +94,11 @@ export class MemoryInode {
   /** Starts an fsync of the changes so far. `apply` makes them durable; `drop` only marks them clean. */
   capture(): { apply(): void; drop(): void } {
     const until = this.#sequence.next
-    return { apply: () => this.#settle(until, true), drop: () => this.#settle(until, false) }
+    return { apply: () => this.#completeSync(until, true), drop: () => this.#completeSync(until, false) }
   }
 
-  /** Completes the changes before `until`. A later fsync that finished first may already have covered them. */
-  #settle(until: number, isWritten: boolean): void {
+  /** Marks the changes below sequence number `until` clean, unless another fsync has already covered them. */
+  #completeSync(until: number, isWritten: boolean): void {
     let count = 0
     for (const change of this.#unsyncedChanges) {
       if (change.sequence >= until) break

@@ -21,17 +21,17 @@ export class TraceReplay {
     this.#files = this.#tree.files()
   }
 
-  /** How many operations have been done. */
+  /** The number of operations replayed so far. */
   get at(): number {
     return this.#position
   }
 
-  advanceTo(at: number): void {
+  advanceTo(position: number): void {
     assert(
-      at >= this.#position && at <= this.#trace.operations.length,
-      `a replay at ${this.#position} cannot go to ${at}`
+      position >= this.#position && position <= this.#trace.operations.length,
+      `a replay at ${this.#position} cannot go to ${position}`
     )
-    while (this.#position < at) this.#apply(this.#trace.operations[this.#position++] as DiskOperation)
+    while (this.#position < position) this.#apply(this.#trace.operations[this.#position++] as DiskOperation)
     this.#pendingChanges = null
   }
 
@@ -75,10 +75,10 @@ export class TraceReplay {
   }
 
   #endSync(sync: number, outcome: SyncOutcome): void {
-    const capture = this.#syncs.get(sync)
+    const pendingSync = this.#syncs.get(sync)
     this.#syncs.delete(sync)
-    if (outcome === 'durable') capture?.apply()
-    else if (outcome === 'lost') capture?.drop()
+    if (outcome === 'durable') pendingSync?.apply()
+    else if (outcome === 'lost') pendingSync?.drop()
   }
 
   #file(id: number): MemoryInode {
@@ -88,14 +88,14 @@ export class TraceReplay {
   }
 }
 
-/** The disk as it would be found after a power cut after the first `at` operations of the trace. */
+/** The disk as a power loss would leave it after the first `position` operations of the trace. */
 export function crashImage(
   trace: DiskTrace,
-  at: number,
+  position: number,
   choice: CrashChoice = NOTHING_SURVIVES,
   options: MemoryDiskOptions = {}
 ): MemoryDisk {
   const replay = new TraceReplay(trace)
-  replay.advanceTo(at)
+  replay.advanceTo(position)
   return replay.image(choice, options)
 }

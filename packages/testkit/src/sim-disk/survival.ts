@@ -16,7 +16,7 @@ export type CrashChoice =
 export const NOTHING_SURVIVES: CrashChoice = { kind: 'none' }
 export const EVERYTHING_SURVIVES: CrashChoice = { kind: 'all' }
 
-/** For each pending change, whether the device has it. */
+/** Returns, for each unsynced change, whether it survives the power loss. */
 export function survivors(choice: CrashChoice, changes: readonly PendingChange[]): boolean[] {
   switch (choice.kind) {
     case 'all':
@@ -54,8 +54,8 @@ export function isJournalled(changes: readonly PendingChange[], survives: readon
   })
 }
 
-/** The systematic choices for `pendingCount` unsynced changes, plus `randoms` random ones with seeds from `seed` on. */
-export function crashChoices(pendingCount: number, randoms: number, seed: number): CrashChoice[] {
+/** Lists the crash outcomes to test for `pendingCount` unsynced changes: fixed ones, plus `randomCount` seeded ones. */
+export function crashChoices(pendingCount: number, randomCount: number, seed: number): CrashChoice[] {
   if (pendingCount === 0) return [NOTHING_SURVIVES]
   const choices: CrashChoice[] = [EVERYTHING_SURVIVES, NOTHING_SURVIVES]
   if (pendingCount === 1) return choices
@@ -63,7 +63,7 @@ export function crashChoices(pendingCount: number, randoms: number, seed: number
     choices.push({ kind: 'only', index }, { kind: 'without', index })
     if (index > 1 && index < pendingCount - 1) choices.push({ kind: 'first', index })
   }
-  for (let i = 0; i < randoms; i++) choices.push({ kind: 'random', index: (seed + i) >>> 0 })
+  for (let i = 0; i < randomCount; i++) choices.push({ kind: 'random', index: (seed + i) >>> 0 })
   return choices
 }
 

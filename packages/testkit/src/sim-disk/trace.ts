@@ -39,7 +39,7 @@ export class DiskTrace<Mark = unknown> {
     this.operations.push(operation)
   }
 
-  /** Sets a mark that applies until the next one. Of several marks at one position, the last applies. */
+  /** Records the test's expected state from this operation on. It replaces an earlier mark at the same position. */
   mark(mark: Mark): void {
     this.#marks.push({ at: this.operations.length, mark })
   }

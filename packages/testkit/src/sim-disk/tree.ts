@@ -2,8 +2,8 @@
 import { DiskError } from '@streambus/base'
 import { MemoryDirectory, MemoryInode, type MemoryNode, type Sequence } from './inode.ts'
 
-/** Adds or removes one directory entry. All effects of one change reach the device atomically. */
-interface Effect {
+/** Adds or removes one directory entry. All updates of one change, such as a rename, reach the device atomically. */
+interface EntryUpdate {
   readonly directory: MemoryDirectory
   readonly name: string
   readonly node: MemoryNode | null
@@ -12,7 +12,7 @@ interface Effect {
 interface DirectoryEntryChange {
   readonly sequence: number
   readonly text: string
-  readonly effects: readonly Effect[]
+  readonly effects: readonly EntryUpdate[]
 }
 
 /** One unsynced change, which a power loss keeps or drops independently. `cut` is a truncation. */
@@ -116,7 +116,7 @@ export class DiskTree {
     const directory = this.directory(path, 'fsync')
     this.#changes = this.#changes.filter(change => {
       if (change.sequence >= until || !change.effects.some(effect => effect.directory === directory)) return true
-      for (const effect of change.effects) put(effect.directory.durable, effect)
+      for (const effect of change.effects) applyUpdate(effect.directory.durable, effect)
       return false
     })
   }
@@ -124,7 +124,7 @@ export class DiskTree {
   /** All unsynced changes, oldest first. */
   pending(): PendingChange[] {
     const pending: PendingChange[] = this.#changes.map(({ sequence, text, effects }) => {
-      return { sequence, kind: 'name', file: null, directory: (effects.at(-1) as Effect).directory, text }
+      return { sequence, kind: 'name', file: null, directory: (effects.at(-1) as EntryUpdate).directory, text }
     })
     for (const [path, file] of this.#reachableFiles()) {
       for (const { sequence, kind, value } of file.changes()) {
@@ -177,20 +177,20 @@ export class DiskTree {
         if (entries === undefined) names.set(effect.directory, (entries = new Map(effect.directory.durable)))
         // A renamed file has only one name, even if earlier changes were lost.
         for (const [name, node] of entries) if (node === effect.node) entries.delete(name)
-        put(entries, effect)
+        applyUpdate(entries, effect)
       }
     }
-    const fill = (from: MemoryDirectory, to: MemoryDirectory, path: string): void => {
+    const copyDirectory = (from: MemoryDirectory, to: MemoryDirectory, path: string): void => {
       for (const [name, node] of names.get(from) ?? from.durable) {
         const child = `${path}/${name}`
         const isDirectory = node instanceof MemoryDirectory
         const copy = isDirectory ? new MemoryDirectory() : copyFile(node, child, next.sequence)
-        if (isDirectory) fill(node, copy as MemoryDirectory, child)
+        if (isDirectory) copyDirectory(node, copy as MemoryDirectory, child)
         to.entries.set(name, copy)
         to.durable.set(name, copy)
       }
     }
-    fill(this.root, next.root, '')
+    copyDirectory(this.root, next.root, '')
     return next
   }
 
@@ -212,8 +212,8 @@ export class DiskTree {
     return files
   }
 
-  #change(text: string, effects: readonly Effect[]): void {
-    for (const effect of effects) put(effect.directory.entries, effect)
+  #change(text: string, effects: readonly EntryUpdate[]): void {
+    for (const effect of effects) applyUpdate(effect.directory.entries, effect)
     this.#changes.push({ sequence: this.sequence.next++, text, effects })
   }
 
@@ -229,7 +229,7 @@ export function failure(code: string, operation: string, path: string): DiskErro
   return new DiskError({ code, operation, path })
 }
 
-function put(names: Map<string, MemoryNode>, { name, node }: Effect): void {
+function applyUpdate(names: Map<string, MemoryNode>, { name, node }: EntryUpdate): void {
   if (node === null) names.delete(name)
   else names.set(name, node)
 }
@@ -238,7 +238,7 @@ function pathComponents(path: string): string[] {
   return path.split('/').filter(name => name !== '')
 }
 
-/** The limit of ext4, XFS, APFS and NTFS. */
+/** The longest file name on ext4, XFS, APFS and NTFS. */
 const NAME_BYTES_MAX = 255
 
 function checkName(name: string, operation: string, path: string): void {

@@ -52,19 +52,19 @@ export class FileStore implements ObjectStore {
       try {
         attempt.bytes = await writeDurably(tempPath, parts)
         attempt.signal.throwIfAborted()
-        if (!(await publish(tempPath, file, options?.ifAbsent === true)))
+        if (!(await moveIntoPlace(tempPath, file, options?.ifAbsent === true)))
           throw new StoreError('exists', `${key} already exists in ${this.url}`)
       } finally {
         await fs.unlink(tempPath).catch(() => {})
       }
-      // Another writer may have created a directory on the way and not fsynced it yet.
+      // Fsync every parent directory, because another writer may have created one and not fsynced it yet.
       await fsyncParents(file, this.#root)
     })
   }
 
   get(key: string, range?: ByteRange): Promise<Buffer> {
     return this.#run('get', key, async attempt => {
-      const handle = await fs.open(this.#pathOf(key)).catch(ignoring('ENOENT'))
+      const handle = await fs.open(this.#pathOf(key)).catch(ignoreCodes('ENOENT'))
       if (handle === undefined) throw new StoreError('not-found', `${key} does not exist in ${this.url}`)
       try {
         const { start, length } = range ?? { start: 0, length: (await handle.stat()).size }
@@ -84,7 +84,7 @@ export class FileStore implements ObjectStore {
   async *list(prefix: string): AsyncIterable<StoredObject> {
     const entries = await this.#run('list', prefix, () => {
       const directory = prefix === '' ? this.#root : this.#pathOf(prefix.slice(0, -1))
-      return fs.readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT'))
+      return fs.readdir(directory, { withFileTypes: true }).catch(ignoreCodes('ENOENT'))
     })
     const keys = (entries ?? [])
       .filter(({ name }) => isKey(name))
@@ -107,11 +107,11 @@ export class FileStore implements ObjectStore {
         const files = keys.slice(start, start + FILES_PER_REQUEST).map(key => this.#pathOf(key))
         for (const file of files) {
           signal.throwIfAborted()
-          await fs.unlink(file).catch(ignoring('ENOENT'))
+          await fs.unlink(file).catch(ignoreCodes('ENOENT'))
         }
         // A deleted restore point must not reappear after a power loss, because its data objects are deleted next.
         for (const directory of new Set(files.map(file => path.dirname(file))))
-          await fsyncDirectory(await this.#removeEmpty(directory)).catch(ignoring('ENOENT'))
+          await fsyncDirectory(await this.#removeEmpty(directory)).catch(ignoreCodes('ENOENT'))
       })
     }
   }
@@ -140,18 +140,18 @@ export class FileStore implements ObjectStore {
     return this.#run('list', prefix, async () => {
       const objects: StoredObject[] = []
       for (const key of keys) {
-        const stats = await fs.stat(this.#pathOf(key)).catch(ignoring('ENOENT'))
+        const stats = await fs.stat(this.#pathOf(key)).catch(ignoreCodes('ENOENT'))
         if (stats?.isFile()) objects.push({ key, sizeBytes: stats.size })
       }
       return objects
     })
   }
 
-  /** Returns the deepest directory that remains. */
+  /** Removes `directory` and its parents while they are empty. Returns the deepest directory that remains. */
   async #removeEmpty(directory: string): Promise<string> {
     if (directory === this.#root) return directory
     try {
-      await fs.rmdir(directory).catch(ignoring('ENOENT'))
+      await fs.rmdir(directory).catch(ignoreCodes('ENOENT'))
     } catch {
       return directory
     }
@@ -162,13 +162,13 @@ export class FileStore implements ObjectStore {
   async #prepareTemporaryDirectory(key: string): Promise<string> {
     const directory = path.join(this.#root, TEMP_DIRECTORY)
     const options = { recursive: key === OWNER_KEY, mode: DIRECTORY_MODE }
-    const createdPath = await fs.mkdir(directory, options).catch(ignoring('EEXIST'))
+    const createdPath = await fs.mkdir(directory, options).catch(ignoreCodes('EEXIST'))
     if (createdPath !== undefined) await fsyncParents(directory, path.dirname(createdPath))
     if (this.#clock.monotonicMs() < this.#nextCleanMs) return directory
     this.#nextCleanMs = this.#clock.monotonicMs() + STALE_FILE_MS
     for (const name of await fs.readdir(directory)) {
       const file = path.join(directory, name)
-      const stats = await fs.stat(file).catch(ignoring('ENOENT'))
+      const stats = await fs.stat(file).catch(ignoreCodes('ENOENT'))
       if (stats !== undefined && this.#clock.wallMs() - stats.mtimeMs > STALE_FILE_MS)
         await fs.unlink(file).catch(() => {})
     }
@@ -192,16 +192,16 @@ async function writeDurably(file: string, parts: readonly Uint8Array[]): Promise
 }
 
 /** Moves the temporary file into place. Returns false if `ifAbsent` is set and the file exists. */
-async function publish(tempPath: string, file: string, ifAbsent: boolean): Promise<boolean> {
-  for (let retries = 5; ; retries--) {
+async function moveIntoPlace(tempPath: string, file: string, ifAbsent: boolean): Promise<boolean> {
+  for (let retriesLeft = 5; ; retriesLeft--) {
     try {
       await fs.mkdir(path.dirname(file), { recursive: true, mode: DIRECTORY_MODE })
       if (ifAbsent) return await linkIfAbsent(tempPath, file)
       await fs.rename(tempPath, file)
       return true
     } catch (error) {
-      // A concurrent delete removes the directory while it is empty.
-      if (codeOf(error) !== 'ENOENT' || retries === 0) throw error
+      // Retry on ENOENT, because a concurrent delete may have removed the directory while it was empty.
+      if (codeOf(error) !== 'ENOENT' || retriesLeft === 0) throw error
     }
   }
 }
@@ -214,17 +214,17 @@ async function linkIfAbsent(tempPath: string, file: string): Promise<boolean> {
     if (codeOf(error) === 'EEXIST') return false
     if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EISDIR'].includes(codeOf(error))) throw error
   }
-  // The file system has no hard links (exFAT, some SMB and FUSE mounts), so the condition cannot be atomic.
-  if ((await fs.stat(file).catch(ignoring('ENOENT'))) !== undefined) return false
+  // Without hard links (exFAT, some SMB and FUSE mounts), fall back on a non-atomic existence check.
+  if ((await fs.stat(file).catch(ignoreCodes('ENOENT'))) !== undefined) return false
   await fs.rename(tempPath, file)
   return true
 }
 
-/** Fsyncs each directory from the file's parent up to `top`. */
-async function fsyncParents(file: string, top: string): Promise<void> {
+/** Fsyncs each directory from the file's parent up to `topDirectory`. */
+async function fsyncParents(file: string, topDirectory: string): Promise<void> {
   const directory = path.dirname(file)
   await fsyncDirectory(directory)
-  if (directory.length > top.length) await fsyncParents(directory, top)
+  if (directory.length > topDirectory.length) await fsyncParents(directory, topDirectory)
 }
 
 async function fsyncDirectory(directory: string): Promise<void> {
@@ -232,7 +232,7 @@ async function fsyncDirectory(directory: string): Promise<void> {
   const handle = await fs.open(directory)
   try {
     // Some network file systems commit directory changes at once, and reject the call.
-    await handle.sync().catch(ignoring('EINVAL', 'ENOTSUP'))
+    await handle.sync().catch(ignoreCodes('EINVAL', 'ENOTSUP'))
   } finally {
     await handle.close()
   }
@@ -256,7 +256,7 @@ function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? ''
 }
 
-function ignoring(...codes: string[]): (error: unknown) => undefined {
+function ignoreCodes(...codes: string[]): (error: unknown) => undefined {
   return error => {
     if (!codes.includes(codeOf(error))) throw error
   }
@@ -265,7 +265,7 @@ function ignoring(...codes: string[]): (error: unknown) => undefined {
 let freeThreads = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / 2))
 const threadWaiters = new Set<() => void>()
 
-/** `work` must make one file system call at a time. It is dropped if `signal` aborts before its turn. */
+/** Runs `work` once a pool thread is free, unless `signal` aborts first. `work` must make one fs call at a time. */
 async function withPoolThread<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   if (freeThreads > 0) freeThreads--
   else await waitForThread(signal)

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { StoreError, type StoreOperation, type StoreOptions } from '../object-store.ts'
 
-/** The longest wait before each retry. A random part of it is skipped, so that brokers do not retry together. */
+/** The maximum backoff before each retry. Random jitter shortens it, so that brokers do not retry together. */
 const BACKOFF_MS = [100, 400, 1_600]
 
 export interface RequestOptions extends StoreOptions {
@@ -41,7 +41,7 @@ export class Requests {
     this.#options = options
   }
 
-  /** `send` must set a deadline before it waits for anything. */
+  /** Runs a request with retries. `send` must set a deadline with `expireIn` before it awaits anything. */
   async run<T>(operation: StoreOperation, send: (attempt: Attempt) => Promise<T>): Promise<T> {
     for (let index = 0; ; index++) {
       try {
@@ -66,7 +66,7 @@ export class Requests {
     let timer: ReturnType<Clock['after']> | undefined
     let isSettled = false
     try {
-      const { value, bytes } = await this.#untilClosed(async fail => {
+      const { value, bytes } = await this.#rejectOnClose(async fail => {
         const expireIn: Attempt['expireIn'] = (ms, error) => {
           timer?.cancel()
           if (!isSettled) timer = clock.after(ms, () => fail(error()))
@@ -91,10 +91,10 @@ export class Requests {
   async #sleep(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const timer = this.#options.clock.after(ms, resolve)
-    await this.#untilClosed(() => promise).finally(() => timer.cancel())
+    await this.#rejectOnClose(() => promise).finally(() => timer.cancel())
   }
 
-  #untilClosed<T>(work: (fail: (error: StoreError) => void) => Promise<T>): Promise<T> {
+  #rejectOnClose<T>(work: (fail: (error: StoreError) => void) => Promise<T>): Promise<T> {
     if (this.#isClosed) return Promise.reject(this.#closedError())
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     this.#inFlightRejects.add(reject)

@@ -21,7 +21,7 @@ export interface S3Request extends Omit<HttpRequest, 'method'> {
   readonly operation: StoreOperation
   /** The key or prefix, for error messages. */
   readonly subject: string
-  /** Whether a 2xx response is what S3 sends. Any web server responds with 200. */
+  /** Checks that a 2xx response looks like S3's, because a web server at a wrong endpoint may also return 200. */
   readonly isExpected: (response: HttpResponse) => boolean
 }
 
@@ -34,7 +34,7 @@ export async function readCaBundle(env: Environment): Promise<Buffer | undefined
   })
 }
 
-/** `path` precedes the keys. A custom endpoint uses path style, which needs no wildcard DNS name. */
+/** A bucket's endpoint and base path. A custom endpoint uses path-style URLs, which need no wildcard DNS name. */
 export function bucketAddress(bucket: string, region: string, customEndpoint?: URL): { endpoint: URL; path: string } {
   if (customEndpoint !== undefined)
     return { endpoint: customEndpoint, path: `${customEndpoint.pathname.replace(/\/+$/, '')}/${bucket}` }
@@ -99,11 +99,11 @@ export class S3Client {
     })
     if (response.status < 300 && request.isExpected(response)) return response
     const error = responseError(response, target)
-    throw this.#adaptTo(response, region) ? new TransientError(error.message) : error
+    throw this.#prepareRetry(response, region) ? new TransientError(error.message) : error
   }
 
   /** Switches to the bucket's region or discards expired credentials. Returns true if a retry can then succeed. */
-  #adaptTo(response: HttpResponse, usedRegion: string): boolean {
+  #prepareRetry(response: HttpResponse, usedRegion: string): boolean {
     if (errorCodeOf(response) === 'ExpiredToken') return this.#credentials.discard()
     const region = this.#isRegionConfigured ? undefined : otherRegionOf(response, usedRegion)
     this.#region = region ?? this.#region

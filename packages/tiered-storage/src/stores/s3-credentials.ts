@@ -2,7 +2,7 @@
 import { StoreError } from '../object-store.ts'
 import type { RequestOptions } from './requests.ts'
 
-/** Temporary credentials are refreshed this long before they expire, and others this often. */
+/** How long before their expiry credentials are refreshed. Also the refresh interval of those without an expiry. */
 const REFRESH_MS = 5 * 60_000
 /** The minimum interval between lookups after one has failed or hung. */
 const RETRY_MS = 10_000
@@ -26,7 +26,7 @@ export class CredentialSource {
   /** Throws a `misconfigured` StoreError. */
   constructor(env: Environment, clock: RequestOptions['clock']) {
     this.#clock = clock
-    // A Kubernetes Secret made from a file often ends with a newline.
+    // Trim the values, because a Kubernetes Secret made from a file often ends with a newline.
     const read = (name: string): string | undefined => env[name]?.trim() || undefined
     const accessKeyId = read('AWS_ACCESS_KEY_ID')
     const secretAccessKey = read('AWS_SECRET_ACCESS_KEY')

@@ -35,18 +35,18 @@ const ERRORS_BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
   ['InvalidRange', ['corrupt', 'the object is truncated']],
   ['PreconditionFailed', ['exists', 'the object already exists']]
 ])
-/** For stores and proxies that send no error code. */
+/** The S3 error code to assume for an HTTP status, if a store or proxy sends none. */
 const CODE_BY_STATUS: Readonly<Record<number, string>> = { 412: 'PreconditionFailed', 416: 'InvalidRange' }
-/** `BadDigest`: the body was corrupted in transit. `InternalError` can come with status 200. */
+/** Retriable errors. `BadDigest` means corruption in transit, and `InternalError` can come with status 200. */
 const TRANSIENT_CODES =
   /^(InternalError|BadDigest|IncompleteBody|RequestTimeout|ConditionalRequestConflict|OperationAborted)$/
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+const XML_ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
 
 /** The text of the first element with this name. */
 export function xmlText(xml: string, name: string): string | undefined {
   const text = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1]
   return text?.replace(/&(?:#(\d{1,6}|x[\da-f]{1,5})|(\w+));/gi, (match, number?: string, entity?: string) =>
-    number === undefined ? (ENTITIES[entity ?? ''] ?? match) : String.fromCodePoint(Number(`0${number}`))
+    number === undefined ? (XML_ENTITIES[entity ?? ''] ?? match) : String.fromCodePoint(Number(`0${number}`))
   )
 }
 
@@ -54,7 +54,7 @@ export function errorCodeOf({ body, status }: HttpResponse): string | undefined 
   return /<Error[ >].*?<Code>([\w.]{1,64})</s.exec(body.toString('utf8', 0, 4096))?.[1] ?? CODE_BY_STATUS[status]
 }
 
-/** The bucket's region, if the request failed because it named another. */
+/** The bucket's actual region, if the request failed because it used the wrong region. */
 export function otherRegionOf(response: HttpResponse, region: string): string | undefined {
   if (![301, 307, 400].includes(response.status)) return undefined
   const text = response.body.toString('utf8', 0, 4096)
@@ -71,13 +71,13 @@ export function responseError(response: HttpResponse, request: FailedRequest): S
   const { what, region, endpoint } = request
   const code = errorCodeOf(response)
   const describe = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
-  const misconfigured = (text: string): StoreError => new StoreError('misconfigured', describe(text))
+  const configError = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   const bucketRegion = otherRegionOf(response, region)
   if (bucketRegion !== undefined)
-    return misconfigured(`the region is ${bucketRegion}, not ${region}. Put region=${bucketRegion} in the URL`)
+    return configError(`the region is ${bucketRegion}, not ${region}. Put region=${bucketRegion} in the URL`)
   const [kind, text] = ERRORS_BY_CODE.get(code ?? '') ?? []
   if (kind !== undefined) return new StoreError(kind, describe(text ?? ''))
-  if (code === 'RequestTimeTooSkewed') return misconfigured(skewOf(response, request.wallMs))
+  if (code === 'RequestTimeTooSkewed') return configError(skewOf(response, request.wallMs))
   if (status === 503 || status === 429 || code === 'SlowDown')
     return new TransientError(describe('the store is throttling requests or is overloaded'), true)
   const detail = messageOf(response, request)
@@ -87,29 +87,29 @@ export function responseError(response: HttpResponse, request: FailedRequest): S
     return new TransientError(describe(`the store failed${detail}`))
   if (code === undefined) {
     const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
-    return misconfigured(`${endpoint.origin} did not respond as an S3 API. ${remedy}`)
+    return configError(`${endpoint.origin} did not respond as an S3 API. ${remedy}`)
   }
   if (status === 403 || status === 401)
     return new AccessDenied('denied', describe(`access is denied${detail}. Grant ${PERMISSIONS[request.operation]}`))
-  return misconfigured(`the store rejected the request${detail}. Check the endpoint and bucket`)
+  return configError(`the store rejected the request${detail}. Check the endpoint and bucket`)
 }
 
 export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: FailedRequest): StoreError {
   const code = error.code ?? error.message
   const describe = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
-  const misconfigured = (text: string): StoreError => new StoreError('misconfigured', describe(text))
+  const configError = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   if (code === 'ERR_INVALID_CHAR')
     return new StoreError('misconfigured', `${what}: the credentials contain invalid characters`)
   if (code === 'ENOTFOUND')
     return new StoreError('unavailable', describe('is not in DNS. Check the endpoint and the region'))
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return misconfigured('has a certificate for another host name. Check the endpoint')
+    return configError('has a certificate for another host name. Check the endpoint')
   if (/CERT|UNABLE_TO_VERIFY/.test(code))
-    return misconfigured('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE')
+    return configError('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE')
   if (/wrong version number|packet length too long/.test(error.message))
-    return misconfigured('does not use TLS. Check the scheme and port of the endpoint')
+    return configError('does not use TLS. Check the scheme and port of the endpoint')
   if (code.startsWith('HPE_'))
-    return misconfigured('did not respond with HTTP. Check the scheme and port of the endpoint')
+    return configError('did not respond with HTTP. Check the scheme and port of the endpoint')
   const problem = code === 'ECONNRESET' || code === 'EPIPE' ? 'closed the connection' : 'is unreachable'
   return new TransientError(describe(`${problem}. Check the endpoint, and that the store is running`))
 }

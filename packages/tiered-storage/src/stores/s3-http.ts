@@ -13,7 +13,7 @@ const MIN_BYTES_PER_MS = 131
 /** A request body is written in slices of this size, each with its own deadline. */
 const SLICE_BYTES = 1024 * 1024
 const MAX_RESPONSE_BYTES = 2 ** 30
-/** Below the idle timeout of S3 and of common load balancers. */
+/** How long an idle connection is kept. It is below the idle timeout of S3 and of common load balancers. */
 const IDLE_CONNECTION_MS = 4_000
 
 export interface HttpRequest {
@@ -28,7 +28,7 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
-  /** Only the requested range, even if the store has ignored it. */
+  /** The response body, reduced to the requested range even if the store ignored the Range header. */
   readonly body: Buffer
 }
 
@@ -52,33 +52,33 @@ export class S3Http {
     this.#transport = isTls ? https : http
     this.#pool = new this.#transport.Agent({ ...agentOptions, keepAlive: true, timeout: IDLE_CONNECTION_MS })
     this.#retryAgent = new this.#transport.Agent(agentOptions)
-    // The handshake with a proxy reads the socket as a stream.
+    // Do not share a read buffer behind a proxy, because the proxy handshake reads the socket as a stream.
     if (!('proxyEnv' in agentOptions)) readIntoOneBuffer(this.#pool)
   }
 
-  /** Rejects with Node's error. `what` begins the message of a timeout. */
-  async send(target: Target, request: HttpRequest, attempt: Attempt, what: string): Promise<HttpResponse> {
+  /** Sends one request, and rejects with Node's error on a network failure. `errorPrefix` is for timeout errors. */
+  async send(target: Target, request: HttpRequest, attempt: Attempt, errorPrefix: string): Promise<HttpResponse> {
     const { method, body = [] } = request
     const idleTimeoutMs = IDLE_TIMEOUT_MS * 2 ** attempt.index
     const startMs = this.#clock.monotonicMs()
     const advice = `${target.endpoint.origin} did not respond in time. Check the endpoint, the network and firewalls`
-    const timeout = () => new TransientError(`${what}: ${advice}`)
-    const awaitSlice = (): void =>
+    const timeout = () => new TransientError(`${errorPrefix}: ${advice}`)
+    const setSliceDeadline = (): void =>
       attempt.expireIn(idleTimeoutMs + Math.min(sizeOf(body), SLICE_BYTES) / MIN_BYTES_PER_MS, timeout)
     const agent = attempt.index === 0 ? this.#pool : this.#retryAgent
     const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
     const outgoing = this.#transport.request(target.endpoint, options)
     const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
       outgoing.on('response', resolve).on('error', reject)
-      writeBody(outgoing, body, awaitSlice).catch(reject)
+      writeBody(outgoing, body, setSliceDeadline).catch(reject)
     })
     const { statusCode: status = 0, headers } = incoming
-    let armedMs = Number.NEGATIVE_INFINITY
+    let deadlineSetMs = Number.NEGATIVE_INFINITY
     const onProgress = (bytes: number): void => {
       const nowMs = this.#clock.monotonicMs()
       const isFastEnough = nowMs - startMs < idleTimeoutMs + (sizeOf(body) + bytes) / MIN_BYTES_PER_MS
-      if (!isFastEnough || nowMs - armedMs < idleTimeoutMs / 8) return
-      armedMs = nowMs
+      if (!isFastEnough || nowMs - deadlineSetMs < idleTimeoutMs / 8) return
+      deadlineSetMs = nowMs
       attempt.expireIn(idleTimeoutMs, timeout)
     }
     onProgress(0)
@@ -107,8 +107,8 @@ export class S3Http {
 }
 
 /**
- * Node would allocate 64 KiB for each read, whose garbage collection takes a fifth of a download's CPU time. The buffer
- * can be reused at once, because the HTTP parser runs synchronously and copies the body.
+ * Makes the agent's sockets reuse a read buffer. Node would allocate 64 KiB per read, and the GC would take a fifth of
+ * a download's CPU time. Reuse is safe, because the HTTP parser runs synchronously and copies the body.
  */
 function readIntoOneBuffer(agent: http.Agent): void {
   const buffer = Buffer.allocUnsafeSlow(SLICE_BYTES)
@@ -144,15 +144,15 @@ async function writeBody(outgoing: http.ClientRequest, body: readonly Uint8Array
   outgoing.end()
 }
 
-/** Copies each byte once, as it arrives, if the length is known. `window`: the only part to keep. */
+/** Reads the response body, or only its part in `range`. If the length is known, each byte is copied only once. */
 function readBody(
   incoming: http.IncomingMessage,
-  window: ByteRange | undefined,
+  range: ByteRange | undefined,
   onProgress: (bytes: number) => void
 ): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
   const contentLength = Number(incoming.headers['content-length'])
-  const { start, length } = window ?? { start: 0, length: contentLength }
+  const { start, length } = range ?? { start: 0, length: contentLength }
   const buffer = length <= MAX_RESPONSE_BYTES ? Buffer.allocUnsafeSlow(length) : undefined
   const chunks: Buffer[] = []
   let position = 0

@@ -12,7 +12,7 @@ import { encodePath, type S3Location } from './store-url.ts'
 /** Hashing this much blocks the event loop for about 1 ms. */
 const HASH_SLICE_BYTES = 512 * 1024
 const CONCURRENT_DELETES = 8
-/** Identifies the call that wrote an object, in case its response is lost. */
+/** Holds a random id per `put`, so that a retry after a lost response can recognize its own object. */
 const WRITER_HEADER = 'x-amz-meta-streambus-writer'
 
 export async function openS3Store(location: S3Location, options: S3Options): Promise<ObjectStore> {
@@ -34,7 +34,7 @@ class S3Store implements ObjectStore {
     const headers = { 'Content-MD5': await md5(parts), 'Content-Type': 'application/octet-stream' }
     const send = async (extraHeaders?: Record<string, string>): Promise<void> => {
       await this.#client.send({
-        ...this.#object(key),
+        ...this.#locate(key),
         operation: 'put',
         headers: { ...headers, ...extraHeaders },
         body: parts,
@@ -42,7 +42,7 @@ class S3Store implements ObjectStore {
       })
     }
     if (options?.ifAbsent !== true) return send()
-    // Some stores ignore the condition or do not implement it. On those, only this check protects the object.
+    // Check for the object first, because some stores ignore or do not implement If-None-Match.
     if ((await this.#writerOf(key)) !== null) throw new StoreError('exists', `${key} already exists in ${this.url}`)
     const writer = randomUUID()
     try {
@@ -66,7 +66,7 @@ class S3Store implements ObjectStore {
   async *list(prefix: string): AsyncIterable<StoredObject> {
     for (let token: string | undefined; ; ) {
       const xml = await this.#listPage(prefix, token === undefined ? {} : { 'continuation-token': token })
-      // Consoles create empty objects as folder markers.
+      // Skip the empty objects that web consoles create as folder markers.
       yield* this.#objectsIn(xml).filter(({ key }) => isKey(key))
       if (xmlText(xml, 'IsTruncated') !== 'true') return
       const nextToken = xmlText(xml, 'NextContinuationToken')
@@ -80,16 +80,16 @@ class S3Store implements ObjectStore {
   async delete(keys: readonly string[]): Promise<void> {
     const remainingKeys = keys.toReversed()
     const errors: unknown[] = []
-    const work = async (): Promise<void> => {
+    const deleteRemaining = async (): Promise<void> => {
       for (let key = remainingKeys.pop(); key !== undefined && errors.length === 0; key = remainingKeys.pop()) {
         try {
-          await this.#client.send({ ...this.#object(key), operation: 'delete', isExpected: isNotHtml })
+          await this.#client.send({ ...this.#locate(key), operation: 'delete', isExpected: isNotHtml })
         } catch (error) {
           if (!isKind(error, 'not-found')) errors.push(error)
         }
       }
     }
-    await Promise.all(Array.from({ length: CONCURRENT_DELETES }, work))
+    await Promise.all(Array.from({ length: CONCURRENT_DELETES }, deleteRemaining))
     if (errors.length > 0) throw errors[0]
   }
 
@@ -97,13 +97,13 @@ class S3Store implements ObjectStore {
     this.#client.close()
   }
 
-  #object(key: string): { path: string; subject: string } {
+  #locate(key: string): { path: string; subject: string } {
     return { path: encodePath(`/${this.#prefix}${checkKey(key)}`), subject: key }
   }
 
   async #download(key: string, range: ByteRange | undefined): Promise<HttpResponse> {
     try {
-      return await this.#client.send({ ...this.#object(key), operation: 'get', range, isExpected: isNotHtml })
+      return await this.#client.send({ ...this.#locate(key), operation: 'get', range, isExpected: isNotHtml })
     } catch (error) {
       if (!(error instanceof AccessDenied)) throw error
       // S3 also responds with 403 for a missing key, unless the caller may list the whole bucket.
@@ -118,7 +118,7 @@ class S3Store implements ObjectStore {
       return String((await this.#download(key, { start: 0, length: 1 })).headers[WRITER_HEADER])
     } catch (error) {
       if (isKind(error, 'not-found')) return null
-      // An empty object has no first byte.
+      // The range request fails for an empty object, so retry without a range.
       if (isKind(error, 'corrupt')) return String((await this.#download(key, undefined)).headers[WRITER_HEADER])
       throw error
     }
@@ -160,7 +160,7 @@ async function md5(parts: readonly Uint8Array[]): Promise<string> {
   return hash.digest('base64')
 }
 
-/** A store's web console responds to any path with a page. */
+/** Detects an endpoint that is the store's web console, which responds to any path with an HTML page. */
 function isNotHtml({ headers, status }: HttpResponse): boolean {
   return status === 204 || !headers['content-type']?.startsWith('text/html')
 }

@@ -13,23 +13,23 @@ export interface S3Location {
   readonly kind: 's3'
   readonly url: string
   readonly bucket: string
-  /** Empty, or ends with a slash. */
+  /** The key prefix, which is empty or ends with a slash. */
   readonly prefix: string
   readonly endpoint: URL | undefined
   readonly region: string | undefined
 }
 
-const FORMS = 'use s3://bucket/prefix, optionally with ?endpoint=URL&region=NAME, or file:///path'
+const FORMAT_HINT = 'use s3://bucket/prefix, optionally with ?endpoint=URL&region=NAME, or file:///path'
 const NO_CREDENTIALS = 'must not contain credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead'
 
 /** Throws a `misconfigured` StoreError. */
 export function parseStoreUrl(text: string): FileLocation | S3Location {
   if (/^s3:\/\//i.test(text)) return parseS3(text)
   if (/^file:\/\//i.test(text)) return parseFile(text)
-  throw urlError(`is not supported: ${FORMS}`)
+  throw urlError(`is not supported: ${FORMAT_HINT}`)
 }
 
-/** Equal for URLs that differ only in spelling, such as a trailing slash. Throws a `misconfigured` StoreError. */
+/** Normalizes a URL's spelling, such as a trailing slash, for comparisons. Throws a `misconfigured` StoreError. */
 export function canonicalStoreUrl(text: string): string {
   return parseStoreUrl(text).url
 }
@@ -57,7 +57,7 @@ function parseFile(text: string): FileLocation {
     const directory = path.resolve(fileURLToPath(text))
     if (directory !== path.dirname(directory)) return { kind: 'file', url: pathToFileURL(directory).href, directory }
   } catch {
-    // Reported below.
+    // An invalid file URL falls through to the error below.
   }
   throw urlError('needs an absolute directory below the root, as in file:///mnt/streambus or file:///D:/streambus')
 }
@@ -66,7 +66,7 @@ function parseS3(text: string): S3Location {
   if (text.includes('@')) throw urlError(NO_CREDENTIALS)
   const [, bucket = '', encodedPath = '', query = ''] =
     /^s3:\/\/([\w.-]{3,255})(\/[^?#]*)?(?:\?([^#]*))?$/i.exec(text) ?? []
-  if (bucket === '') throw urlError(`has no valid bucket name, or contains #: ${FORMS}`)
+  if (bucket === '') throw urlError(`has no valid bucket name, or contains #: ${FORMAT_HINT}`)
   const parameters = new URLSearchParams(query)
   const names = [...parameters.keys()]
   if (names.some(name => name !== 'endpoint' && name !== 'region') || new Set(names).size < names.length)
@@ -88,7 +88,7 @@ function parsePrefix(encodedPath: string): string {
     if (!names.some(name => /^\.\.?$|\p{Cc}/u.test(name)))
       return names.map(name => (name === '' ? '' : `${name}/`)).join('')
   } catch {
-    // Reported below.
+    // Invalid percent-encoding falls through to the error below.
   }
   throw urlError('has an invalid prefix: write % as %25, and leave out . and .. and control characters')
 }

@@ -1,4 +1,4 @@
-// Where the requests of each API name their topics, and which lists of a response mirror those of its request.
+// Describes each API for error injection: where its topics are, and which response lists mirror request lists.
 import type { ApiName } from '../../faults/api-names.ts'
 
 /** A decoded message, or a structure in one. */
@@ -7,9 +7,9 @@ export type Struct = Readonly<Record<string, unknown>>
 export interface ApiShape {
   /** Maps each list of the response to the request's list whose entries it mirrors. */
   readonly lists?: Readonly<Record<string, string | ((request: Struct) => readonly unknown[])>>
-  /** The nested lists that lead to the request's topics. */
+  /** The path of field names to the request's list of topics. */
   readonly topics?: readonly string[]
-  /** The nested lists that lead to the response's topics. Default: `topics`. */
+  /** The path of field names to the response's list of topics. Default: `topics`. */
   readonly results?: readonly string[]
 }
 
@@ -21,17 +21,17 @@ function byTopic(request: string, response: string, partitions?: ApiShape['lists
   return { lists: { [response]: request, ...partitions }, topics: [request], results: [response] }
 }
 
-const PARTITIONS = byTopic('topics', 'topics', { partitions: 'partitions' })
-const RESPONSES = byTopic('topics', 'responses', { partitions: 'partitions' })
+const TOPICS_SHAPE = byTopic('topics', 'topics', { partitions: 'partitions' })
+const RESPONSES_SHAPE = byTopic('topics', 'responses', { partitions: 'partitions' })
 const PARTITION_INDEXES = byTopic('topics', 'topics', { partitions: 'partitionIndexes' })
 
 /** An API without an entry has one error code for the whole response. */
 const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => ApiShape) } = {
   Produce: byTopic('topicData', 'responses', { partitionResponses: 'partitionData' }),
-  Fetch: RESPONSES,
-  ListOffsets: PARTITIONS,
+  Fetch: RESPONSES_SHAPE,
+  ListOffsets: TOPICS_SHAPE,
   Metadata: byTopic('topics', 'topics'),
-  OffsetCommit: PARTITIONS,
+  OffsetCommit: TOPICS_SHAPE,
   OffsetFetch: version =>
     version < 8
       ? PARTITION_INDEXES
@@ -40,11 +40,11 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
   DescribeGroups: { lists: { groups: 'groups' } },
   CreateTopics: byTopic('topics', 'topics'),
   DeleteTopics: version => byTopic(version < 6 ? 'topicNames' : 'topics', 'responses'),
-  DeleteRecords: PARTITIONS,
-  OffsetForLeaderEpoch: PARTITIONS,
+  DeleteRecords: TOPICS_SHAPE,
+  OffsetForLeaderEpoch: TOPICS_SHAPE,
   AddPartitionsToTxn: byTopic('v3AndBelowTopics', 'resultsByTopicV3AndBelow', { resultsByPartition: 'partitions' }),
   WriteTxnMarkers: { lists: { markers: 'markers', ...PARTITION_INDEXES.lists }, topics: ['markers', 'topics'] },
-  TxnOffsetCommit: PARTITIONS,
+  TxnOffsetCommit: TOPICS_SHAPE,
   AlterUserScramCredentials: {
     lists: {
       results: request => {
@@ -71,18 +71,18 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
   CreatePartitions: byTopic('topics', 'results'),
   DeleteGroups: { lists: { results: 'groupsNames' } },
   ElectLeaders: byTopic('topicPartitions', 'replicaElectionResults', { partitionResult: 'partitions' }),
-  AlterPartitionReassignments: RESPONSES,
-  OffsetDelete: PARTITIONS,
+  AlterPartitionReassignments: RESPONSES_SHAPE,
+  OffsetDelete: TOPICS_SHAPE,
   AlterClientQuotas: { lists: { entries: 'entries' } },
   DescribeProducers: PARTITION_INDEXES,
   DescribeTransactions: { lists: { transactionStates: 'transactionalIds' } },
   ConsumerGroupDescribe: { lists: { groups: 'groupIds' } },
   DescribeTopicPartitions: byTopic('topics', 'topics'),
   ShareGroupDescribe: { lists: { groups: 'groupIds' } },
-  ShareFetch: RESPONSES,
-  ShareAcknowledge: RESPONSES,
-  DescribeShareGroupOffsets: { lists: { groups: 'groups', ...PARTITIONS.lists }, topics: ['groups', 'topics'] },
-  AlterShareGroupOffsets: RESPONSES,
+  ShareFetch: RESPONSES_SHAPE,
+  ShareAcknowledge: RESPONSES_SHAPE,
+  DescribeShareGroupOffsets: { lists: { groups: 'groups', ...TOPICS_SHAPE.lists }, topics: ['groups', 'topics'] },
+  AlterShareGroupOffsets: RESPONSES_SHAPE,
   DeleteShareGroupOffsets: byTopic('topics', 'responses')
 }
 
@@ -118,7 +118,7 @@ export function entriesAt(struct: Struct, path: readonly string[] = []): readonl
   return path.length === 1 ? list : list.flatMap(entry => entriesAt(entry, path.slice(1)))
 }
 
-/** A copy whose innermost list of `path` has only the entries that pass `keep`. */
+/** Copies `struct`, and filters its list at `path` with `keep`. */
 export function filterAt(struct: Struct, path: readonly string[], keep: (entry: unknown) => boolean): Struct {
   const [name = '', ...innerPath] = path
   if (struct[name] === null) return struct
@@ -129,7 +129,7 @@ export function filterAt(struct: Struct, path: readonly string[], keep: (entry: 
   }
 }
 
-/** A copy of `first` whose innermost list of `path` also has the entries of `second`. Outer lists must correspond. */
+/** Copies `first`, and appends the entries of `second` to its list at `path`. The outer lists must correspond. */
 export function concatAt(first: Struct, second: Struct, path: readonly string[]): Struct {
   const [name = '', ...innerPath] = path
   const [firstEntries, secondEntries] = [listOf(first, name), listOf(second, name)]

@@ -28,7 +28,7 @@ export interface PartitionState {
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
   readonly isReassigning: boolean
-  /** This broker serves the partition as its leader. */
+  /** Whether this broker serves the partition as its leader. */
   readonly isLocalLeader: boolean
 }
 
@@ -81,11 +81,11 @@ function coordinatorCommands({ parts }: AgentContext) {
       const partition = runtime.partitionOf(key)
       return partition < 0 ? null : { topic: topic.name, partition }
     },
-    /** This broker is the coordinator, and has loaded its state. */
+    /** Whether this broker is the key's coordinator and has loaded its state. */
     isCoordinator: async ({ type, key }: CoordinatorKey) => parts().coordinators[type].runtime.shardOf(key) !== null,
     /**
-     * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
-     * `finishRebalance` must follow with the returned epoch.
+     * Forces a rebalance. Members of a KIP-848 group get empty target assignments, because an epoch bump alone would
+     * revoke nothing. For such a group, call `finishRebalance` with the returned epoch.
      */
     startRebalance: (groupId: string) =>
       parts().coordinators.groups.runtime.execute<RebalanceStart>(groupId, (shard, nowMs) => {
@@ -101,7 +101,7 @@ function coordinatorCommands({ parts }: AgentContext) {
         const records = [
           { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
           ...targets,
-          // Without a timestamp, the assignment interval does not delay the next target.
+          // Timestamp 0 keeps the assignment interval from delaying the next target assignment.
           { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
         ] as const
         return { records, response: { epoch } }

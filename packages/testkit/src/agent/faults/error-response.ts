@@ -6,7 +6,7 @@ export interface Failure {
   readonly api: AnyApi
   readonly version: number
   readonly error: ErrorName
-  /** The error concerns single topics, so it goes to the innermost error codes rather than the outermost. */
+  /** Whether the error code is set on each topic or partition, instead of at the top level of the response. */
   readonly isPerTopic: boolean
 }
 
@@ -44,7 +44,7 @@ const SHARE_SESSION_ERRORS: readonly ErrorName[] = [
   'UNSUPPORTED_VERSION'
 ]
 
-/** In these APIs, all other errors belong to a topic or partition. */
+/** The top-level errors of these APIs. All their other errors are reported per topic or partition. */
 const TOP_LEVEL_ERRORS: Readonly<Record<string, readonly ErrorName[]>> = {
   Fetch: ['FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH', 'FETCH_SESSION_TOPIC_ID_ERROR'],
   Metadata: ['REBOOTSTRAP_REQUIRED'],
@@ -52,7 +52,7 @@ const TOP_LEVEL_ERRORS: Readonly<Record<string, readonly ErrorName[]>> = {
   ShareAcknowledge: SHARE_SESSION_ERRORS
 }
 
-/** Whether the error belongs to single topics even if the fault names none. */
+/** Whether the API reports this error per topic, even if the injected fault specifies no topic. */
 export function isTopicError(api: string, error: ErrorName): boolean {
   return TOP_LEVEL_ERRORS[api]?.includes(error) === false
 }
@@ -62,7 +62,7 @@ export function errorResponse(request: Struct, failure: Failure): Struct {
   return errorStruct(api.response.fields, request, { ...failure, lists: shapeOf(api.name, version).lists ?? {} })
 }
 
-/** `source` is the request, or its entry that this structure responds to: a structure, a name or an index. */
+/** Builds one structure of an error response. `source` is the request, or the corresponding entry in it. */
 function errorStruct(
   allFields: readonly FieldSpec[],
   source: unknown,

@@ -1,4 +1,4 @@
-// The hooks and commands through which one broker applies the faults that the test process has armed.
+// The hooks and commands through which one broker applies the faults that a test has requested.
 import type { Clock } from '@streambus/base'
 import { type Broker, type Config, NoResponse, type TestHooks } from '@streambus/broker'
 import { canReach, type FaultHost, type FaultState } from '../../faults/fault-state.ts'
@@ -63,7 +63,7 @@ export class FaultAgent {
     const { host, nodeId, config } = this.#options
     const address = config.cluster.advertised ?? config.values['cluster.listener']
     for (;;) {
-      // This fails only if the test process is gone.
+      // The call rejects only if the test process has exited.
       const state = await host.nextFaults({ nodeId, address }, this.#version).catch(() => null)
       if (state === null || this.#isStopping) return
       this.#apply(state)

@@ -2,7 +2,7 @@
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 
 export class DiskFiller {
-  /** Null while the disk is not filled. Files that the broker deletes or truncates free their space. */
+  /** The simulated free space, which grows when files are deleted or truncated. Null unless the disk is filled. */
   #freeBytes: number | null = null
 
   get isFilled(): boolean {

@@ -12,7 +12,7 @@ export interface Injection extends Omit<Failure, 'isPerTopic'> {
   readonly names: TopicNames
 }
 
-/** False for a topic-level error if the request names no topic, like a broker-only Metadata or an idle ShareFetch. */
+/** Whether the error can apply. A topic error cannot if the request has no topic, such as an idle ShareFetch. */
 export function canInjectError(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
@@ -40,23 +40,23 @@ async function responseOf(request: Struct, injection: Injection, serve: Serve): 
   const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
   const rejection = errorResponse(filterAt(request, path, isRejected), failure)
   if (hasShareSession(api)) {
-    const servedResponse = bodyOf(await serve(withoutEffect(request, isRejected)))
+    const servedResponse = bodyOf(await serve(toSessionOnlyRequest(request, isRejected)))
     const otherTopicsResponse = filterAt(servedResponse, results, entry => !isRejected(entry))
     return concatAt(otherTopicsResponse, withAcknowledgeErrors(rejection), results)
   }
   const remainingRequest = filterAt(request, path, entry => !isRejected(entry))
   if (entriesAt(remainingRequest, path).length > 0) {
-    // A Fetch response with an error does not wait for records.
+    // Set `maxWaitMs` to 0, because a Fetch response with an error is sent without waiting for records.
     const servedResponse = await serve(
       'maxWaitMs' in remainingRequest ? { ...remainingRequest, maxWaitMs: 0 } : remainingRequest
     )
     return concatAt(bodyOf(servedResponse), rejection, results)
   }
   if (api !== metadataApi) return rejection
-  // The response still lists the brokers.
-  const served = bodyOf(await serve(remainingRequest))
-  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejection
-  return { ...served, topics }
+  // Call the handler even though all topics are rejected, because a Metadata response still lists the brokers.
+  const metadata = bodyOf(await serve(remainingRequest))
+  const { topics } = isForAllTopics(request, version) ? errorResponse(metadata, failure) : rejection
+  return { ...metadata, topics }
 }
 
 function isForAllTopics(metadata: Struct, version: number): boolean {
@@ -71,7 +71,7 @@ function hasShareSession(api: AnyApi): boolean {
  * Rewrites a share request so that an injected error keeps its session valid. The result advances the session's epoch
  * and adds all partitions to the session, but acknowledges nothing of the rejected topics and acquires no records.
  */
-function withoutEffect(request: Struct, isRejected: (topic: unknown) => boolean): Struct {
+function toSessionOnlyRequest(request: Struct, isRejected: (topic: unknown) => boolean): Struct {
   const topics = mapPartitions(request, 'topics', (partition, topic) =>
     isRejected(topic) ? { ...partition, acknowledgementBatches: [] } : partition
   )

@@ -9,7 +9,7 @@ export class PeerLinks {
   /** The inter-broker addresses of the unreachable brokers, by node id. */
   #unreachablePeers: ReadonlyMap<number, string> = new Map()
   readonly #outboundSockets = new Map<Socket, string>()
-  /** Follower connections by node id. The leader closes them, as a follower moves its handle to another socket. */
+  /** Follower connections by node id. The leader closes them, because followers replace their socket objects. */
   readonly #followers = new Map<number, HookContext['exchange']>()
 
   setUnreachable(unreachablePeers: ReadonlyMap<number, string>): void {

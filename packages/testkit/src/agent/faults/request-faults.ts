@@ -24,15 +24,15 @@ export interface RequestFaultsOptions {
   readonly clock: Clock
   readonly host: FaultHost
   readonly names: TopicNames
-  /** All topics that an incremental Fetch request reads. Null: it has no valid session. */
+  /** Returns all topics of an incremental Fetch request's session, or null if the session is invalid. */
   readonly sessionTopics: (request: FetchRequest, context: HookContext) => readonly object[] | null
   readonly log: (entry: LoggedRequest) => void
 }
 
-interface Call {
+interface HandlerCall {
   readonly handler: HookedHandler
   readonly request: Struct
-  /** The form of the request into which errors are injected. */
+  /** The request to use if an error is injected: a full fetch for Fetch, otherwise the same as `request`. */
   readonly failing: Struct
   readonly context: HookContext
 }
@@ -67,7 +67,7 @@ export class RequestFaults {
         (rule.kind !== 'error' || canInjectError(request, { api, version: entry.version, error: rule.error }))
     )
     if (matchingRules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
-    // Later requests of the connection must not overtake this one while the test process counts it.
+    // Pause the connection's later requests while the test process selects the faults for this request.
     context.holdBack()
     const retainedRequest = api === produceApi ? withCopiedRecords(request) : request
     return this.#handleWithFaults(
@@ -120,10 +120,10 @@ export class RequestFaults {
     }
   }
 
-  async #handleWithFaults(call: Call, entry: Entry, matchingRules: readonly Rule[]): Promise<Response> {
+  async #handleWithFaults(call: HandlerCall, entry: Entry, matchingRules: readonly Rule[]): Promise<Response> {
     const { context } = call
     const ids = matchingRules.map(({ id }) => id)
-    // This fails only if the test process is gone, and its faults with it.
+    // The call rejects only if the test process has exited, and then no faults apply.
     const rules = await this.#options.host.claimFaults(ids, entry).catch(() => NONE)
     entry.faults = rules.map(({ kind }) => kind)
     const response = await this.#respond(call, rules)
@@ -136,7 +136,7 @@ export class RequestFaults {
     return new NoResponse(bodyOf(response), false)
   }
 
-  async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Response> {
+  async #respond({ handler, request, failing, context }: HandlerCall, rules: readonly Rule[]): Promise<Response> {
     const baseOptions = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
