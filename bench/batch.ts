@@ -1,8 +1,7 @@
 // Builds and checks Kafka record batches without using the broker's own code.
 import { crc32c } from '@streambus/base'
 
-// Kafka's record batch, magic 2. Written and read here on its own, so that the bench does not check the broker with
-// the broker's code.
+// The layout of a record batch with magic 2, duplicated here so that the checks are independent of the broker.
 const HEADER_BYTES = 61
 const LENGTH_AT = 8
 const MAGIC_AT = 16
@@ -20,7 +19,7 @@ export function batchShape(recordBytes: number, batchBytes: number): BatchShape 
   return { recordBytes, recordCount: Math.max(1, Math.floor(batchBytes / recordBytes)) }
 }
 
-/** One uncompressed batch of records without keys; `seed` makes its values, which do not compress. Base offset 0. */
+/** Builds an uncompressed batch with base offset 0, no keys, and incompressible values generated from `seed`. */
 export function buildBatch(shape: BatchShape, seed: number): Buffer {
   const { recordBytes, recordCount } = shape
   const values = noise(recordBytes * recordCount, seed)
@@ -34,7 +33,7 @@ export function buildBatch(shape: BatchShape, seed: number): Buffer {
     at += values.copy(out, at, i * recordBytes, (i + 1) * recordBytes)
     out[at++] = 0 // no headers
   }
-  const timestampMs = Math.floor(performance.timeOrigin) // one per process, so that a batch can be built again
+  const timestampMs = Math.floor(performance.timeOrigin) // constant, so that a rebuilt batch is identical
   out.writeInt32BE(at - LENGTH_AT - 4, LENGTH_AT)
   out.writeInt8(2, MAGIC_AT)
   out.writeInt32BE(recordCount - 1, 23)
@@ -50,14 +49,11 @@ export interface BatchSeen {
   readonly baseOffset: number
   readonly recordCount: number
   readonly crc: number
-  /** Value bytes cannot be told without decoding; these are the batch's own bytes. */
+  /** The size of the whole batch, including its header. */
   readonly bytes: number
 }
 
-/**
- * Walks whole batches in `records`, checking each one's checksum. A cut last batch ends the walk, as clients do.
- * Returns the batches seen.
- */
+/** Verifies the CRC of each batch and returns the batch count. Ignores a truncated last batch, as clients do. */
 export function walkBatches(records: Buffer, onBatch: (batch: BatchSeen) => void): number {
   let at = 0
   let count = 0

@@ -11,7 +11,7 @@ import type { Address } from './wire-socket.ts'
 
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
-/** Linux counts in hundredths of a second. */
+/** Linux reports CPU time in clock ticks. */
 const MS_PER_TICK = 10
 const MAIN = fileURLToPath(new URL('../packages/cli/src/main.ts', import.meta.url))
 
@@ -19,11 +19,11 @@ export interface BrokerProcessOptions {
   /** Options of node itself, such as --cpu-prof. */
   readonly nodeArguments?: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
-  /** Where it listens, if `environment` says so. Default: a free port. */
+  /** The listener address, if `environment` sets it. Default: a free port. */
   readonly address?: Address
-  /** Default: the sources, with names that a profile can be sorted by. */
+  /** The entry script. Default: the unbundled sources, whose file names appear in CPU profiles. */
   readonly main?: string
-  /** Data of a broker that was killed; without it there is none yet. */
+  /** An existing data directory, such as that of a killed broker. Default: a new, empty directory. */
   readonly directory?: string
   /** Receives the broker's stdout and stderr. */
   readonly onOutput?: (text: string) => void
@@ -34,9 +34,9 @@ export class BrokerProcess {
   readonly address: Address
   readonly adminAddress: Address
   readonly directory: string
-  /** As it was given, for a replacement of this broker. */
+  /** The `environment` option, kept for starting a replacement broker. */
   readonly environment: Readonly<Record<string, string>>
-  /** From spawn to the first successful ApiVersions answer. */
+  /** The time from spawn to the first successful ApiVersions response. */
   readonly readyMs: number
   readonly #child: ChildProcess
 
@@ -95,17 +95,16 @@ export class BrokerProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
-  /** Resident memory now, MiB. */
   rssMib(): number {
     return rssMib(this.pid)
   }
 
-  /** Processor time that it has used since its start. */
+  /** The CPU time that the process has used since it started. */
   cpuMs(): number {
     return cpuMsOf(this.pid)
   }
 
-  /** Stops it as an operator does and removes its data. Throws when it does not end with code 0. */
+  /** Shuts the broker down gracefully and removes its data. Throws unless the exit code is 0. */
   async stop(): Promise<void> {
     const exited = once(this.#child, 'exit')
     this.#child.kill('SIGTERM')
@@ -116,7 +115,7 @@ export class BrokerProcess {
     if (code !== 0) throw new Error(`the broker ended with code ${code} after SIGTERM`)
   }
 
-  /** Ends it at once, if it still runs. Its data stays. */
+  /** Kills the process if it is still running, and keeps its data. */
   async kill(): Promise<void> {
     if (!this.isRunning) return
     const exited = once(this.#child, 'exit')
@@ -124,7 +123,7 @@ export class BrokerProcess {
     await exited
   }
 
-  /** Ends it at once and removes its data: a stop syncs every log, and nobody needs them any more. */
+  /** Kills the process and removes its data. Faster than `stop`, which fsyncs every log. */
   async discard(): Promise<void> {
     await this.kill()
     fs.rmSync(this.directory, { recursive: true, force: true })

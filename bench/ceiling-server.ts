@@ -14,26 +14,26 @@ import {
   produceAnswerPositions
 } from './kafka-frames.ts'
 
-/** The only topic it knows: its answers are prebuilt. */
+/** The server has only this topic, because its responses are prebuilt. */
 export const CEILING_TOPIC = 'ceiling'
-/** An API key of its own: echoes a few bytes without touching the disk. */
+/** A private API key, for which the server echoes a few bytes without disk I/O. */
 const PING_KEY = 9999
 const FETCH_KEY = 1
-/** Bytes of a frame that differ between sends: length, key, version, correlation id. */
+/** The checksum skips the length, API key, version and correlation id, so that it is equal for resent frames. */
 const UNSUMMED_BYTES = CORRELATION_AT + 4
 
 export interface CeilingOptions {
   readonly directory: string
-  /** CRC-32C of every frame before it is written. */
+  /** Whether to compute the CRC-32C of every frame before writing it. */
   readonly checksum: boolean
-  /** Answers wait for an fdatasync that covers them, one at a time for all that is waiting. */
+  /** Whether responses wait for an fdatasync. All waiting requests share the next one (group commit). */
   readonly sync: boolean
 }
 
 export interface CeilingStats {
   readonly frames: number
   readonly bytes: number
-  /** Sum modulo 2^32 of the checksums of all frames in the file, without what differs between sends. */
+  /** The sum of `frameSum` over all frames in the file, modulo 2^32. */
   readonly crcSum: number
 }
 
@@ -44,16 +44,16 @@ export interface FetchFill {
 }
 
 /**
- * What Node can do at best on this machine: socket → page cache → socket and nothing else. No decoding, no
- * validation, no offsets, no index, no limits. Frames land in a buffer of the connection (the accepted socket's handle
- * is adopted, as in the broker: Node's own reads allocate 64 KiB each), one write per frame, a prebuilt answer.
+ * The upper bound for Node on this machine: one file write and a prebuilt response per frame, without decoding,
+ * validation, offsets, indexes or limits. Like the broker, it adopts the handle of each accepted socket to read into a
+ * reused buffer, because Node's default reads allocate 64 KiB each.
  */
 export class CeilingServer {
   readonly #options: CeilingOptions
   readonly #server: net.Server
   readonly #sockets = new Set<net.Socket>()
   readonly #fd: number
-  readonly #answer = produceAnswer(CEILING_TOPIC)
+  readonly #produceResponse = produceAnswer(CEILING_TOPIC)
   readonly #baseOffsetAt = 4 + produceAnswerPositions(CEILING_TOPIC).baseOffsetAt
   readonly #fetchOffsetAt = fetchOffsetPosition(CEILING_TOPIC) - 4
   readonly #pool = new BufferPool(512 * 1024 * 1024)
@@ -89,7 +89,7 @@ export class CeilingServer {
     return (this.#server.address() as net.AddressInfo).port
   }
 
-  /** Reads the file back: what is counted is what was written, not what was received. */
+  /** Reads the file back, so that the result counts the frames written rather than those received. */
   stats(): CeilingStats {
     const lengthBytes = Buffer.alloc(4)
     let [at, frames, crcSum] = [0, 0, 0]
@@ -103,23 +103,23 @@ export class CeilingServer {
     return { frames, bytes: at, crcSum }
   }
 
-  /** Forgets what was produced. */
+  /** Discards the produced data. */
   reset(): void {
     fs.ftruncateSync(this.#fd, 0)
     this.#bytes = this.#frames = 0
   }
 
-  /** Writes a file of batches for the fetch direction. Returns the offset at which it ends. */
+  /** Writes the file of batches that fetches read, and returns its end offset. */
   fill({ shape, batches, answerBytesMax }: FetchFill): number {
     const batch = buildBatch(shape, 1)
-    const perAnswer = Math.max(1, Math.floor(answerBytesMax / batch.length))
-    const total = Math.ceil(batches / perAnswer) * perAnswer // every answer is full
+    const perResponse = Math.max(1, Math.floor(answerBytesMax / batch.length))
+    const total = Math.ceil(batches / perResponse) * perResponse // every response is full
     const fd = fs.openSync(`${this.#options.directory}/ceiling-fetch.log`, 'w+')
     for (let i = 0; i < total; i++) {
       stampBaseOffset(batch, i * shape.recordCount)
       fs.writeSync(fd, batch)
     }
-    const recordsBytes = perAnswer * batch.length
+    const recordsBytes = perResponse * batch.length
     const { frame, recordsAt } = fetchAnswer(CEILING_TOPIC, Buffer.alloc(recordsBytes, 0xa5))
     if (this.#fetch !== null) fs.closeSync(this.#fetch.fd)
     this.#fetch = {
@@ -169,14 +169,14 @@ export class CeilingServer {
   #onProduce(socket: net.Socket, correlationId: number, frame: Buffer): void {
     if (this.#options.checksum) crc32c(frame)
     this.#bytes += fs.writeSync(this.#fd, frame, 0, frame.length, this.#bytes)
-    const answer = Buffer.from(this.#answer)
-    answer.writeInt32BE(correlationId, 4)
-    answer.writeBigInt64BE(BigInt(this.#frames++), this.#baseOffsetAt)
+    const response = Buffer.from(this.#produceResponse)
+    response.writeInt32BE(correlationId, 4)
+    response.writeBigInt64BE(BigInt(this.#frames++), this.#baseOffsetAt)
     if (!this.#options.sync) {
-      socket.write(answer)
+      socket.write(response)
       return
     }
-    this.#waiting.push(() => socket.write(answer))
+    this.#waiting.push(() => socket.write(response))
     this.#sync()
   }
 
@@ -188,7 +188,7 @@ export class CeilingServer {
     fs.fdatasync(this.#fd, error => {
       if (error !== null) throw error
       this.#isSyncing = false
-      for (const answer of covered) answer()
+      for (const respond of covered) respond()
       this.#sync()
     })
   }
@@ -197,12 +197,12 @@ export class CeilingServer {
     const fetch = this.#fetch
     if (fetch === null) throw new Error('fetch before fill')
     const { template, recordsAt, recordsBytes } = fetch
-    const answer = this.#pool.take(template.length)
-    template.copy(answer, 0, 0, recordsAt)
-    template.copy(answer, recordsAt + recordsBytes, recordsAt + recordsBytes)
-    answer.writeInt32BE(correlationId, 4)
-    fs.readSync(fetch.fd, answer, recordsAt, recordsBytes, (offset / fetch.recordCount) * fetch.batchBytes)
-    socket.write(answer.subarray(0, template.length), () => this.#pool.give(answer))
+    const response = this.#pool.take(template.length)
+    template.copy(response, 0, 0, recordsAt)
+    template.copy(response, recordsAt + recordsBytes, recordsAt + recordsBytes)
+    response.writeInt32BE(correlationId, 4)
+    fs.readSync(fetch.fd, response, recordsAt, recordsBytes, (offset / fetch.recordCount) * fetch.batchBytes)
+    socket.write(response.subarray(0, template.length), () => this.#pool.give(response))
   }
 }
 
@@ -225,7 +225,7 @@ function adopt(accepted: net.Socket, onread: { buffer(): Uint8Array; callback(co
   return new net.Socket({ handle, onread } as unknown as net.SocketConstructorOpts)
 }
 
-/** As a process of its own: options as JSON in the first argument, then one message per command. */
+/** The entry point of the child process. Takes JSON options as its first argument, and commands as IPC messages. */
 async function main(): Promise<void> {
   const server = await CeilingServer.start(JSON.parse(process.argv[2] ?? '{}') as CeilingOptions)
   process.send?.({ port: server.port })

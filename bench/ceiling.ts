@@ -24,7 +24,7 @@ type Control =
 
 export type CeilingMode = Omit<CeilingOptions, 'directory'>
 
-/** The bare server in a process of its own, as the broker is; in this process for the smoke test. */
+/** Runs a CeilingServer in its own process, like the broker, or in this process for the smoke test. */
 export class Ceiling {
   readonly address: Address
   readonly #control: Control
@@ -51,14 +51,14 @@ export class Ceiling {
 
   /** Runs a produce load and throws unless the file holds exactly what was sent. */
   async produce(load: Omit<ProduceLoad, 'topic' | 'partitions'>): Promise<Produced> {
-    await this.#tell({ reset: true })
+    await this.#sendCommand({ reset: true })
     const produced = await runProduce(this.address, { ...load, topic: CEILING_TOPIC, partitions: 1 })
     const expected = expectedStats(load, produced)
-    const stats = (await this.#tell({ stats: true })) as CeilingStats
+    const stats = (await this.#sendCommand({ stats: true })) as CeilingStats
     if (stats.frames !== expected.frames || stats.crcSum !== expected.crcSum) {
       throw new Error(`ceiling: sent ${JSON.stringify(expected)}, its file holds ${JSON.stringify(stats)}`)
     }
-    await this.#tell({ reset: true })
+    await this.#sendCommand({ reset: true })
     return produced
   }
 
@@ -68,7 +68,7 @@ export class Ceiling {
     const shape = batchShape(load.recordBytes, load.batchBytes)
     const batches = Math.ceil(load.fileBytes / (shape.recordBytes * shape.recordCount))
     const fill: FetchFill = { shape, batches, answerBytesMax: load.answerBytesMax }
-    const { endOffset } = (await this.#tell({ fill })) as { endOffset: number }
+    const { endOffset } = (await this.#sendCommand({ fill })) as { endOffset: number }
     const { connections, bytesMax, durationMsMax, recordBytes, answerBytesMax: partitionBytesMax } = load
     const limits = { connections, bytesMax, durationMsMax, recordBytes, partitionBytesMax }
     return runFetch(this.address, { ...limits, topic: CEILING_TOPIC, partitions: 1, endOffsets: [endOffset] })
@@ -84,15 +84,15 @@ export class Ceiling {
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  async #tell(command: { stats?: true; reset?: true; fill?: FetchFill }): Promise<unknown> {
+  async #sendCommand(command: { stats?: true; reset?: true; fill?: FetchFill }): Promise<unknown> {
     if (this.#control.kind === 'here') {
       const { server } = this.#control
       if (command.reset) server.reset()
       return command.stats ? server.stats() : { endOffset: command.fill === undefined ? 0 : server.fill(command.fill) }
     }
-    const answered = once(this.#control.child, 'message')
+    const response = once(this.#control.child, 'message')
     this.#control.child.send(command)
-    return ((await answered) as [unknown])[0]
+    return ((await response) as [unknown])[0]
   }
 }
 
@@ -100,7 +100,7 @@ export interface CeilingFetchLimits {
   readonly connections: number
   readonly bytesMax: number
   readonly durationMsMax: number
-  /** Value bytes in the file that is read; small enough to stay in the page cache. */
+  /** The total size of the record values in the fetched file. Must fit in the page cache. */
   readonly fileBytes: number
 }
 

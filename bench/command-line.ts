@@ -1,4 +1,4 @@
-// What every bench does with its command line: help, mistakes, and a line about the machine that the figures are from.
+// Command-line handling for all benchmarks: help, usage errors, and a line that describes the machine.
 import { type Machine, machineLine, readMachine } from './machine.ts'
 
 export function count(flag: string, text: string): number {
@@ -7,7 +7,7 @@ export function count(flag: string, text: string): number {
   return value
 }
 
-/** `readOptions` returns null when help is wanted; what it throws is a mistake of the caller, and ends with 2. */
+/** Prints the help if `readOptions` returns null. If it throws, reports a usage error with exit code 2. */
 export async function runBench<T>(
   help: string,
   readOptions: () => T | null,

@@ -22,7 +22,7 @@ const SHAPES = [
 const ROUNDS = 9
 const ROUND_BYTES = 200_000_000
 const BATCHES_MAX = 4_000
-/** As many as one busy producer has under way. */
+/** The number of in-flight requests of one busy producer. */
 const IN_FLIGHT = 5
 
 const RULES: BatchRules = {
@@ -39,9 +39,9 @@ const RULES: BatchRules = {
 }
 
 interface Cost {
-  /** Of the thread that has the event loop. */
+  /** The CPU time of the event loop thread. */
   readonly loopUs: number
-  /** Until the answer for one batch is there. */
+  /** The latency of checking one batch. */
   readonly waitedUs: number
 }
 
@@ -50,30 +50,30 @@ function loopCpuUs(): number {
   return user + system
 }
 
-function here(batch: Buffer, count: number): Cost {
+function checkOnEventLoop(batch: Buffer, count: number): Cost {
   const [cpuUs, beganMs] = [loopCpuUs(), performance.now()]
   for (let i = 0; i < count; i++) validateBatch(batch, 0, batch.length, RULES)
   return { loopUs: (loopCpuUs() - cpuUs) / count, waitedUs: ((performance.now() - beganMs) * 1_000) / count }
 }
 
-/** The bytes are in shared memory already: only the question and the answer go to the other thread and back. */
-async function elsewhere(worker: Worker, sizeBytes: number, count: number): Promise<Cost> {
+/** The batch is already in shared memory, so only a small request and response pass between the threads. */
+async function checkInWorker(worker: Worker, sizeBytes: number, count: number): Promise<Cost> {
   const waits: number[] = []
-  const askedMs: number[] = []
+  const sentMs: number[] = []
   const cpuUs = loopCpuUs()
   let sent = 0
-  const ask = (): void => {
+  const sendNext = (): void => {
     if (sent++ >= count) return
-    askedMs.push(performance.now())
+    sentMs.push(performance.now())
     worker.postMessage(sizeBytes)
   }
   await new Promise<void>(resolve => {
     worker.on('message', () => {
-      waits.push((performance.now() - (askedMs[waits.length] as number)) * 1_000)
+      waits.push((performance.now() - (sentMs[waits.length] as number)) * 1_000)
       if (waits.length === count) resolve()
-      else ask()
+      else sendNext()
     })
-    for (let i = 0; i < IN_FLIGHT; i++) ask()
+    for (let i = 0; i < IN_FLIGHT; i++) sendNext()
   })
   worker.removeAllListeners('message')
   return { loopUs: (loopCpuUs() - cpuUs) / count, waitedUs: median(waits) }
@@ -92,7 +92,7 @@ async function main(): Promise<void> {
     const count = Math.min(BATCHES_MAX, Math.ceil(ROUND_BYTES / batch.length))
     const costs: { here: Cost; elsewhere: Cost }[] = []
     for (let round = 0; round < ROUNDS; round++) {
-      costs.push({ here: here(batch, count), elsewhere: await elsewhere(worker, batch.length, count) })
+      costs.push({ here: checkOnEventLoop(batch, count), elsewhere: await checkInWorker(worker, batch.length, count) })
     }
     await worker.terminate()
     const middle = (of: (cost: (typeof costs)[number]) => number): string => median(costs.map(of)).toFixed(1)

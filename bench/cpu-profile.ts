@@ -18,11 +18,11 @@ interface ProfileNode {
 export interface Share {
   readonly name: string
   readonly selfMs: number
-  /** Of the time in which the process was not idle. */
+  /** The percentage of the process's non-idle time. */
   readonly percent: number
 }
 
-/** The first pattern that fits a function or, failing that, its nearest fitting caller, names the group. */
+/** A function belongs to the first group whose pattern matches it, or else to the group of its nearest caller. */
 const GROUPS: readonly (readonly [group: string, pattern: RegExp])[] = [
   ['garbage collector', /^\(garbage collector\)/],
   ['idle', /^\(idle\)/],
@@ -63,8 +63,8 @@ export interface Window {
 }
 
 /**
- * Self time by group and by function, largest first. Only what was sampled in the window counts; idle time is left
- * out: it is the client's or the disk's.
+ * Returns the self time within `window` by group and by function, largest first. Excludes idle time, in which the
+ * broker waits for the client or the disk.
  */
 export function analyse(
   profile: CpuProfile,

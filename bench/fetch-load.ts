@@ -6,11 +6,11 @@ import { type Address, WireSocket } from './wire-socket.ts'
 
 export interface FetchLoad {
   readonly topic: string
-  /** Connection i reads partition i % partitions, from its start, and again from its start at its end. */
+  /** Connection i reads partition i % partitions from the start, and starts over when it reaches the end. */
   readonly partitions: number
   readonly connections: number
   readonly recordBytes: number
-  /** Per answer; 1 MiB is what clients ask for. */
+  /** The size limit of each response. Clients request 1 MiB by default. */
   readonly partitionBytesMax: number
   readonly bytesMax: number
   readonly durationMsMax: number
@@ -19,7 +19,7 @@ export interface FetchLoad {
 }
 
 export interface Fetched extends Moved {
-  /** Batches read, by checksum. */
+  /** How many batches were read with each CRC. */
   readonly batchesByCrc: ReadonlyMap<number, number>
 }
 
@@ -30,13 +30,13 @@ interface Progress {
   readonly batchesByCrc: Map<number, number>
 }
 
-/** One connection, one fetch in flight, as consumers do. Every batch's checksum and offset is checked. */
+/** A connection with one fetch in flight, like a consumer. Checks the CRC and offset of every batch. */
 class Fetcher {
   readonly #progress: Progress
   readonly #frame: Buffer
   readonly #offsetAt: number
   readonly #endOffset: number
-  readonly #once: boolean
+  readonly #isSinglePass: boolean
   #nextOffset = 0
   requests = 0
   #wire: WireSocket | null = null
@@ -46,20 +46,20 @@ class Fetcher {
     this.#progress = progress
     const partition = index % load.partitions
     this.#endOffset = load.endOffsets[partition] ?? 0
-    this.#once = load.bytesMax === 0
+    this.#isSinglePass = load.bytesMax === 0
     this.#frame = fetchFrame({ topic: load.topic, partition, offset: 0, bytesMax: load.partitionBytesMax })
     this.#offsetAt = fetchOffsetPosition(load.topic)
   }
 
   async connect(address: Address): Promise<void> {
-    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onAnswer(buffer, start, end))
+    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onResponse(buffer, start, end))
   }
 
   run(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#resolve = resolve
       if (this.#wire !== null) this.#wire.onFailure = reject
-      this.#ask()
+      this.#sendFetch()
     })
   }
 
@@ -67,7 +67,7 @@ class Fetcher {
     await this.#wire?.close()
   }
 
-  #ask(): void {
+  #sendFetch(): void {
     if (this.#endOffset === 0) {
       this.#resolve()
       return
@@ -77,7 +77,7 @@ class Fetcher {
     this.#wire?.write(this.#frame)
   }
 
-  #onAnswer(buffer: Buffer, start: number, end: number): void {
+  #onResponse(buffer: Buffer, start: number, end: number): void {
     const before = this.#nextOffset
     walkBatches(fetchedRecords(buffer.subarray(start, end)), batch => {
       if (batch.baseOffset !== this.#nextOffset)
@@ -90,11 +90,11 @@ class Fetcher {
       throw new Error(`no batch at offset ${before}, but the partition ends at ${this.#endOffset}`)
     const isAtEnd = this.#nextOffset >= this.#endOffset
     if (isAtEnd) this.#nextOffset = 0
-    if (this.#once ? isAtEnd : this.#isEnough()) this.#resolve()
-    else this.#ask()
+    if (this.#isSinglePass ? isAtEnd : this.#isDone()) this.#resolve()
+    else this.#sendFetch()
   }
 
-  #isEnough(): boolean {
+  #isDone(): boolean {
     return this.#progress.records >= this.#progress.recordsMax || performance.now() >= this.#progress.endMs
   }
 }
@@ -119,10 +119,10 @@ export async function runFetch(address: Address, load: FetchLoad): Promise<Fetch
   }
 }
 
-/** Throws unless `found` holds exactly the batches of `expected`, each as often. */
-export function compareBatches(expected: ReadonlyMap<number, number>, found: ReadonlyMap<number, number>): void {
-  for (const crc of new Set([...expected.keys(), ...found.keys()])) {
-    const [sent = 0, read = 0] = [expected.get(crc), found.get(crc)]
+/** Throws unless both maps have the same batch count for every CRC. */
+export function compareBatches(expected: ReadonlyMap<number, number>, actual: ReadonlyMap<number, number>): void {
+  for (const crc of new Set([...expected.keys(), ...actual.keys()])) {
+    const [sent = 0, read = 0] = [expected.get(crc), actual.get(crc)]
     if (sent !== read) throw new Error(`batch with checksum ${crc}: ${sent} sent, ${read} read back`)
   }
 }

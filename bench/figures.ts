@@ -1,7 +1,7 @@
 // Collects the samples of each measured quantity and prints them as a table.
 import { median } from '../tools/quantile.ts'
 
-/** One measured quantity of one system: all its samples, so that the spread is seen. */
+/** One measured quantity of one system. Keeps all samples, so that the table can show their range. */
 export interface Figure {
   readonly name: string
   readonly system: string
@@ -18,9 +18,7 @@ export function record(figures: Figures, at: { name: string; system: string; uni
   else figure.samples.push(sample)
 }
 
-/**
- * The table that is printed and that RESULTS.md quotes. The last column compares with `reference` under the same name.
- */
+/** Formats the table that RESULTS.md quotes. The last column is the ratio to the `reference` system's median. */
 export function table(figures: Figures, reference: string): string {
   const rows = [['figure', 'system', 'min', 'median', 'max', 'unit', `of ${reference}`]]
   for (const { name, system, unit, samples } of figures.values()) {
@@ -38,13 +36,13 @@ function format(value: number): string {
   return value.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits })
 }
 
-/** Columns as wide as their widest cell; those in `right` hold numbers. */
-export function columns(rows: readonly (readonly string[])[], right: ReadonlySet<number>): string {
+/** Pads each column to the width of its widest cell. */
+export function columns(rows: readonly (readonly string[])[], rightAligned: ReadonlySet<number>): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map(row => row[column]?.length ?? 0)))
   const line = (row: readonly string[]): string =>
     row
       .map((cell, column) =>
-        right.has(column) ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0)
+        rightAligned.has(column) ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0)
       )
       .join('  ')
   return rows.map(row => line(row).trimEnd()).join('\n')

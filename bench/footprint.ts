@@ -8,7 +8,7 @@ import { BrokerProcess } from './broker-process.ts'
 import { type Figures, record } from './figures.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
-/** After this the start's garbage has had time to go and nothing has been asked of the broker. */
+/** How long the broker idles before its memory is read, so that the garbage from startup can be collected. */
 const IDLE_MS = 2_000
 
 const NAMES = [
@@ -22,7 +22,7 @@ const NAMES = [
   'resident memory idle, bundled'
 ]
 
-/** The command as it is installed, and as `npm start` runs it from its second time on: in one file. */
+/** Builds the bundled CLI, which installations and repeated `npm start` runs use, and returns its entry script. */
 export function bundledCommand(checkout = path.dirname(import.meta.dirname)): string {
   execFileSync(process.execPath, [path.join(checkout, 'tools/package/for-clone.mjs')], { stdio: 'ignore' })
   return path.join(checkout, 'packages/cli/bin/streambus.js')

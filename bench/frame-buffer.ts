@@ -6,9 +6,8 @@ const FRAME_BYTES_MAX = 128 * 1024 * 1024
 export type OnFrame = (buffer: Buffer, start: number, end: number) => void
 
 /**
- * Length-prefixed frames off a byte stream, for both ends of a bench: the socket reads straight into this buffer, so
- * a frame is contiguous and only the head of an unfinished one is ever moved. It trusts its peer, which the broker
- * must not.
+ * The socket reads directly into this buffer, so each frame is contiguous and only an incomplete frame is ever copied.
+ * Used by both clients and servers of the benchmarks. Unlike the broker, it trusts its peer.
  */
 export class FrameBuffer {
   readonly #onFrame: OnFrame
@@ -21,7 +20,7 @@ export class FrameBuffer {
     this.#buffer = Buffer.allocUnsafeSlow(bytes)
   }
 
-  /** Where the next read must go; never empty. */
+  /** Returns the buffer for the next socket read, which is never empty. */
   target(): Buffer {
     return this.#buffer.subarray(this.#filled)
   }
@@ -36,7 +35,7 @@ export class FrameBuffer {
       this.#start = end
       this.#onFrame(this.#buffer, start, end)
     }
-    this.#makeRoom()
+    this.#ensureCapacity()
   }
 
   #totalBytes(): number {
@@ -46,7 +45,7 @@ export class FrameBuffer {
     return LENGTH_BYTES + bytes
   }
 
-  #makeRoom(): void {
+  #ensureCapacity(): void {
     const pendingBytes = this.#filled - this.#start
     if (pendingBytes === 0) {
       this.#start = this.#filled = 0

@@ -8,7 +8,7 @@ import {
   produceApi
 } from '@streambus/protocol'
 
-/** What Java 3.x and librdkafka 2.x send; topics by name, which a bench needs on every broker. */
+/** Versions that Java 3.x and librdkafka 2.x send. They identify topics by name, which works on every broker. */
 const PRODUCE_VERSION = 9
 const FETCH_VERSION = 12
 const LIST_OFFSETS_VERSION = 7
@@ -41,10 +41,10 @@ export function produceFrame({ topic, partition, acks, batch }: ProduceFrameOpti
 }
 
 /**
- * Where a Produce v9 answer for one partition has its error code and base offset, counted from the frame's start
- * without length: correlation id 4, tags 1, topic count 1, compact name, partition count 1, index 4.
- * Decoding a million answers would measure the load generator; `checkProduceAnswer` proves the positions once per
- * connection.
+ * The positions of the error code and base offset in a Produce v9 response for one partition, without its length field.
+ * They follow the correlation id (4 bytes), tags (1), topic count (1), compact name, partition count (1) and index (4).
+ * Decoding every response would make the load generator the bottleneck, so the positions are verified against the codec
+ * only once per connection.
  */
 export function produceAnswerPositions(topic: string): { errorCodeAt: number; baseOffsetAt: number } {
   const nameBytes = Buffer.byteLength(topic)
@@ -53,11 +53,11 @@ export function produceAnswerPositions(topic: string): { errorCodeAt: number; ba
   return { errorCodeAt, baseOffsetAt: errorCodeAt + 2 }
 }
 
-export function checkProduceAnswer(topic: string, answer: Buffer): void {
-  const { body } = decodeResponse(produceApi, PRODUCE_VERSION, answer)
+export function checkProduceAnswer(topic: string, response: Buffer): void {
+  const { body } = decodeResponse(produceApi, PRODUCE_VERSION, response)
   const partition = body.responses[0]?.partitionResponses[0]
   const { errorCodeAt, baseOffsetAt } = produceAnswerPositions(topic)
-  const atPositions = [answer.readInt16BE(errorCodeAt), Number(answer.readBigInt64BE(baseOffsetAt))]
+  const atPositions = [response.readInt16BE(errorCodeAt), Number(response.readBigInt64BE(baseOffsetAt))]
   if (partition === undefined || partition.errorCode !== atPositions[0] || partition.baseOffset !== atPositions[1]) {
     throw new Error(`Produce answer is not laid out as expected: ${JSON.stringify(body)}`)
   }
@@ -91,7 +91,7 @@ export function fetchFrame({ topic, partition, offset, bytesMax }: FetchFrameOpt
   )
 }
 
-/** Found by encoding twice, so that it follows the codec. */
+/** Locates the fetch offset by comparing two encoded requests, so that the position always matches the codec. */
 export function fetchOffsetPosition(topic: string): number {
   const low = fetchFrame({ topic, partition: 0, offset: 0, bytesMax: 1 })
   const high = fetchFrame({ topic, partition: 0, offset: 1, bytesMax: 1 })
@@ -99,16 +99,16 @@ export function fetchOffsetPosition(topic: string): number {
   throw new Error('the fetch offset is not in the frame')
 }
 
-/** The records of a one-partition answer: a view into it. Throws with the error code when there is one. */
-export function fetchedRecords(answer: Buffer): Buffer {
-  const { body } = decodeResponse(fetchApi, FETCH_VERSION, answer)
+/** Returns a view of the records in a Fetch response for one partition. Throws if the response has an error code. */
+export function fetchedRecords(response: Buffer): Buffer {
+  const { body } = decodeResponse(fetchApi, FETCH_VERSION, response)
   const partition = body.responses[0]?.partitions[0]
   const errorCode = body.errorCode || partition?.errorCode || 0
   if (errorCode !== 0 || partition === undefined) throw new Error(`Fetch was answered with error code ${errorCode}`)
   return partition.records ?? Buffer.alloc(0)
 }
 
-/** A whole answer and where its records begin and end, for a server that only replaces them. */
+/** Encodes a Fetch response and locates its records, so that a server can replace them in place. */
 export function fetchAnswer(topic: string, records: Buffer): { frame: Buffer; recordsAt: number } {
   const partitions = [
     {
@@ -133,8 +133,8 @@ export function listOffsetsFrame(topic: string, partition: number): Buffer {
   return Buffer.concat(encodeRequestFrame(frame))
 }
 
-export function listedOffset(answer: Buffer): number {
-  const { body } = decodeResponse(listOffsetsApi, LIST_OFFSETS_VERSION, answer)
+export function listedOffset(response: Buffer): number {
+  const { body } = decodeResponse(listOffsetsApi, LIST_OFFSETS_VERSION, response)
   const partition = body.topics[0]?.partitions[0]
   if (partition === undefined || partition.errorCode !== 0)
     throw new Error(`ListOffsets was answered with ${JSON.stringify(body)}`)

@@ -4,20 +4,17 @@ import { buildBatch } from './batch.ts'
 import { CORRELATION_AT, checkProduceAnswer, produceAnswerPositions, produceFrame } from './kafka-frames.ts'
 import { type Address, WireSocket } from './wire-socket.ts'
 
-const UNANSWERED_MAX = 65_536
+const IN_FLIGHT_MAX = 65_536
 const DRAIN_MS_MAX = 20_000
 
 export interface LatencyLoad {
   readonly topic: string
   readonly acks: -1 | 1
   readonly recordBytes: number
-  /**
-   * Requests of one record each, sent when they are due whether or not earlier ones were answered. 0: each after the
-   * answer of the one before.
-   */
+  /** The rate of single-record requests, regardless of responses. If 0, each request waits for the last response. */
   readonly perSecond: number
   readonly count: number
-  /** Sent first and left out of the figures. */
+  /** The number of initial requests that are excluded from the results. */
   readonly warmUpCount: number
 }
 
@@ -35,9 +32,9 @@ export function summary(histogram: RecordableHistogram): Latency {
 }
 
 /**
- * One connection. The time of a request runs from when it was due, not from when it was sent, so that a stall counts
- * for every request it delays (no coordinated omission). The schedule is kept by spinning the event loop: a timer's
- * millisecond would be most of the figure. The spin takes one core, the broker's loop the other.
+ * Produces on one connection. Latency counts from when a request was due, so a stall counts for every request that it
+ * delays (no coordinated omission). Keeps the schedule by spinning the event loop, which occupies one core, because the
+ * 1 ms resolution of timers would dominate the result.
  */
 class PacedProducer {
   readonly #load: LatencyLoad
@@ -46,7 +43,7 @@ class PacedProducer {
   readonly #histogram = createHistogram({ figures: 3 })
   readonly #dueNs: bigint[] = []
   #sentCount = 0
-  #answeredCount = 0
+  #responseCount = 0
   #startNs = 0n
   #wire!: WireSocket
   #resolve: (latency: Latency) => void = () => {}
@@ -60,7 +57,7 @@ class PacedProducer {
   }
 
   async run(address: Address): Promise<Latency> {
-    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onAnswer(buffer, start, end))
+    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onResponse(buffer, start, end))
     try {
       return await new Promise<Latency>((resolve, reject) => {
         this.#resolve = resolve
@@ -89,16 +86,16 @@ class PacedProducer {
         this.#send(this.#startNs + BigInt(Math.round((this.#sentCount * 1e9) / perSecond)))
       this.#wire.uncork()
     }
-    if (this.#sentCount - this.#answeredCount > UNANSWERED_MAX) {
-      this.#reject(new Error(`${perSecond} requests/s: ${UNANSWERED_MAX} are unanswered, the target does not keep up`))
+    if (this.#sentCount - this.#responseCount > IN_FLIGHT_MAX) {
+      this.#reject(new Error(`${perSecond} requests/s: ${IN_FLIGHT_MAX} are unanswered, the target does not keep up`))
     } else if (this.#sentCount < this.#total) setImmediate(() => this.#tick())
     else this.#drain(performance.now() + DRAIN_MS_MAX)
   }
 
   #drain(deadlineMs: number): void {
-    if (this.#answeredCount === this.#total) return
+    if (this.#responseCount === this.#total) return
     if (performance.now() > deadlineMs)
-      this.#reject(new Error(`${this.#total - this.#answeredCount} requests were never answered`))
+      this.#reject(new Error(`${this.#total - this.#responseCount} requests were never answered`))
     else setImmediate(() => this.#drain(deadlineMs))
   }
 
@@ -109,9 +106,9 @@ class PacedProducer {
     this.#wire.write(frame)
   }
 
-  #onAnswer(buffer: Buffer, start: number, end: number): void {
+  #onResponse(buffer: Buffer, start: number, end: number): void {
     const nowNs = process.hrtime.bigint()
-    const index = this.#answeredCount++
+    const index = this.#responseCount++
     if (buffer.readInt32BE(start) !== index)
       throw new Error(`answer ${buffer.readInt32BE(start)} out of order, expected ${index}`)
     if (index === 0) checkProduceAnswer(this.#load.topic, buffer.subarray(start, end))
@@ -119,7 +116,7 @@ class PacedProducer {
     if (errorCode !== 0) throw new Error(`Produce was answered with error code ${errorCode}`)
     const dueNs = this.#dueNs[index] as bigint
     if (index >= this.#load.warmUpCount) this.#histogram.record(nowNs > dueNs ? nowNs - dueNs : 1n)
-    if (this.#answeredCount === this.#total) this.#resolve(summary(this.#histogram))
+    if (this.#responseCount === this.#total) this.#resolve(summary(this.#histogram))
     else if (this.#load.perSecond === 0) this.#send(nowNs)
   }
 }
@@ -128,7 +125,7 @@ export function runLatency(address: Address, load: LatencyLoad): Promise<Latency
   return new PacedProducer(load).run(address)
 }
 
-/** Bare round trips of one small frame: what a TCP exchange between two Node processes costs here. */
+/** Times round trips of one small frame: the baseline TCP latency between two Node processes. */
 export async function runPingPong(address: Address, frame: Buffer, count: number): Promise<Latency> {
   const histogram = createHistogram({ figures: 3 })
   let sentNs = 0n

@@ -18,9 +18,9 @@ export interface ProduceLoad {
   readonly acks: -1 | 0 | 1
   readonly recordBytes: number
   readonly batchBytes: number
-  /** Unanswered requests per connection; clients allow five by default. */
+  /** The in-flight requests per connection. Clients allow five by default. */
   readonly inFlight: number
-  /** Ends at whichever comes first. Value bytes, over all connections. */
+  /** The load ends after this many bytes of record values over all connections, or at its time limit. */
   readonly bytesMax: number
   readonly durationMsMax: number
 }
@@ -28,15 +28,15 @@ export interface ProduceLoad {
 export interface Moved {
   readonly requests: number
   readonly records: number
-  /** Value bytes: what the application moved. */
+  /** The total size of the record values, without protocol overhead. */
   readonly bytes: number
   readonly seconds: number
-  /** When the clock started, on the machine's monotonic clock, which all its processes share. */
+  /** The start of the measurement, on the monotonic clock that all processes on the machine share. */
   readonly startUs: number
 }
 
 export interface Produced extends Moved {
-  /** Batches sent, by checksum: what a reader must find, no more and no less. */
+  /** How many batches were sent with each CRC. Reading the log back must give exactly these counts. */
   readonly batchesByCrc: ReadonlyMap<number, number>
 }
 
@@ -50,20 +50,17 @@ interface Slot {
   correlationId: number
 }
 
-/**
- * One connection with prebuilt frames, one per request in flight: a frame is patched and sent again once its answer is
- * there.
- */
+/** A connection with one prebuilt frame per in-flight request. Each frame is patched and resent after its response. */
 class Producer {
   readonly #load: ProduceLoad
   readonly #budget: Budget
-  readonly #idle: Slot[] = []
-  readonly #sent: Slot[] = []
+  readonly #idleFrames: Slot[] = []
+  readonly #inFlightFrames: Slot[] = []
   readonly #barrier: Buffer
   readonly #positions: { errorCodeAt: number; baseOffsetAt: number }
   readonly crc: number
   sentCount = 0
-  #answeredCount = 0
+  #responseCount = 0
   #lastBaseOffset = -1
   #wire: WireSocket | null = null
   #resolve: () => void = () => {}
@@ -76,20 +73,20 @@ class Producer {
     const batch = buildBatch(batchShape(load.recordBytes, load.batchBytes), index + 1)
     this.crc = batchCrc(batch)
     const frame = produceFrame({ topic: load.topic, partition, acks: load.acks, batch })
-    for (let i = 0; i < load.inFlight; i++) this.#idle.push({ frame: Buffer.from(frame), correlationId: 0 })
+    for (let i = 0; i < load.inFlight; i++) this.#idleFrames.push({ frame: Buffer.from(frame), correlationId: 0 })
     this.#barrier = listOffsetsFrame(load.topic, partition)
   }
 
   async connect(address: Address): Promise<void> {
-    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onAnswer(buffer, start, end))
+    this.#wire = await WireSocket.connect(address, (buffer, start, end) => this.#onResponse(buffer, start, end))
   }
 
   run(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#resolve = resolve
       if (this.#wire !== null) this.#wire.onFailure = reject
-      if (this.#load.acks === 0) this.#pourUnanswered()
-      else this.#pour()
+      if (this.#load.acks === 0) this.#sendWithoutAcks()
+      else this.#sendRequests()
     })
   }
 
@@ -97,9 +94,9 @@ class Producer {
     await this.#wire?.close()
   }
 
-  #take(): Slot | null {
+  #nextFrame(): Slot | null {
     if (this.#budget.frames <= 0 || performance.now() >= this.#budget.endMs) return null
-    const slot = this.#idle.pop()
+    const slot = this.#idleFrames.pop()
     if (slot === undefined) return null
     this.#budget.frames--
     slot.correlationId = ++this.sentCount
@@ -107,46 +104,46 @@ class Producer {
     return slot
   }
 
-  #pour(): void {
-    for (let slot = this.#take(); slot !== null; slot = this.#take()) {
-      this.#sent.push(slot)
+  #sendRequests(): void {
+    for (let slot = this.#nextFrame(); slot !== null; slot = this.#nextFrame()) {
+      this.#inFlightFrames.push(slot)
       this.#wire?.write(slot.frame)
     }
-    if (this.#sent.length === 0) this.#resolve()
+    if (this.#inFlightFrames.length === 0) this.#resolve()
   }
 
-  // Without answers a frame may be patched again when the kernel has taken it, and the end is when the broker answers
-  // a question asked after the last frame: requests of one connection are served in order.
-  #pourUnanswered(): void {
-    for (let slot = this.#take(); slot !== null; slot = this.#take()) {
+  // With acks=0, a frame can be reused as soon as the kernel has accepted it. The response to a final ListOffsets
+  // request marks the end of the load, because the broker handles a connection's requests in order.
+  #sendWithoutAcks(): void {
+    for (let slot = this.#nextFrame(); slot !== null; slot = this.#nextFrame()) {
       const sent = slot
       this.#wire?.write(sent.frame, () => {
-        this.#idle.push(sent)
-        this.#pourUnanswered()
+        this.#idleFrames.push(sent)
+        this.#sendWithoutAcks()
       })
     }
-    if (this.#idle.length === this.#load.inFlight) this.#wire?.write(this.#barrier)
+    if (this.#idleFrames.length === this.#load.inFlight) this.#wire?.write(this.#barrier)
   }
 
-  #onAnswer(buffer: Buffer, start: number, end: number): void {
+  #onResponse(buffer: Buffer, start: number, end: number): void {
     if (this.#load.acks === 0) {
-      // Throws if the broker refused the question; how far the log is, the read back will tell.
+      // Throws on an error response. The offset is ignored, because the log is read back later.
       listedOffset(buffer.subarray(start, end))
       this.#resolve()
       return
     }
-    const slot = this.#sent.shift()
+    const slot = this.#inFlightFrames.shift()
     const correlationId = buffer.readInt32BE(start)
     if (slot === undefined || slot.correlationId !== correlationId) {
       throw new Error(`answer ${correlationId} out of order, expected ${slot?.correlationId ?? 'none'}`)
     }
-    this.#checkAnswer(buffer, start, end)
-    this.#idle.push(slot)
-    this.#pour()
+    this.#checkResponse(buffer, start, end)
+    this.#idleFrames.push(slot)
+    this.#sendRequests()
   }
 
-  #checkAnswer(buffer: Buffer, start: number, end: number): void {
-    if (this.#answeredCount++ === 0) checkProduceAnswer(this.#load.topic, buffer.subarray(start, end))
+  #checkResponse(buffer: Buffer, start: number, end: number): void {
+    if (this.#responseCount++ === 0) checkProduceAnswer(this.#load.topic, buffer.subarray(start, end))
     const errorCode = buffer.readInt16BE(start + this.#positions.errorCodeAt)
     if (errorCode !== 0) throw new Error(`Produce was answered with error code ${errorCode}`)
     const baseOffset = Number(buffer.readBigInt64BE(start + this.#positions.baseOffsetAt))
@@ -155,7 +152,7 @@ class Producer {
   }
 }
 
-/** Runs one produce load and checks every answer. The clock runs from the first write to the last answer. */
+/** Runs one produce load and checks every response. Measures the time from the first write to the last response. */
 export async function runProduce(address: Address, load: ProduceLoad): Promise<Produced> {
   const shape = batchShape(load.recordBytes, load.batchBytes)
   const batchValueBytes = shape.recordBytes * shape.recordCount

@@ -2,7 +2,6 @@
 import { execFileSync } from 'node:child_process'
 import os from 'node:os'
 
-/** What every figure needs beside it: without the machine and the commit a number says nothing. */
 export interface Machine {
   readonly cpu: string
   readonly cores: number
@@ -11,7 +10,7 @@ export interface Machine {
   readonly node: string
   /** Short commit, with `+` when the tree has changes; `unknown` outside a repository. */
   readonly commit: string
-  /** One-minute load average per core before the run: above some 0.3 the machine was busy with something else. */
+  /** The one-minute load average per core before the run. Above about 0.3, other work was running. */
   readonly loadPerCore: number
 }
 

@@ -1,9 +1,9 @@
 // Runs one micro benchmark for several rounds and returns its time per operation.
-/** A primitive of the hot path. `work` does it `count` times and returns a hash of what it computed. */
+/** One hot-path operation. `work` runs it `count` times and returns a hash of the results. */
 export interface MicroBench {
   readonly name: string
   readonly count: number
-  /** Bytes that one operation touches, for a rate; 0: not about bytes. */
+  /** The bytes that one operation processes, or 0 if a byte rate does not apply. */
   readonly bytes: number
   readonly work: (count: number) => number
   readonly close?: () => void
@@ -11,10 +11,10 @@ export interface MicroBench {
 
 export interface MicroResult {
   readonly name: string
-  /** Third fastest of all rounds: neither a lucky one nor one that was disturbed. */
+  /** Taken from the third-fastest round, to exclude outliers in both directions. */
   readonly nsPerOp: number
   readonly gbPerSecond: number
-  /** Printed, so that neither V8 nor a colleague can optimise the work away; the same on every machine. */
+  /** A machine-independent hash of the results. It is printed, so that the work cannot be optimised away. */
   readonly hash: number
 }
 

@@ -56,7 +56,7 @@ function openLog(directory: string): Log {
   })
 }
 
-/** Each round works on what the one before left: a log grows. */
+/** All rounds append to the same growing log. */
 function logAppend(directory: string, full: boolean): MicroBench {
   const batch = buildBatch({ recordBytes: KIB, recordCount: 16 }, 1)
   const summary = validateBatch(batch, 0, batch.length, rules(false))

@@ -83,7 +83,7 @@ function stamp(full: boolean): MicroBench {
   }
 }
 
-/** Grows the file as a log does: a page touched for the first time costs several times one that is written again. */
+/** Extends the file as a log does, because writing a new page costs several times as much as overwriting one. */
 function fileAppend(directory: string, full: boolean): MicroBench {
   const batch = buildBatch({ recordBytes: KIB, recordCount: 16 }, 1)
   const file = nodeDisk.open(path.join(directory, 'append'), { create: true })
@@ -101,7 +101,7 @@ function fileAppend(directory: string, full: boolean): MicroBench {
   }
 }
 
-/** All micro benches; tiny counts unless `full`. `directory` is written to. */
+/** Returns all micro benchmarks, with tiny iteration counts unless `full` is set. They write files in `directory`. */
 export function microBenches(directory: string, full: boolean): MicroBench[] {
   return [
     ...crcBenches(full),

@@ -8,13 +8,13 @@ export interface Sizes {
   readonly connections: readonly number[]
   readonly batchBytes: number
   readonly inFlight: number
-  /** Value bytes per throughput run, and its longest time. */
+  /** A throughput run ends after this many bytes of record values, or at its time limit. */
   readonly bytesMax: number
   readonly durationMsMax: number
   readonly fetchFileBytes: number
   readonly ratesPerSecond: readonly number[]
   readonly latencySeconds: number
-  /** Round trips one after the other. */
+  /** The number of sequential round trips to time. */
   readonly roundTrips: number
   readonly repeats: number
 }
@@ -49,7 +49,7 @@ export const QUICK: Sizes = {
   repeats: 1
 }
 
-/** Enough to see that everything moves and is checked: what the tests run. */
+/** The sizes for tests: just enough to exercise every benchmark and its checks. */
 export const TINY: Sizes = {
   recordBytes: [100, 10 * KIB],
   connections: [1, 3],
@@ -66,7 +66,7 @@ export const TINY: Sizes = {
 
 export interface SuiteOptions {
   readonly sizes: Sizes
-  /** Only figures whose name holds this. */
+  /** Selects the figures whose name contains this text. */
   readonly only: string
   readonly progress: (line: string) => void
 }
@@ -159,8 +159,8 @@ function latencySteps(sizes: Sizes): Step[] {
 }
 
 /**
- * Measures every system, interleaved step by step, so that a noisy machine treats them alike; the first pass over a
- * few steps is thrown away, because V8 compiles during it.
+ * Interleaves the systems step by step, so that noise on the machine affects them equally. A few steps first run as a
+ * warm-up for V8's compiler, and their results are discarded.
  */
 export async function runSuite(systems: readonly System[], options: SuiteOptions): Promise<Figures> {
   const { sizes, only, progress } = options

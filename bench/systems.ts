@@ -22,22 +22,19 @@ export interface FetchCase {
   readonly batchBytes: number
   readonly bytesMax: number
   readonly durationMsMax: number
-  /** Value bytes in the log that is read, over all its partitions. */
+  /** The total size of the record values in the fetched topic, over all partitions. */
   readonly fileBytes: number
 }
 
-/**
- * Something that takes the same load from the same client. Every verb checks what it moved and throws when anything is
- * missing, wrong or too much.
- */
+/** A server under test. Each measurement verifies its data, and throws if any is missing, corrupt or duplicated. */
 export interface System {
   readonly name: string
-  /** Whether it takes part in a figure; the bare server does not know what an acknowledgement is. */
+  /** Whether the system is measured with this `acks` value. The minimal server ignores the field in requests. */
   answers(acks: -1 | 0 | 1): boolean
   produce(load: ProduceCase): Promise<Moved>
   fetch(load: FetchCase): Promise<Moved>
   latency(load: LatencyCase): Promise<Latency>
-  /** Null where there is nothing bare to ask. */
+  /** Times round trips that do no work. Returns null if the system has no such request. */
   ping(count: number): Promise<Latency | null>
   close(): Promise<void>
 }
@@ -47,7 +44,7 @@ export async function ceilingSystem(name: string, mode: CeilingMode, where: 'chi
   return {
     name,
     answers: acks => !mode.sync || acks === -1,
-    // It always answers: pouring without answers is not faster than five in flight, and would need decoding to end.
+    // The server always responds: acks=0 is no faster than five requests in flight, and would require decoding.
     produce: load => ceiling.produce({ ...load, acks: 1 }),
     fetch: load => ceiling.fetch({ ...load, answerBytesMax: FETCH_BYTES_MAX }),
     latency: load => runLatency(ceiling.address, { ...load, topic: CEILING_TOPIC }),
@@ -56,7 +53,7 @@ export async function ceilingSystem(name: string, mode: CeilingMode, where: 'chi
   }
 }
 
-/** A broker that speaks Kafka's protocol, ours or another. */
+/** StreamBus or any other Kafka-protocol broker. */
 export class BrokerSystem implements System {
   readonly name: string
   readonly #address: Address
@@ -113,9 +110,7 @@ export class BrokerSystem implements System {
     return name
   }
 
-  /**
-   * Reads every partition once: the same batches as were sent, each as often, at contiguous offsets, checksums right.
-   */
+  /** Reads every partition, and checks for exactly the produced batches, with valid CRCs and contiguous offsets. */
   async #readBack(
     topic: string,
     partitions: number,

@@ -38,7 +38,7 @@ interface Measured {
   readonly name: string
   readonly plain: Address
   readonly secured: Address
-  /** Of its process; null: not known. */
+  /** Reads the CPU time of the broker process. Null if the process is unknown. */
   readonly cpuMs: (() => number) | null
 }
 
@@ -72,8 +72,8 @@ if (values.beside !== undefined && values.ca !== undefined) {
   })
 }
 
-const found = new Map<string, number[]>()
-const note = (name: string, figure: number): void => void found.set(name, [...(found.get(name) ?? []), figure])
+const results = new Map<string, number[]>()
+const note = (name: string, figure: number): void => void results.set(name, [...(results.get(name) ?? []), figure])
 
 async function measure(
   what: string,
@@ -87,19 +87,19 @@ async function measure(
 }
 
 try {
-  // The first round is for whoever compiles its code while it runs.
+  // Round 0 warms up the JIT compilers, and its results are discarded.
   for (let round = 0; round <= Number(values.repeats); round++) {
-    if (round === 1) found.clear()
+    if (round === 1) results.clear()
     for (const system of systems) {
-      for (const how of ['plain', 'TLS'] as const) {
-        const address = how === 'plain' ? system.plain : system.secured
-        const topic = `${how}-${round}`
+      for (const transport of ['plain', 'TLS'] as const) {
+        const address = transport === 'plain' ? system.plain : system.secured
+        const topic = `${transport}-${round}`
         await createTopic(system.plain, topic, shape.partitions)
         const load = { ...shape, topic, acks: -1, batchBytes: Number(values['batch-bytes']), inFlight: 5 } as const
-        await measure(`${system.name} produce ${how}`, system, () => runProduce(address, { ...load, bytesMax }))
+        await measure(`${system.name} produce ${transport}`, system, () => runProduce(address, { ...load, bytesMax }))
         const endOffsets = [await latestOffset(system.plain, topic, 0), await latestOffset(system.plain, topic, 1)]
         const reading = { ...shape, topic, partitionBytesMax: 2 ** 20, endOffsets, bytesMax }
-        await measure(`${system.name} fetch ${how}`, system, () => runFetch(address, reading))
+        await measure(`${system.name} fetch ${transport}`, system, () => runFetch(address, reading))
         await deleteTopic(system.plain, topic)
       }
     }
@@ -107,7 +107,7 @@ try {
 } finally {
   await broker.stop()
 }
-for (const [name, figures] of [...found].toSorted(([a], [b]) => a.localeCompare(b))) {
+for (const [name, figures] of [...results].toSorted(([a], [b]) => a.localeCompare(b))) {
   const sorted = figures.toSorted((a, b) => a - b)
   console.log(`${name.padEnd(54)} ${show(median(sorted))}  (${sorted.map(show).join(', ')})`)
 }

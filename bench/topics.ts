@@ -5,7 +5,7 @@ import { type ApiSchema, apiVersionsApi, decodeResponse, encodeRequestFrame, typ
 import { listedOffset, listOffsetsFrame } from './kafka-frames.ts'
 import { type Address, Caller } from './wire-socket.ts'
 
-/** One request on a connection of its own. */
+/** Sends one request on a new connection. */
 export async function ask<Req, Res>(
   address: Address,
   api: ApiSchema<Req, Res>,
@@ -14,16 +14,16 @@ export async function ask<Req, Res>(
 ): Promise<Res> {
   const caller = await Caller.connect(address)
   try {
-    const answer = await caller.call(encodeRequestFrame({ api, version, correlationId: 1, clientId: 'bench', body }))
-    return decodeResponse(api, version, answer).body
+    const response = await caller.call(encodeRequestFrame({ api, version, correlationId: 1, clientId: 'bench', body }))
+    return decodeResponse(api, version, response).body
   } finally {
     await caller.close()
   }
 }
 
 /**
- * Creates a topic and waits until every partition answers as leader: Kafka shows a topic in its metadata a moment
- * before it takes records for it, and then closes a connection that produces with acks=0.
+ * Creates a topic and waits until the leader of every partition responds. Kafka lists a topic in its metadata shortly
+ * before it accepts records, and meanwhile closes connections that produce with acks=0.
  */
 export async function createTopic(
   address: Address,
@@ -48,7 +48,7 @@ export function withBenchClient<T>(address: Address, run: Parameters<typeof with
   return withClient({ bootstrap: [address], clientId: 'bench' }, run)
 }
 
-/** True when the broker answers ApiVersions without error: what clients do first. */
+/** Whether the broker responds successfully to ApiVersions, the first request that clients send. */
 export async function isServing(address: Address): Promise<boolean> {
   try {
     return (await ask(address, apiVersionsApi, 0, {})).errorCode === 0

@@ -6,11 +6,11 @@ import { FrameBuffer, type OnFrame } from './frame-buffer.ts'
 export interface Address {
   readonly host: string
   readonly port: number
-  /** PEM. Default: it speaks without TLS. */
+  /** The CA certificate in PEM format. Without it, the connection is plaintext. */
   readonly ca?: string
 }
 
-/** The load generator's end of a connection: one reusable read buffer, no allocation per answer. */
+/** Reads all responses into one reused buffer. */
 export class WireSocket {
   readonly #socket: net.Socket
   readonly #closed: Promise<void>
@@ -58,16 +58,13 @@ export class WireSocket {
     return wire
   }
 
-  /**
-   * Called once when the peer or the system ends the connection before `close`; at once when that has happened
-   * already.
-   */
+  /** The callback runs once if the connection is lost before `close`, and immediately if it is already lost. */
   set onFailure(onFailure: (error: Error) => void) {
     this.#onFailure = onFailure
     if (this.#failure !== null) onFailure(this.#failure)
   }
 
-  /** False: the kernel's buffer is full; `done` of the last write tells when it has room. */
+  /** Returns false under backpressure. The caller can continue once the last write has called `done`. */
   write(frame: Buffer, done?: () => void): boolean {
     return done === undefined ? this.#socket.write(frame) : this.#socket.write(frame, () => done())
   }
@@ -95,7 +92,7 @@ export class WireSocket {
   }
 }
 
-/** Sends frames and awaits their answers one by one: set-up and checks, never what is timed. */
+/** A simple promise-based client, which matches responses to requests in order. */
 export class Caller {
   #wire: WireSocket | null = null
   readonly #waiting: { resolve: (body: Buffer) => void; reject: (error: Error) => void }[] = []
@@ -112,7 +109,7 @@ export class Caller {
     return caller
   }
 
-  /** The answer's frame without its length, correlation id first. */
+  /** Resolves with the response frame without its length field, so that it starts with the correlation id. */
   call(frame: readonly Buffer[]): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject })

@@ -8,32 +8,32 @@ import type { Address } from '../wire-socket.ts'
 
 const EVERY_MS = 5
 
-function ask(address: Address): void {
+function sendRequests(address: Address): void {
   const port = parentPort
   const frame = Buffer.concat(
     encodeRequestFrame({ api: apiVersionsApi, version: 0, correlationId: 1, clientId: 'judge', body: {} })
   )
   const histogram = createHistogram({ figures: 3 })
   const dueMs: number[] = []
-  let answerBytes = 0
+  let responseBytes = 0
   let receivedBytes = 0
   let isOver = false
-  // However short the work was, one request is timed.
+  // Times at least one request, however short the load was.
   const finishWhenOver = (): void => {
     if (isOver && count > 0 && dueMs.length === 0) port?.postMessage(summary(histogram))
   }
   const socket = net.connect({ ...address, noDelay: true }, () => socket.write(frame))
   socket.on('data', chunk => {
-    if (answerBytes === 0) {
-      // The first answer tells how long each is.
-      answerBytes = chunk.readInt32BE(0) + 4
+    if (responseBytes === 0) {
+      // All responses have the same length as the first.
+      responseBytes = chunk.readInt32BE(0) + 4
       port?.postMessage('ready')
       startMs = performance.now()
       setInterval(send, 1)
       return
     }
     receivedBytes += chunk.length
-    for (; receivedBytes >= answerBytes; receivedBytes -= answerBytes) {
+    for (; receivedBytes >= responseBytes; receivedBytes -= responseBytes) {
       histogram.record(Math.max(1, Math.round((performance.now() - (dueMs.shift() ?? 0)) * 1e6)))
     }
     finishWhenOver()
@@ -43,7 +43,7 @@ function ask(address: Address): void {
   const send = (): void => {
     if (isOver && count > 0) return
     for (const nowMs = performance.now(); startMs + count * EVERY_MS <= nowMs; count++) {
-      // A late timer of ours is no wait for the broker.
+      // Uses the actual send time, so that a late timer in this thread does not count as broker latency.
       dueMs.push(nowMs)
       socket.write(frame)
     }
@@ -54,4 +54,4 @@ function ask(address: Address): void {
   })
 }
 
-ask(workerData as Address)
+sendRequests(workerData as Address)

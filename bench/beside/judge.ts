@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads'
 import type { Latency } from '../latency.ts'
 import type { Address } from '../wire-socket.ts'
 
-/** Runs `work` beside the client. Its waits count from when a request was due, so that none is left out. */
+/** Measures the client's latency during `work`. The client keeps sending while it waits (no coordinated omission). */
 export async function waitsBeside(address: Address, work: () => Promise<void>): Promise<Latency> {
   const worker = new Worker(new URL('./judge-thread.ts', import.meta.url), { workerData: address })
   const messages: unknown[] = []

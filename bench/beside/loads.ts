@@ -23,7 +23,7 @@ export interface BesideSizes {
   readonly readers: number
   readonly fetchBytes: number
   readonly topics: number
-  /** A load that is over sooner is repeated. */
+  /** The minimum duration. A load that finishes sooner is repeated. */
   readonly durationMs: number
 }
 
@@ -38,7 +38,7 @@ export const TINY: BesideSizes = { pipelined: 100, readers: 2, fetchBytes: MIB, 
 
 export interface BesideLoad {
   readonly name: string
-  /** Once, before the waits are measured. */
+  /** Runs once, before the measurement. */
   readonly prepare?: (address: Address, sizes: BesideSizes) => Promise<void>
   readonly run: (address: Address, sizes: BesideSizes) => Promise<void>
 }
@@ -50,7 +50,7 @@ export const BESIDE_LOADS: readonly BesideLoad[] = [
   { name: 'nothing else', run: (_address, { durationMs }) => sleep(durationMs) },
   { name: 'pipelined requests', run: pipelined },
   { name: 'a large fetch', prepare: fill, run: (address, sizes) => fetchOnce(address, sizes.fetchBytes) },
-  { name: 'readers that read nothing', run: unread },
+  { name: 'readers that read nothing', run: fetchWithoutReading },
   { name: 'a large batch, gzip', prepare: address => createTopic(address, WRITTEN, 1), run: produceCompressed('gzip') },
   { name: 'a large batch, zstd', run: produceCompressed('zstd') },
   { name: 'new topics', run: createMany },
@@ -62,7 +62,7 @@ export async function cleanUp(address: Address): Promise<void> {
   for (const topic of [FILLED, WRITTEN]) await deleteTopic(address, topic)
 }
 
-/** One connection sends all at once and then reads the answers. */
+/** Sends all requests at once on one connection, and then reads the responses. */
 async function pipelined(address: Address, { pipelined: count }: BesideSizes): Promise<void> {
   const frame = Buffer.concat(
     encodeRequestFrame({ api: apiVersionsApi, version: 0, correlationId: 1, clientId: 'flood', body: {} })
@@ -80,8 +80,8 @@ function fetchOnce(address: Address, bytesMax: number): Promise<void> {
   return exchange(address, fetchFrame({ topic: FILLED, partition: 0, offset: 0, bytesMax }), 1)
 }
 
-/** Each asks for much and takes nothing while the time lasts. */
-async function unread(address: Address, { readers, fetchBytes, durationMs }: BesideSizes): Promise<void> {
+/** Each connection sends a large fetch request and never reads the response. */
+async function fetchWithoutReading(address: Address, { readers, fetchBytes, durationMs }: BesideSizes): Promise<void> {
   const sockets: net.Socket[] = []
   for (let i = 0; i < readers; i++) {
     const socket = net.connect({ ...address, noDelay: true })
@@ -93,7 +93,7 @@ async function unread(address: Address, { readers, fetchBytes, durationMs }: Bes
   for (const socket of sockets) socket.destroy()
 }
 
-/** As large as a broker takes by default, and ten times that when it is unpacked. */
+/** Produces a batch that fits the default size limit, but is many times larger after decompression. */
 function produceCompressed(codec: 'gzip' | 'zstd') {
   return async (address: Address): Promise<void> => {
     const builder = new RecordBatchBuilder()
@@ -114,8 +114,8 @@ async function createMany(address: Address, { topics: count }: BesideSizes): Pro
   const topics = names(count).map(name => {
     return { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
   })
-  const answer = await ask(address, createTopicsApi, 5, { topics, timeoutMs: 60_000 })
-  for (const { errorCode } of answer.topics) check('a new topic', errorCode === 36 ? 0 : errorCode)
+  const response = await ask(address, createTopicsApi, 5, { topics, timeoutMs: 60_000 })
+  for (const { errorCode } of response.topics) check('a new topic', errorCode === 36 ? 0 : errorCode)
 }
 
 async function describeAll(address: Address): Promise<void> {
@@ -123,8 +123,8 @@ async function describeAll(address: Address): Promise<void> {
 }
 
 async function deleteMany(address: Address, { topics }: BesideSizes): Promise<void> {
-  const answer = await ask(address, deleteTopicsApi, 4, { topicNames: names(topics), timeoutMs: 60_000 })
-  for (const { errorCode } of answer.responses) check('a topic that goes', errorCode === 3 ? 0 : errorCode)
+  const response = await ask(address, deleteTopicsApi, 4, { topicNames: names(topics), timeoutMs: 60_000 })
+  for (const { errorCode } of response.responses) check('a topic that goes', errorCode === 3 ? 0 : errorCode)
 }
 
 function names(count: number): string[] {
@@ -135,7 +135,7 @@ function check(what: string, errorCode: number | undefined): void {
   if (errorCode !== 0) throw new Error(`${what}: error code ${errorCode}`)
 }
 
-/** Sends `bytes` and reads until so many frames have come back. */
+/** Sends `bytes`, and reads until `frames` responses have arrived. */
 async function exchange(address: Address, bytes: Buffer, frames: number): Promise<void> {
   const socket = net.connect({ ...address, noDelay: true })
   await once(socket, 'connect')

@@ -9,7 +9,7 @@ import { BESIDE_LOADS, type BesideSizes, cleanUp } from './loads.ts'
 export interface BesideOptions {
   readonly sizes: BesideSizes
   readonly repeats: number
-  /** Only figures whose name holds this. */
+  /** Selects the figures whose name contains this text. */
   readonly only: string
   readonly progress: (line: string) => void
 }
@@ -17,7 +17,7 @@ export interface BesideOptions {
 export interface BesideSystem {
   readonly name: string
   readonly address: Address
-  /** Times the turns of its event loop while it runs `work`; null for other brokers. */
+  /** Times the broker's event loop turns. Null for an external broker. */
   readonly watch: WatchedBroker | null
 }
 
@@ -25,7 +25,7 @@ export function wantsBeside(only: string): boolean {
   return BESIDE_LOADS.some(load => figureOf(load).includes(only))
 }
 
-/** A fresh broker of ours, and others that are running. */
+/** Measures a new StreamBus broker and the `others`, which must already be running. */
 export async function runBeside(
   others: readonly BesideSystem[],
   options: BesideOptions,
@@ -59,13 +59,14 @@ async function measureBeside(system: BesideSystem, options: BesideOptions, figur
     const { result: waits, loop } = watch === null ? { result: await work(), loop: null } : await watch.watch(work)
     record(figures, { name: `${figure} p99`, system: name, unit: 'ms' }, waits.p99Ms)
     record(figures, { name: `${figure} worst`, system: name, unit: 'ms' }, waits.maxMs)
-    if (loop !== null) record(figures, { name: `${figure}, longest turn`, system: name, unit: 'ms' }, longest(loop))
+    if (loop !== null)
+      record(figures, { name: `${figure}, longest turn`, system: name, unit: 'ms' }, longestTurnCpuMs(loop))
   }
   await cleanUp(address)
 }
 
-/** Processor time, so that other programs on the machine do not count. */
-function longest({ longest: turns }: LoopReport): number {
+/** Uses CPU time, so that other processes on the machine do not affect the result. */
+function longestTurnCpuMs({ longest: turns }: LoopReport): number {
   return Math.max(0, ...turns.map(({ cpuMs }) => cpuMs))
 }
 

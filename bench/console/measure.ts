@@ -1,4 +1,4 @@
-// Times the pages of the console, a search through everything, and what a live view costs the broker.
+// Measures the console's page load times, a search through all records, and the broker's cost of a live tail.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, Page } from 'playwright-core'
 import { openBrowser } from '../../tools/chromium.ts'
@@ -13,7 +13,7 @@ import { Ticker } from './ticker.ts'
 
 export interface ConsoleSizes extends FillSizes {
   readonly records: number
-  /** Of the live view, and as long without it. */
+  /** How long to measure CPU usage, once with and once without a live tail. */
   readonly liveMs: number
 }
 
@@ -25,11 +25,11 @@ const PARTITIONS = 4
 const RECORD_BYTES = 100
 const LIVE_PER_SECOND = 1_000
 const NEEDLE = 'a needle in the haystack'
-const PATIENCE_MS = 120_000
+const TIMEOUT_MS = 120_000
 
-/** Addresses, and what is seen once a page has its data. */
+/** The pages to time. `seen` is a CSS selector that matches once the page has loaded its data. */
 const PAGES: readonly (readonly [name: string, address: string, seen: string])[] = [
-  // What the browser itself takes for a page without anything.
+  // The baseline: the browser's own time for an almost empty page.
   ['(no page, one line)', 'health/live', 'body'],
   ['home', '', 'main .tiles'],
   ['topics', '#/topics', 'main tbody tr'],
@@ -42,7 +42,7 @@ const PAGES: readonly (readonly [name: string, address: string, seen: string])[]
 
 interface Subject {
   readonly broker: WatchedBroker
-  /** The program. */
+  /** The path of the Chromium executable. */
   readonly chromium: string
 }
 
@@ -66,20 +66,20 @@ export async function measureConsole(
       for (const page of PAGES) await timePage({ broker, browser, url }, page, figures)
     }
     for (let i = 0; i < repeats; i++) await timeSearch(url, broker, figures)
-    for (let i = 0; i < repeats; i++) await costOfLive({ broker, browser, url }, sizes.liveMs, figures)
+    for (let i = 0; i < repeats; i++) await measureLiveTail({ broker, browser, url }, sizes.liveMs, figures)
   } finally {
     await browser.close()
   }
 }
 
-/** The first record of all: a search that begins with the newest finds it last. */
+/** Writes the record to search for. It is the oldest record, so a newest-first search finds it last. */
 async function writeNeedle(url: string): Promise<void> {
-  const answer = await fetch(`${url}console/api/records`, {
+  const response = await fetch(`${url}console/api/records`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ topic: EVENTS, partition: 0, value: NEEDLE })
   })
-  if (!answer.ok) throw new Error(`the needle was not written: ${await answer.text()}`)
+  if (!response.ok) throw new Error(`the needle was not written: ${await response.text()}`)
 }
 
 async function writeRecords(address: Address, records: number): Promise<void> {
@@ -94,7 +94,7 @@ interface Visit {
   readonly url: string
 }
 
-/** Each visit is the first one: nothing is in the browser's cache. */
+/** Times a page load with an empty browser cache. */
 async function timePage(
   { broker, browser, url }: Visit,
   [name, address, seen]: (typeof PAGES)[number],
@@ -102,18 +102,18 @@ async function timePage(
 ): Promise<void> {
   const context = await browser.newContext()
   const page = await context.newPage()
-  page.setDefaultTimeout(PATIENCE_MS)
+  page.setDefaultTimeout(TIMEOUT_MS)
   const loaded = await countBytes(page)
   const startMs = performance.now()
   const before = cpuSecondsBelow(process.pid)
   await page.goto(`${url}${address}`, { waitUntil: 'commit' })
   await page.locator(seen).first().waitFor()
   record(figures, { name: 'until its data is seen', system: name, unit: 'ms' }, performance.now() - startMs)
-  // Of browser and broker: says more than the time where other processes have the cores.
-  const used = (cpuSecondsBelow(process.pid) - before) * 1000
-  record(figures, { name: 'processor time until then', system: name, unit: 'ms' }, used)
+  // The CPU time of the browser and the broker, which is more reliable than elapsed time on a busy machine.
+  const cpuUsedMs = (cpuSecondsBelow(process.pid) - before) * 1000
+  record(figures, { name: 'processor time until then', system: name, unit: 'ms' }, cpuUsedMs)
   record(figures, { name: 'loaded by then', system: name, unit: 'KiB' }, loaded() / 1024)
-  // Watching keeps the broker busy.
+  // Timing the event loop keeps the broker busy, so it needs a separate page load.
   const { loop } = await broker.watch(async () => {
     await page.reload({ waitUntil: 'commit' })
     await page.locator(seen).first().waitFor()
@@ -123,7 +123,7 @@ async function timePage(
   await context.close()
 }
 
-/** With headers, compressed: what went over the wire. */
+/** Counts the bytes on the wire: headers and compressed bodies. */
 async function countBytes(page: Page): Promise<() => number> {
   const devtools = await page.context().newCDPSession(page)
   let bytes = 0
@@ -145,8 +145,8 @@ async function timeSearch(url: string, broker: WatchedBroker, figures: Figures):
   record(figures, { name: 'longest turn, processor time', system: 'search', unit: 'ms' }, longest)
 }
 
-/** Without and with somebody who looks, while the same arrives all the time. */
-async function costOfLive({ broker, browser, url }: Visit, liveMs: number, figures: Figures): Promise<void> {
+/** Measures the broker's CPU usage under a constant produce load, with and without an open live tail. */
+async function measureLiveTail({ broker, browser, url }: Visit, liveMs: number, figures: Figures): Promise<void> {
   const { address, pid } = broker.process
   const rate = { topic: EVENTS, perSecond: LIVE_PER_SECOND, recordBytes: RECORD_BYTES }
   const ticker = await Ticker.start(address, rate)
@@ -161,7 +161,7 @@ async function costOfLive({ broker, browser, url }: Visit, liveMs: number, figur
   try {
     const closed = await share()
     const page = await browser.newPage()
-    page.setDefaultTimeout(PATIENCE_MS)
+    page.setDefaultTimeout(TIMEOUT_MS)
     await page.goto(`${url}#/topics/${EVENTS}?from=live`)
     await page.locator('main .records tbody tr').first().waitFor()
     const live = await share()

@@ -6,7 +6,7 @@ import type { Address } from '../wire-socket.ts'
 import { ConsumerBenchMember } from './consumer-member.ts'
 import { AT_ONCE, commits, type GroupFigures, type GroupSizes, heartbeats, inBatches } from './measure.ts'
 
-/** One partition for each member of an ordinary group, and for each of the large one. */
+/** The topics of the ordinary groups and of the large group. Each has one partition per member. */
 const TOPIC = 'bench'
 const LARGE_TOPIC = 'bench-large'
 
@@ -53,27 +53,30 @@ async function stableGroup(
   return members
 }
 
-/** Rounds of heartbeats until all members are in one epoch and all partitions have an owner. */
-async function settle(members: readonly ConsumerBenchMember[], of: { readonly partitionCount: number }): Promise<void> {
+/** Sends heartbeats until all members have the same epoch and every partition has an owner. */
+async function settle(
+  members: readonly ConsumerBenchMember[],
+  topic: { readonly partitionCount: number }
+): Promise<void> {
   for (;;) {
-    const quiet = await Promise.all(members.map(member => member.heartbeat()))
+    const reconciled = await Promise.all(members.map(member => member.heartbeat()))
     const owned = members.reduce((sum, { partitionCount }) => sum + partitionCount, 0)
     const epochs = new Set(members.map(({ epoch }) => epoch))
-    if (!quiet.includes(false) && epochs.size === 1 && owned === of.partitionCount) return
+    if (!reconciled.includes(false) && epochs.size === 1 && owned === topic.partitionCount) return
   }
 }
 
 /**
- * From the first word of a member that is new in a stable group until everybody has his new assignment, when all send
- * their heartbeats at once: how long that takes otherwise is up to the interval.
+ * Times a rebalance, from a new member's first heartbeat until all members have their new assignments. The members send
+ * heartbeats without pausing; otherwise the heartbeat interval would determine the result.
  */
 async function rebalance(address: Address, count: number): Promise<number> {
   const members = await stableGroup(address, 'large', { topic: LARGE_TOPIC, count: count - 1, partitionCount: count })
-  const newcomer = await ConsumerBenchMember.connect(address, 'large', 'newcomer')
+  const newMember = await ConsumerBenchMember.connect(address, 'large', 'newcomer')
   const startedMs = performance.now()
-  await newcomer.join(LARGE_TOPIC)
-  await settle([...members, newcomer], { partitionCount: count })
+  await newMember.join(LARGE_TOPIC)
+  await settle([...members, newMember], { partitionCount: count })
   const tookMs = performance.now() - startedMs
-  await Promise.all([newcomer, ...members].map(member => member.close()))
+  await Promise.all([newMember, ...members].map(member => member.close()))
   return tookMs
 }

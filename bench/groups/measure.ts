@@ -10,7 +10,7 @@ export interface GroupSizes {
   readonly members: number
   readonly heartbeatRounds: number
   readonly commitsPerMember: number
-  /** Of the group whose rebalance is timed. */
+  /** The member count of the group whose rebalance is timed. */
   readonly largeGroup: number
 }
 
@@ -35,14 +35,11 @@ export interface GroupFigures {
 type Beating = Pick<BenchMember, 'heartbeat'>
 type Committing = Pick<BenchMember, 'commit'>
 
-/** Fifty members at a time: more than clients do at once, and no flood of connections. */
+/** How many members send requests concurrently: more than is typical, but without a flood of connections. */
 export const AT_ONCE = 50
 const POLL_MS = 10
 
-/**
- * Groups as consumers make them: joined, synced, heartbeating, committing. `rssMib` tells the broker's memory. Throws
- * when any answer is not what it should be.
- */
+/** Measures joins, syncs, heartbeats and commits. `rssMib` reads the broker's RSS. Throws on unexpected responses. */
 export async function measureGroups(address: Address, sizes: GroupSizes, rssMib: () => number): Promise<GroupFigures> {
   await createTopic(address, 'bench', 1)
   await (await BenchMember.connect(address, 'first')).close()
@@ -74,7 +71,7 @@ async function stableGroup(address: Address, groupId: string, count: number): Pr
   let largest = 0
   await Promise.all(
     members.map(async member => {
-      // Who was early joins again when others come, as its heartbeats tell it to.
+      // A member that joined early rejoins whenever a heartbeat response reports a rebalance.
       while (largest < count || !(await member.heartbeat())) {
         const joined = await member.join()
         largest = Math.max(largest, joined.members.length)
@@ -86,7 +83,7 @@ async function stableGroup(address: Address, groupId: string, count: number): Pr
   return members
 }
 
-/** All members in each round, one after the other as their clocks would have it, fifty under way. */
+/** Sends one heartbeat per member and round, with 50 in flight, and returns their latencies in ms. */
 export async function heartbeats(fleet: readonly Beating[], rounds: number): Promise<number[]> {
   const samples: number[] = []
   for (let round = 0; round < rounds; round++) {
@@ -110,17 +107,17 @@ export async function commits(fleet: readonly Committing[], each: number): Promi
 }
 
 /**
- * From the leader's join until every member of a stable group has its new assignment, when all learn of it at once: how
- * long that takes otherwise is up to their heartbeats.
+ * Times a rebalance, from the leader's JoinGroup until all members have their new assignments. The members rejoin
+ * immediately; otherwise the heartbeat interval would determine the result.
  */
 async function rebalance(address: Address, count: number): Promise<number> {
   const members = await stableGroup(address, 'large', count)
   const startedMs = performance.now()
   const leader = (members.find(({ isLeader }) => isLeader) ?? members[0]) as BenchMember
   const others = members.filter(member => member !== leader)
-  const leads = leader.join()
+  const leaderJoin = leader.join()
   while (await (others[0] as BenchMember).heartbeat()) await sleep(0)
-  const joins = await Promise.all([leads, ...others.map(member => member.join())])
+  const joins = await Promise.all([leaderJoin, ...others.map(member => member.join())])
   const synced = await Promise.all(
     [leader, ...others].map((member, i) => member.sync(joins[i] as (typeof joins)[number]))
   )
@@ -130,11 +127,11 @@ async function rebalance(address: Address, count: number): Promise<number> {
   return tookMs
 }
 
-/** `run` for 0 … count − 1, `width` at a time. */
+/** Calls `run` for each index from 0 to `count` − 1, with up to `width` calls in flight. */
 export async function inBatches(count: number, width: number, run: (index: number) => Promise<void>): Promise<void> {
   let next = 0
-  const lane = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     while (next < count) await run(next++)
   }
-  await Promise.all(Array.from({ length: Math.max(1, Math.floor(width)) }, lane))
+  await Promise.all(Array.from({ length: Math.max(1, Math.floor(width)) }, worker))
 }

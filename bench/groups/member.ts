@@ -20,7 +20,6 @@ const SUBSCRIPTION = encodeSubscription({ version: 0, topics: ['bench'] })
 
 type Joined = Message<typeof joinGroupApi.response>
 
-/** A classic consumer's conversation with its coordinator, on a connection of its own as clients have. */
 export class BenchMember {
   readonly #caller: Caller
   readonly #groupId: string
@@ -35,48 +34,54 @@ export class BenchMember {
 
   static async connect(address: Address, groupId: string): Promise<BenchMember> {
     const member = new BenchMember(await Caller.connect(address), groupId)
-    const found = await member.#ask(findCoordinatorApi, 4, { keyType: 0, coordinatorKeys: [groupId] })
+    const found = await member.#request(findCoordinatorApi, 4, { keyType: 0, coordinatorKeys: [groupId] })
     if (found.coordinators[0]?.errorCode !== 0) throw new Error(`no coordinator: ${JSON.stringify(found)}`)
     return member
   }
 
   /** Resolves when the join phase is over. */
   async join(): Promise<Joined> {
-    const answer = await this.#join()
-    if (answer.errorCode !== MEMBER_ID_REQUIRED) return this.#joined(answer)
-    this.memberId = answer.memberId
-    return this.#joined(await this.#join())
+    const response = await this.#join()
+    if (response.errorCode !== MEMBER_ID_REQUIRED) return this.#onJoinResponse(response)
+    this.memberId = response.memberId
+    return this.#onJoinResponse(await this.#join())
   }
 
-  /** The leader gives every member ten bytes. Resolves when it is stored; false: a rebalance has begun meanwhile. */
+  /** Sends SyncGroup, in which the leader assigns ten bytes to each member. Returns false if a rebalance has begun. */
   async sync(joined: Joined): Promise<boolean> {
     const assignments = this.isLeader
       ? joined.members.map(({ memberId }) => ({ memberId, assignment: Buffer.alloc(10) }))
       : []
     const { memberId, generationId } = this
-    const answer = await this.#ask(syncGroupApi, 3, { groupId: this.#groupId, generationId, memberId, assignments })
-    if (answer.errorCode === REBALANCE_IN_PROGRESS) return false
-    if (answer.errorCode !== 0 || answer.assignment.length !== 10) throw new Error(`sync failed: ${answer.errorCode}`)
+    const response = await this.#request(syncGroupApi, 3, {
+      groupId: this.#groupId,
+      generationId,
+      memberId,
+      assignments
+    })
+    if (response.errorCode === REBALANCE_IN_PROGRESS) return false
+    if (response.errorCode !== 0 || response.assignment.length !== 10)
+      throw new Error(`sync failed: ${response.errorCode}`)
     return true
   }
 
-  /** False: a rebalance has begun. */
+  /** Returns false if a rebalance has begun. */
   async heartbeat(): Promise<boolean> {
     const { memberId, generationId } = this
-    const { errorCode } = await this.#ask(heartbeatApi, 4, { groupId: this.#groupId, generationId, memberId })
+    const { errorCode } = await this.#request(heartbeatApi, 4, { groupId: this.#groupId, generationId, memberId })
     if (errorCode !== 0 && errorCode !== REBALANCE_IN_PROGRESS) throw new Error(`heartbeat failed: ${errorCode}`)
     return errorCode === 0
   }
 
   async commit(offset: number): Promise<void> {
     const partitions = [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }]
-    const answer = await this.#ask(offsetCommitApi, 8, {
+    const response = await this.#request(offsetCommitApi, 8, {
       groupId: this.#groupId,
       generationIdOrMemberEpoch: this.generationId,
       memberId: this.memberId,
       topics: [{ name: 'bench', partitions }]
     })
-    const errorCode = answer.topics[0]?.partitions[0]?.errorCode
+    const errorCode = response.topics[0]?.partitions[0]?.errorCode
     if (errorCode !== 0) throw new Error(`commit failed: ${errorCode}`)
   }
 
@@ -84,16 +89,16 @@ export class BenchMember {
     return this.#caller.close()
   }
 
-  #joined(answer: Joined): Joined {
-    if (answer.errorCode !== 0) throw new Error(`join failed: ${answer.errorCode}`)
-    this.memberId = answer.memberId
-    this.generationId = answer.generationId
-    this.isLeader = answer.leader === answer.memberId
-    return answer
+  #onJoinResponse(response: Joined): Joined {
+    if (response.errorCode !== 0) throw new Error(`join failed: ${response.errorCode}`)
+    this.memberId = response.memberId
+    this.generationId = response.generationId
+    this.isLeader = response.leader === response.memberId
+    return response
   }
 
   #join(): Promise<Joined> {
-    return this.#ask(joinGroupApi, 5, {
+    return this.#request(joinGroupApi, 5, {
       groupId: this.#groupId,
       sessionTimeoutMs: 60_000,
       rebalanceTimeoutMs: 60_000,
@@ -103,7 +108,7 @@ export class BenchMember {
     })
   }
 
-  async #ask<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res> {
+  async #request<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res> {
     const frame = encodeRequestFrame({ api, version, correlationId: 1, clientId: 'bench', body })
     return decodeResponse(api, version, await this.#caller.call(frame)).body
   }

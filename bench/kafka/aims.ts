@@ -1,4 +1,4 @@
-// What the comparison with Apache Kafka has to show, and whether it did.
+// The performance targets of the comparison with Apache Kafka, and the report of whether they were met.
 
 import { median } from '../../tools/quantile.ts'
 import { columns, type Figures } from '../figures.ts'
@@ -11,7 +11,7 @@ export const BARE = 'bare Node'
 
 export interface Aim {
   readonly figure: string
-  /** Ours as a multiple of this one; null: ours as it is. */
+  /** The system whose result the bounds are multiples of. Null if the bounds are absolute values. */
   readonly of: string | null
   readonly atLeast?: number
   readonly atMost?: number
@@ -35,22 +35,22 @@ export const AIMS: readonly Aim[] = [
   { figure: 'ready', of: null, atMost: 150 }
 ]
 
-/** One line for each aim that was measured. */
+/** Formats one line for each measured target, which shows whether it was met. */
 export function judged(figures: Figures, aims: readonly Aim[] = AIMS): string {
   const rows = aims.flatMap(({ figure, of, atLeast = 0, atMost = Number.POSITIVE_INFINITY }) => {
     const own = medianOf(figures, figure, OWN)
     const other = of === null ? 1 : medianOf(figures, figure, of)
     if (own === null || other === null) return []
     const value = own / other
-    const aim = atLeast > 0 ? `≥ ${short(atLeast)}` : `≤ ${short(atMost)}`
+    const aim = atLeast > 0 ? `≥ ${formatNumber(atLeast)}` : `≤ ${formatNumber(atMost)}`
     const unit = of === null ? (figures.get(`${figure}\n${OWN}`)?.unit ?? '') : `× ${of}`
     const verdict = value >= atLeast && value <= atMost ? 'yes' : 'NO'
-    return [[Number.isNaN(value) ? 'unknown' : verdict, figure, short(value), aim, unit]]
+    return [[Number.isNaN(value) ? 'unknown' : verdict, figure, formatNumber(value), aim, unit]]
   })
   return columns([['met', 'figure', 'is', 'aim', 'of'], ...rows], new Set([2, 3]))
 }
 
-/** In the form that RESULTS.md has: a row for each figure, a column for each system. */
+/** Formats the table for RESULTS.md, with a row for each figure and a column for each system. */
 export function markdown(figures: Figures, systems: readonly string[]): string {
   const names = [...new Set([...figures.values()].map(({ name, unit }) => `${name}\n${unit}`))]
   const rows = names.map(key => {
@@ -58,8 +58,8 @@ export function markdown(figures: Figures, systems: readonly string[]): string {
     const cells = systems.map(system => {
       const samples = knownSamples(figures, name, system)
       if (samples === undefined) return ''
-      if (samples.length <= 1) return short(median(samples))
-      return `${short(median(samples))} (${short(Math.min(...samples))}–${short(Math.max(...samples))})`
+      if (samples.length <= 1) return formatNumber(median(samples))
+      return `${formatNumber(median(samples))} (${formatNumber(Math.min(...samples))}–${formatNumber(Math.max(...samples))})`
     })
     return `| ${name}, ${unit} | ${cells.join(' | ')} |`
   })
@@ -76,7 +76,7 @@ function knownSamples(figures: Figures, name: string, system: string): number[] 
   return figures.get(`${name}\n${system}`)?.samples.filter(sample => !Number.isNaN(sample))
 }
 
-function short(value: number): string {
+function formatNumber(value: number): string {
   if (Number.isNaN(value)) return 'unknown'
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3
   return value.toLocaleString('en-US', { maximumFractionDigits: digits })

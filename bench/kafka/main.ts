@@ -29,7 +29,7 @@ interface Options {
   readonly kafkaPid: number | null
   readonly client: Rdkafka
   readonly repeats: number
-  /** Of the full size. */
+  /** The fraction of the full load to run. */
   readonly share: number
 }
 
@@ -67,7 +67,7 @@ const RECORDS = { large: 500_000, small: 3_000_000 }
 const LATENCY_SECONDS = 6
 const IDLE_MS = 2_000
 
-/** All figures of one side, once. */
+/** Takes one sample of every figure on one system. */
 async function measure(side: Side, { client, share }: Options, figures: Figures): Promise<void> {
   const { name: system, address } = side
   const on = (topic: string): { address: Address; topic: string } => ({ address, topic: topicOf(side, topic) })
@@ -80,14 +80,14 @@ async function measure(side: Side, { client, share }: Options, figures: Figures)
     ['fetch 100 B', () => client.fetch(on('small'), small)]
   ]
   for (const [name, measureRate] of rates) {
-    await tried(`${system}: ${name}`, async () => {
+    await tryMeasure(`${system}: ${name}`, async () => {
       record(figures, { name, system, unit: 'thousand/s' }, (await measureRate()) / 1000)
     })
   }
   for (const perSecond of [1_000, 10_000]) {
     const rate = `${perSecond.toLocaleString('en-US')}/s`
-    await tried(`${system}: ${rate}`, async () => {
-      // Whoever comes behind a broker that does not sync would else wait for what that has left to the kernel.
+    await tryMeasure(`${system}: ${rate}`, async () => {
+      // Flushes the dirty pages of a broker that does not fsync, which would otherwise delay the next broker.
       execFileSync('sync')
       const { p50, p99, p999 } = await client.latency(on('paced'), perSecond, Math.ceil(LATENCY_SECONDS * share))
       record(figures, { name: `${rate} p50`, system, unit: 'ms' }, p50)
@@ -97,8 +97,8 @@ async function measure(side: Side, { client, share }: Options, figures: Figures)
   }
 }
 
-/** One figure that cannot be had, such as that of a broker that does not keep up, must not cost the others. */
-async function tried(what: string, attempt: () => Promise<void>): Promise<void> {
+/** Logs a failed measurement, such as that of an overloaded broker, so that the others can still run. */
+async function tryMeasure(what: string, attempt: () => Promise<void>): Promise<void> {
   try {
     await attempt()
   } catch (error) {
@@ -107,14 +107,14 @@ async function tried(what: string, attempt: () => Promise<void>): Promise<void> 
 }
 
 const TOPICS = ['large', 'small', 'paced']
-/** A run that was broken off leaves its topics. */
-const RUN = Date.now().toString(36)
+/** Makes topic names unique, because an interrupted run leaves its topics behind. */
+const RUN_ID = Date.now().toString(36)
 
 function topicOf({ name }: Side, topic: string): string {
-  return `beside-${RUN}-${topic}-${name.replaceAll(/[^a-zA-Z]+/g, '-')}`
+  return `beside-${RUN_ID}-${topic}-${name.replaceAll(/[^a-zA-Z]+/g, '-')}`
 }
 
-/** Produce with acks=1 from prebuilt frames, as far as bare Node goes. */
+/** Compares StreamBus with the minimal Node server, by producing prebuilt frames with acks=1. */
 async function measureBare(own: Address, { share, repeats }: Options, figures: Figures): Promise<void> {
   const bare = await ceilingSystem(BARE, { checksum: false, sync: false }, 'child')
   const systems = [new BrokerSystem(OWN, own), bare]
@@ -127,7 +127,7 @@ async function measureBare(own: Address, { share, repeats }: Options, figures: F
       ]) {
         for (const system of systems) {
           const { bytes, seconds } = await system.produce({ ...load, recordBytes, bytesMax: 2 ** 29 * share })
-          // The first one warms up.
+          // The first repeat is a warm-up.
           if (repeat > 0) record(figures, { name, system: system.name, unit: 'MB/s' }, bytes / seconds / 1e6)
         }
       }
@@ -141,7 +141,7 @@ async function measureStarts(main: string, { repeats }: Options, figures: Figure
   for (let round = 0; round <= repeats; round++) {
     const broker = await BrokerProcess.start({ main })
     await sleep(IDLE_MS)
-    // The first one fills the compile cache.
+    // The first start only fills the compile cache.
     if (round > 0) {
       record(figures, { name: 'ready', system: OWN, unit: 'ms' }, broker.readyMs)
       record(figures, { name: 'resident memory, idle', system: OWN, unit: 'MiB' }, broker.rssMib())

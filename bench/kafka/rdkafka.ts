@@ -1,4 +1,4 @@
-// Runs librdkafka's load generator against any broker, and reads from its output how fast that was.
+// Runs librdkafka's load generator against any broker, and parses throughput and latency from its output.
 import { execFile } from 'node:child_process'
 import fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -9,10 +9,10 @@ import type { Address } from '../wire-socket.ts'
 const run = promisify(execFile)
 
 const RUN_MS_MAX = 40_000
-/** Large batches, as whoever wants throughput sets them. */
-const BATCHED = ['-X', 'linger.ms=5', '-X', 'batch.size=1000000', '-X', 'batch.num.messages=10000']
-/** In memory: on the brokers' disk its writes would wait for their syncs. */
-const MEMORY = '/dev/shm'
+/** Typical producer settings for high throughput. */
+const BATCHING_ARGS = ['-X', 'linger.ms=5', '-X', 'batch.size=1000000', '-X', 'batch.num.messages=10000']
+/** Holds the client's latency file. On the brokers' disk, writes to that file would wait for their fsyncs. */
+const TMPFS_DIRECTORY = '/dev/shm'
 
 export interface Target {
   readonly address: Address
@@ -25,7 +25,7 @@ export interface Percentiles {
   readonly p999: number
 }
 
-/** `rdkafka_performance`, which comes with the sources of librdkafka. Each run must move all its records, or throws. */
+/** Wraps librdkafka's `rdkafka_performance` tool. Each method throws unless all records were transferred. */
 export class Rdkafka {
   readonly #path: string
 
@@ -33,21 +33,32 @@ export class Rdkafka {
     this.#path = path
   }
 
-  /** Records a second, with acks=all. */
+  /** Produces with acks=all, and returns the records per second. */
   async produce(target: Target, recordBytes: number, count: number): Promise<number> {
-    const output = await this.#run(target, ['-P', '-s', `${recordBytes}`, '-c', `${count}`, '-a', '-1', ...BATCHED])
+    const output = await this.#run(target, [
+      '-P',
+      '-s',
+      `${recordBytes}`,
+      '-c',
+      `${count}`,
+      '-a',
+      '-1',
+      ...BATCHING_ARGS
+    ])
     return rate(count, new RegExp(`\\b${count} delivered .* 0 failed\\) in (\\d+)ms`).exec(output), output)
   }
 
-  /** Records a second, from the beginning on. */
+  /** Consumes from the start of the log, and returns the records per second. */
   async fetch(target: Target, count: number): Promise<number> {
     const output = await this.#run(target, ['-C', '-o', 'beginning', '-c', `${count}`])
     return rate(count, /% \d+ messages .* consumed in (\d+)ms/.exec(output), output)
   }
 
-  /** Milliseconds from a record of 1 KiB to its acknowledgement, with acks=all and a request for each. */
+  /** Measures the produce latency in ms of 1 KiB records, with acks=all and linger.ms=0. */
   async latency(target: Target, perSecond: number, seconds: number): Promise<Percentiles> {
-    const directory = fs.existsSync(MEMORY) ? fs.mkdtempSync(`${MEMORY}/latency-`) : temporaryDirectory('latency')
+    const directory = fs.existsSync(TMPFS_DIRECTORY)
+      ? fs.mkdtempSync(`${TMPFS_DIRECTORY}/latency-`)
+      : temporaryDirectory('latency')
     const file = `${directory}/latencies`
     const load = ['-s', '1024', '-c', `${perSecond * seconds}`, '-r', `${perSecond}`, '-a', '-1', '-X', 'linger.ms=0']
     try {

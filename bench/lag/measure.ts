@@ -13,7 +13,7 @@ export const TINY = { topics: 2, partitionsPerTopic: 10, partitionsPerGroup: 5 }
 type ClusterClient = ReturnType<typeof createClient>
 type Workload = typeof FULL & { readonly phaseMs: number }
 
-/** Kafka's default `auto.commit.interval.ms`. The lag is requested as often. */
+/** The interval of commits and of lag requests: Kafka's default `auto.commit.interval.ms`. */
 const INTERVAL_MS = 5_000
 const SCRAPE_MS = 15_000
 /** More than the groups commit during a run, so that every measurement has to find a new oldest record. */
@@ -95,7 +95,7 @@ async function measureCpu(brokers: readonly ClusterBroker[], phaseMs: number, fi
   }
 }
 
-/** Differences between the phases miss what lag costs without observers: tracking commits, and sampling. */
+/** Profiles the brokers, because comparing phases misses the constant cost of tracking commits and sampling. */
 async function measureShare(brokers: readonly ClusterBroker[], phaseMs: number, figures: Figures): Promise<void> {
   const path = `/api/v1/diagnostics/cpu-profile?seconds=${Math.min(60, phaseMs / 1000)}`
   const profiles = Promise.all(brokers.map(broker => get(broker, path)))
@@ -146,7 +146,7 @@ async function get({ adminUrl }: ClusterBroker, path: string): Promise<string> {
   return response.text()
 }
 
-/** From /proc, because a scrape would itself compute the lag. */
+/** Reads /proc instead of the metrics, because a scrape would itself compute the lag. */
 function cpuSeconds({ pid = 0 }: ClusterBroker): number {
   return cpuMsOf(pid) / 1000
 }

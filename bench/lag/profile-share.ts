@@ -1,4 +1,4 @@
-// Attributes a broker's CPU profile to lag: the samples whose stack passes through the code behind it.
+// Calculates how much of a broker's CPU profile is spent in the code that computes consumer lag.
 import type { Profiler } from 'node:inspector'
 
 /** In this workload, nearly all inter-broker RPCs are about lag. */

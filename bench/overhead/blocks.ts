@@ -4,7 +4,7 @@ import type { Chance } from './chance.ts'
 import { cpuSeconds } from './cpu-time.ts'
 import { type LoadShape, prepareRound } from './loads.ts'
 
-/** Of one broker in one round. */
+/** The cost per request of one broker in one round. */
 export interface Cost {
   readonly cpuUsPerRequest: number
   readonly wallUsPerRequest: number
@@ -14,12 +14,12 @@ const SIDES = ['on', 'off'] as const
 export type Side = (typeof SIDES)[number]
 export type Brokers = Readonly<Record<Side, BrokerProcess>>
 
-/** Four rounds, two of each side. */
+/** The mean costs of four rounds: two with metrics and two without. */
 export type Block = Readonly<Record<Side, Cost>>
 
 /**
- * on off off on, or the other way round: what drifts evenly during the four, a neighbour's load or the temperature,
- * falls on both sides alike; and neither of them is always the first.
+ * Runs the rounds with metrics on-off-off-on or off-on-on-off, chosen at random. Linear drift, such as from background
+ * load or temperature, then affects both brokers equally, and neither always runs first.
  */
 export async function runBlock(brokers: Brokers, load: LoadShape, chance: Chance): Promise<Block> {
   const [first, second]: readonly Side[] = chance.below(2) === 0 ? SIDES : SIDES.toReversed()

@@ -1,9 +1,9 @@
-// Reads how much processor time a process has used, from the Linux scheduler's counters.
+// Reads how much CPU time a process has used, from the Linux scheduler's counters.
 import fs from 'node:fs'
 
 /**
- * Processor time of all threads of a process so far, in seconds, from the scheduler's own count in ns (/proc/…/stat
- * counts in 10 ms). Of threads that have ended nothing is known: a broker under load ends none.
+ * Sums the CPU time of a process's threads from `schedstat`, which counts nanoseconds (`stat` counts 10 ms ticks).
+ * Threads that have exited are missing, but no broker thread exits under load.
  */
 export function cpuSeconds(pid: number): number {
   const tasks = `/proc/${pid}/task`
@@ -15,27 +15,27 @@ export function cpuSeconds(pid: number): number {
   return ns / 1e9
 }
 
-/** The same of all processes that `pid` has started, and of those that they have started. */
+/** The total CPU time of all descendant processes of `pid`. */
 export function cpuSecondsBelow(pid: number): number {
   const parents = new Map<number, number>()
   for (const name of fs.readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue
-    const parent = /^PPid:\s+(\d+)/m.exec(orNothing(() => fs.readFileSync(`/proc/${name}/status`, 'latin1'), ''))
+    const parent = /^PPid:\s+(\d+)/m.exec(readOrDefault(() => fs.readFileSync(`/proc/${name}/status`, 'latin1'), ''))
     if (parent !== null) parents.set(Number(name), Number(parent[1]))
   }
-  const isBelow = (child: number): boolean => {
+  const isDescendant = (child: number): boolean => {
     const parent = parents.get(child)
-    return parent !== undefined && (parent === pid || isBelow(parent))
+    return parent !== undefined && (parent === pid || isDescendant(parent))
   }
-  const children = [...parents.keys()].filter(isBelow)
-  return children.reduce((sum, child) => sum + orNothing(() => cpuSeconds(child), 0), 0)
+  const children = [...parents.keys()].filter(isDescendant)
+  return children.reduce((sum, child) => sum + readOrDefault(() => cpuSeconds(child), 0), 0)
 }
 
-/** Processes end while one looks at them. */
-function orNothing<T>(look: () => T, nothing: T): T {
+/** A process may exit while its /proc files are being read. */
+function readOrDefault<T>(read: () => T, fallback: T): T {
   try {
-    return look()
+    return read()
   } catch {
-    return nothing
+    return fallback
   }
 }

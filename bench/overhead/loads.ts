@@ -16,7 +16,7 @@ interface Shape {
   readonly batchBytes: number
   readonly connections: number
   readonly inFlight: number
-  /** Of each round. */
+  /** The number of requests per round. */
   readonly requests: number
 }
 
@@ -25,14 +25,14 @@ export interface ProduceShape extends Shape {
   readonly acks: -1 | 1
 }
 
-/** Each answer holds one batch. */
+/** A fetch load in which each response has one batch. */
 export interface FetchShape extends Shape {
   readonly kind: 'fetch'
 }
 
 export type LoadShape = ProduceShape | FetchShape
 
-/** One record per request shows what a request costs; whole batches what throughput does. */
+/** Single-record requests show the overhead per request, and full batches show the effect on throughput. */
 export const LOADS: readonly LoadShape[] = [
   {
     kind: 'produce',
@@ -75,12 +75,12 @@ export const LOADS: readonly LoadShape[] = [
   }
 ]
 
-/** The same with fewer requests, at least one per connection. */
+/** Scales the load's request count by `share`, keeping at least one request per connection. */
 export function shortened(load: LoadShape, share: number): LoadShape {
   return { ...load, requests: Math.max(load.connections, Math.ceil(load.requests * share)) }
 }
 
-/** One round is over: so many requests in so many seconds, all answers right and nothing lost. */
+/** The request count and duration of a successful round. */
 export interface RoundMoved {
   readonly requests: number
   readonly seconds: number
@@ -89,13 +89,13 @@ export interface RoundMoved {
 /** A load that is ready to run against one broker. */
 export interface Round {
   run(): Promise<RoundMoved>
-  /** Checks what the log holds and removes it. */
+  /** Verifies the log and deletes the topic. */
   end(): Promise<void>
 }
 
 let topicCount = 0
 
-/** A topic of its own for each round, so that no round finds more than the one before did. */
+/** Creates a new topic for each round, so that all rounds start from the same state. */
 export async function prepareRound(address: Address, shape: LoadShape): Promise<Round> {
   const topic = `overhead-${process.pid}-${topicCount++}`
   const { connections: partitions } = shape
@@ -122,7 +122,7 @@ export async function prepareRound(address: Address, shape: LoadShape): Promise<
   }
 }
 
-/** What a fetch reads is written once, and read several times. */
+/** For a fetch load, the records are produced once and then fetched repeatedly. */
 function produceLoad(shape: LoadShape, topic: string): ProduceLoad {
   const { kind, connections, recordBytes, batchBytes, inFlight, requests } = shape
   const isFetch = kind === 'fetch'
@@ -146,7 +146,7 @@ function fetchLoad(shape: FetchShape, topic: string, endOffsets: readonly number
     partitions: connections,
     connections,
     recordBytes,
-    // Less than two batches: one request, one batch.
+    // The limit is below two batches, so that each request fetches one.
     partitionBytesMax: Math.ceil(batchBytes * 1.5),
     bytesMax: requests * batchBytes,
     durationMsMax: ROUND_MS_MAX,
@@ -154,7 +154,7 @@ function fetchLoad(shape: FetchShape, topic: string, endOffsets: readonly number
   }
 }
 
-/** Where the partitions end, when all that was acknowledged can be read; with acks=1 that is a sync later. */
+/** Returns the end offsets once all acknowledged records are readable, which with acks=1 takes another fsync. */
 async function settledOffsets(
   address: Address,
   topic: string,

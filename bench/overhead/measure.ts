@@ -10,26 +10,26 @@ const SCRAPES = 20
 
 export interface OverheadOptions {
   readonly loads: readonly LoadShape[]
-  /** Pairs of broker processes, one after the other. */
+  /** The number of broker pairs, which run sequentially. */
   readonly pairs: number
-  /** Of each load, for each pair. */
+  /** The number of blocks (of four rounds each) per load and broker pair. */
   readonly blocks: number
-  /** Thrown away for each load and pair: V8 compiles during them. */
+  /** The number of initial blocks per load and pair that are discarded, because V8 is still compiling. */
   readonly warmUpBlocks: number
   readonly seed: number
-  /** Metrics on for both sides: what is found then is the error of the method. */
+  /** Enables metrics on both brokers, so that any difference shows the measurement error. */
   readonly isControl: boolean
   readonly progress: (line: string) => void
 }
 
 export interface OverheadResult {
-  /** By load, then by pair of processes. */
+  /** The results by load, and then by broker pair. */
   readonly blocks: ReadonlyMap<LoadShape, readonly (readonly Block[])[]>
-  /** Processor time of one scrape, in ms, of each pair's broker with metrics. */
+  /** For each pair, the CPU time of one scrape of the broker with metrics. */
   readonly scrapeCpuMs: readonly number[]
 }
 
-/** Metrics on beside metrics off, block by block in turn, with a scrape each 15 s of the side that has them. */
+/** Alternates between brokers with and without metrics. The broker with metrics is scraped every 15 s. */
 export async function measureOverhead(options: OverheadOptions): Promise<OverheadResult> {
   const { loads, pairs, progress } = options
   const chance = new Chance(options.seed)
@@ -52,20 +52,20 @@ export async function measureOverhead(options: OverheadOptions): Promise<Overhea
   return { blocks, scrapeCpuMs }
 }
 
-/** Loads in turn within each repeat, so that none of them has a part of the run for itself. */
+/** Interleaves the loads, so that each is spread over the whole run. */
 async function runPair(
   brokers: Brokers,
   { loads, blocks, warmUpBlocks }: OverheadOptions,
   chance: Chance
 ): Promise<Map<LoadShape, Block[]>> {
-  const found = new Map(loads.map(load => [load, [] as Block[]]))
+  const blocksByLoad = new Map(loads.map(load => [load, [] as Block[]]))
   for (let i = 0; i < warmUpBlocks + blocks; i++) {
     for (const load of loads) {
       const block = await runBlock(brokers, load, chance)
-      if (i >= warmUpBlocks) found.get(load)?.push(block)
+      if (i >= warmUpBlocks) blocksByLoad.get(load)?.push(block)
     }
   }
-  return found
+  return blocksByLoad
 }
 
 async function startPair(isControl: boolean): Promise<Brokers> {

@@ -13,7 +13,6 @@ const MEASURES: readonly { readonly name: string; readonly of: (cost: Cost) => n
   { name: 'elapsed time', of: cost => cost.wallUsPerRequest }
 ]
 
-/** The table for RESULTS.md: what metrics add to the time of a request. */
 export function report({ blocks, scrapeCpuMs }: OverheadResult, seed: number): string {
   const chance = new Chance(seed)
   const rows = [['load', 'per request', 'off', 'on', 'metrics add', 'quartiles', '95 % interval', 'blocks']]

@@ -2,11 +2,11 @@
 import type { Address } from '../wire-socket.ts'
 
 export const SCRAPE_MS = 15_000
-/** Prometheus' own. */
+/** The Accept header that Prometheus sends. */
 const ACCEPT =
   'application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1'
 
-/** Asks for the metrics as Prometheus does. Throws unless they come. */
+/** Requests /metrics as Prometheus does. Throws unless the response contains StreamBus metrics. */
 export async function scrape({ host, port }: Address, accept = ACCEPT): Promise<string> {
   const response = await fetch(`http://${host}:${port}/metrics`, { headers: { accept } })
   const text = await response.text()

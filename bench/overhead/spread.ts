@@ -5,18 +5,18 @@ import type { Chance } from './chance.ts'
 
 const RESAMPLES = 4_000
 
-/** What a number of paired measurements say together. Shares: 0.01 is 1 %. */
+/** Summary statistics of paired measurements. The values are fractions: 0.01 is 1 %. */
 export interface Spread {
   readonly median: number
   readonly quartiles: readonly [number, number]
-  /** Of the median: 95 of 100 runs like this one would find it in here. */
+  /** The 95 % confidence interval of the median. */
   readonly interval: readonly [number, number]
   readonly count: number
 }
 
 /**
- * `groups`: the values of each pair of processes. Two processes of one program differ by where their memory lies and
- * what V8 compiled when, for as long as they live; so whole groups are drawn first and values in them second.
+ * `groups` has the values of each broker pair. Memory layout and JIT compilation give each process a lasting bias, so
+ * the bootstrap resamples whole groups first, and then the values within them.
  */
 export function spreadOf(groups: readonly (readonly number[])[], chance: Chance): Spread {
   const values = groups.flat()

@@ -1,4 +1,4 @@
-// The no-op measurement with BullMQ, which is loaded from a folder outside the repository.
+// Measures the throughput of no-op jobs on BullMQ, which is loaded from a folder outside the repository.
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { Address } from '../wire-socket.ts'

@@ -2,19 +2,18 @@
 
 /** About 100 bytes of JSON. */
 export const JOB = { to: 'ada@example.com', template: 'welcome', text: 'x'.repeat(48) }
-/** Jobs that are added together. */
-const CHUNK = 1000
+const JOBS_PER_BATCH = 1000
 
 export interface NoOpLoad {
   readonly concurrency: number
   /** The backlog before the worker starts. */
   readonly jobs: number
-  /** The measurement ends after this time, or earlier with the backlog. */
+  /** The measurement ends after this time, or earlier if all jobs are completed. */
   readonly durationMs: number
 }
 
 export async function addAll(jobs: number, add: (count: number) => Promise<unknown>): Promise<void> {
-  for (let added = 0; added < jobs; added += CHUNK) await add(Math.min(CHUNK, jobs - added))
+  for (let added = 0; added < jobs; added += JOBS_PER_BATCH) await add(Math.min(JOBS_PER_BATCH, jobs - added))
 }
 
 /** Measures completions per second, from the start of the first job. */

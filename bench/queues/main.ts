@@ -119,7 +119,7 @@ async function plan(options: Options, own: Address, main: string): Promise<Measu
   return measurements
 }
 
-/** On a new broker, because memory that earlier loads have freed would hide the growth. */
+/** Measures the RSS growth from delayed jobs. Uses a new broker, because reuse of freed memory would hide it. */
 async function delayedMb(main: string, jobs: number): Promise<number> {
   const broker = await BrokerProcess.start({ main })
   try {

@@ -11,7 +11,7 @@ import { brokerOn, fillRemote, NO_BACKUP, SHORT_TAIL, TIERED, TOPIC, WAIT_MS_MAX
 
 const WRITE_INTERVAL_MS = 5_000
 
-/** From the start of a broker with an empty disk until it is in the ISR of a partition with `bytes` tiered. */
+/** Times how long a broker with an empty disk takes to start and join the ISR of a partition with `bytes` tiered. */
 export async function replaceSeconds(url: string, bytes: number): Promise<number> {
   const brokers = await startBrokers(() => brokerOn(url, NO_BACKUP))
   const [leader, , lost] = brokers as [BrokerProcess, BrokerProcess, BrokerProcess]
@@ -20,7 +20,7 @@ export async function replaceSeconds(url: string, bytes: number): Promise<number
     await withBenchClient(address, client =>
       createTopic(client, { name: TOPIC, partitions: 1, replicationFactor: 1, configs: configsOf(SHORT_TAIL) })
     )
-    // Filled with one replica, which is three times faster.
+    // Filling the partition is three times faster with a single replica.
     await reassign(address, [1])
     await fillRemote(address, bytes)
     await reassign(address, [1, 2, 3])
@@ -35,7 +35,7 @@ export async function replaceSeconds(url: string, bytes: number): Promise<number
   }
 }
 
-/** With the default backup settings, while every partition of a tiered topic gets a record every five seconds. */
+/** Counts PUTs with the default backup settings, while each partition of a tiered topic gets a record every 5 s. */
 export async function putsPerMinute(url: string, partitions: number, minutes: number): Promise<number> {
   const brokers = await startBrokers(() => brokerOn(url))
   const puts = async (): Promise<number> => {

@@ -1,4 +1,4 @@
-// What the passes of the tiered storage benchmark share: brokers on a prefix of their own, and filled topics.
+// Shared setup of the tiered storage benchmark: brokers with their own object key prefix, and filled topics.
 import { randomUUID } from 'node:crypto'
 import { listOffsets } from '@streambus/client'
 import { openStore } from '@streambus/tiered-storage/open'

@@ -25,7 +25,7 @@ export interface ProduceResult {
   readonly cpuMsPerGb: number
 }
 
-/** `url` empty: without tiering. */
+/** Measures produce throughput with tiering to the store at `url`, or without tiering if `url` is empty. */
 export async function produceRate(url: string, durationMs: number): Promise<ProduceResult> {
   const broker = await BrokerProcess.start(brokerOn(url, NO_BACKUP))
   try {
@@ -40,7 +40,7 @@ export async function produceRate(url: string, durationMs: number): Promise<Prod
   }
 }
 
-/** In MB/s. `bytes` exceeds the cache, so every repeat is cold. */
+/** Returns the MB/s of direct downloads and of fetches. `bytes` exceeds the cache, so every repeat is cold. */
 export async function coldReads(url: string, bytes: number, repeats: number): Promise<[plain: number, cold: number][]> {
   const broker = await BrokerProcess.start(brokerOn(url, NO_BACKUP))
   try {

@@ -16,45 +16,45 @@ export interface Sizes {
 export const FULL: Sizes = { subjects: 10_000, lookUps: 20_000 }
 export const TINY: Sizes = { subjects: 200, lookUps: 200 }
 
-/** Registrations that wait for their answer at the same time. */
+/** The number of concurrent registration requests. */
 const CONNECTIONS = 16
 
-/** Throws when an id that was answered does not mean its schema after the kill. */
+/** Throws if an acknowledged schema id does not resolve to its schema after the kill. */
 export async function measureRegistry({ subjects, lookUps }: Sizes, figures: Figures): Promise<void> {
-  const note = (name: string, unit: string, sample: number): void =>
+  const recordSample = (name: string, unit: string, sample: number): void =>
     record(figures, { name, system: 'streambus', unit }, sample)
   const directory = temporaryDirectory('schemas')
   const start = (): Promise<BrokerProcess> =>
     BrokerProcess.start({ environment: { STREAMBUS_LOG_DIRS: directory, STREAMBUS_SCHEMA_REGISTRY_LISTENER: 'none' } })
   let broker = await start()
   try {
-    note('resident memory without schemas', 'MiB', broker.rssMib())
+    recordSample('resident memory without schemas', 'MiB', broker.rssMib())
     const ids = new Map<number, number>()
     const half = Math.floor(subjects / 2)
     const firstMs = await register(broker, ids, { until: half, killAt: Math.floor(half * 0.9) })
     broker = await start()
     await checkIds(broker, ids)
     const secondMs = await register(broker, ids, { until: subjects, killAt: null })
-    note('registrations', '/s', subjects / ((firstMs + secondMs) / 1000))
+    recordSample('registrations', '/s', subjects / ((firstMs + secondMs) / 1000))
     await checkIds(broker, ids)
 
     const beforeSeconds = cpuSeconds(broker.pid)
-    const { p50Ms, p99Ms, maxMs } = await lookUp(broker, ids, lookUps)
-    note('look-up by id, processor time', 'ms', ((cpuSeconds(broker.pid) - beforeSeconds) * 1000) / lookUps)
-    note('look-up by id, p50', 'ms', p50Ms)
-    note('look-up by id, p99', 'ms', p99Ms)
-    note('look-up by id, max', 'ms', maxMs)
-    note('resident memory after all that', 'MiB', broker.rssMib())
+    const { p50Ms, p99Ms, maxMs } = await measureLookups(broker, ids, lookUps)
+    recordSample('look-up by id, processor time', 'ms', ((cpuSeconds(broker.pid) - beforeSeconds) * 1000) / lookUps)
+    recordSample('look-up by id, p50', 'ms', p50Ms)
+    recordSample('look-up by id, p99', 'ms', p99Ms)
+    recordSample('look-up by id, max', 'ms', maxMs)
+    recordSample('resident memory after all that', 'MiB', broker.rssMib())
 
     await broker.stop()
     broker = await start()
-    note('ready', 'ms', broker.readyMs)
+    recordSample('ready', 'ms', broker.readyMs)
     const client = clientOf(broker, 1)
-    const [askedMs, usedSeconds] = [performance.now(), cpuSeconds(broker.pid)]
+    const [requestedMs, usedSeconds] = [performance.now(), cpuSeconds(broker.pid)]
     await client.ask(`/schemas/ids/${ids.get(subjects - 1)}`)
-    note('first look-up after a start', 'ms', performance.now() - askedMs)
-    note('the same, processor time', 'ms', (cpuSeconds(broker.pid) - usedSeconds) * 1000)
-    note('resident memory after a start', 'MiB', broker.rssMib())
+    recordSample('first look-up after a start', 'ms', performance.now() - requestedMs)
+    recordSample('the same, processor time', 'ms', (cpuSeconds(broker.pid) - usedSeconds) * 1000)
+    recordSample('resident memory after a start', 'MiB', broker.rssMib())
     client.close()
   } finally {
     await broker.discard()
@@ -66,7 +66,7 @@ function clientOf({ adminAddress: { host, port } }: BrokerProcess, connections: 
   return new RegistryClient(`http://${host}:${port}`, connections)
 }
 
-/** All subjects below `until` that have no id yet; with a kill, those without an answer are left. How long it took. */
+/** Registers the subjects below `until` that have no id yet, and returns the duration. A kill leaves some without. */
 async function register(
   broker: BrokerProcess,
   ids: Map<number, number>,
@@ -79,8 +79,8 @@ async function register(
   const work = async (): Promise<void> => {
     for (let subject = missing.pop(); subject !== undefined && kill.done === null; subject = missing.pop()) {
       try {
-        const answer = await client.ask(`/subjects/subject-${subject}-value/versions`, { schema: schemaOf(subject) })
-        ids.set(subject, (JSON.parse(answer) as { id: number }).id)
+        const response = await client.ask(`/subjects/subject-${subject}-value/versions`, { schema: schemaOf(subject) })
+        ids.set(subject, (JSON.parse(response) as { id: number }).id)
       } catch (error) {
         if (kill.done === null) throw error
       }
@@ -94,7 +94,7 @@ async function register(
   return tookMs
 }
 
-/** As long as schemas of real services are. */
+/** Builds an Avro schema of a size that is typical for real services. */
 function schemaOf(subject: number): string {
   const fields = Array.from({ length: 12 }, (_, index) => ({
     name: `field_${index}`,
@@ -114,7 +114,7 @@ async function checkIds(broker: BrokerProcess, ids: ReadonlyMap<number, number>)
   client.close()
 }
 
-async function lookUp(
+async function measureLookups(
   broker: BrokerProcess,
   ids: ReadonlyMap<number, number>,
   count: number
@@ -122,7 +122,7 @@ async function lookUp(
   const client = clientOf(broker, 1)
   const histogram = createHistogram({ figures: 3 })
   for (let index = 0; index < count; index++) {
-    // In no order that a cache could like.
+    // Scatters the lookups, so that caches gain nothing from their order.
     const id = ids.get((index * 7_919) % ids.size)
     const startNs = process.hrtime.bigint()
     await client.ask(`/schemas/ids/${id}`)

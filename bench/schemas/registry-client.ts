@@ -1,4 +1,4 @@
-// Asks a schema registry over connections that stay open, with little work for each request.
+// A low-overhead schema registry client that uses keep-alive connections.
 import http from 'node:http'
 
 export class RegistryClient {
@@ -10,7 +10,7 @@ export class RegistryClient {
     this.#agent = new http.Agent({ keepAlive: true, maxSockets: connections })
   }
 
-  /** Throws when there is no answer, or not the one that says that all is well. */
+  /** Sends a GET, or a POST if there is a body. Rejects on a connection error or an error status. */
   ask(path: string, body?: object): Promise<string> {
     const text = body === undefined ? '' : JSON.stringify(body)
     const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }
@@ -21,9 +21,9 @@ export class RegistryClient {
         response.on('data', (chunk: Buffer) => chunks.push(chunk))
         response.once('error', reject)
         response.once('end', () => {
-          const answer = Buffer.concat(chunks).toString()
-          if (response.statusCode === 200) resolve(answer)
-          else reject(new Error(`${path}: ${response.statusCode} ${answer}`))
+          const responseBody = Buffer.concat(chunks).toString()
+          if (response.statusCode === 200) resolve(responseBody)
+          else reject(new Error(`${path}: ${response.statusCode} ${responseBody}`))
         })
       })
       request.once('error', reject)

@@ -5,7 +5,7 @@ import { runLatency } from '../latency.ts'
 import { createTopic } from '../topics.ts'
 import { RegistryClient } from './registry-client.ts'
 
-/** As stored in `_schemas`; just below the default `max.message.bytes`. */
+/** The size of the largest schema as stored in `_schemas`, just below the default `max.message.bytes`. */
 export const LARGEST_BYTES = 1_040_000
 export const WAIT_MS_MAX = 50
 
@@ -29,9 +29,9 @@ function namesOf(count: number): string[] {
   return Array.from({ length: count }, (_, n) => `f${100_000 + n}`)
 }
 
-/** Resolves with the longest wait. Loading the registry's code, once for each start, is reported by itself. */
+/** Resolves with the highest produce latency. The one-time loading of the registry's code is reported separately. */
 export async function measureStall(schemaBytes: number, figures: Figures): Promise<number> {
-  const note = (name: string, sample: number): void =>
+  const recordSample = (name: string, sample: number): void =>
     record(figures, { name, system: 'streambus', unit: 'ms' }, sample)
   const broker = await BrokerProcess.start({ environment: { STREAMBUS_SCHEMA_REGISTRY_LISTENER: 'none' } })
   const client = new RegistryClient(`http://${broker.adminAddress.host}:${broker.adminAddress.port}`, 1)
@@ -48,8 +48,8 @@ export async function measureStall(schemaBytes: number, figures: Figures): Promi
     for (let isDone = false; !isDone; isDone = doneMs > 0)
       worstMs = Math.max(worstMs, (await runLatency(broker.address, LOAD)).maxMs)
     await done
-    note(`${name}: duration`, doneMs - startedMs)
-    note(`${name}: longest wait of a producer`, worstMs)
+    recordSample(`${name}: duration`, doneMs - startedMs)
+    recordSample(`${name}: longest wait of a producer`, worstMs)
     return worstMs
   }
   try {

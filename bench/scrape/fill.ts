@@ -12,7 +12,7 @@ export interface FillSizes {
   readonly groups: number
 }
 
-/** Eleven series each partition, ten each topic: above 50,000 with those that every broker has. */
+/** With 11 series per partition, 10 per topic and the broker's own series, the total exceeds 50,000. */
 export const FULL: FillSizes = { topics: 480, partitions: 9, groups: 100 }
 export const TINY: FillSizes = { topics: 3, partitions: 2, groups: 2 }
 

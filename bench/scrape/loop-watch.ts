@@ -3,29 +3,29 @@ import net from 'node:net'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { isMainThread } from 'node:worker_threads'
 
-// Loaded into the broker (node --import): tells over a socket how long its event loop was kept from turning.
+// The broker loads this module through `node --import`.
 
 /** One turn of the event loop, in ms. */
 export interface Turn {
   readonly ms: number
-  /** Of its thread: without the time in which other processes had the core. */
+  /** The CPU time of the event loop thread, which excludes time lost to other processes. */
   readonly cpuMs: number
 }
 
 export interface LoopReport {
   readonly turns: number
-  /** The longest first. */
+  /** The longest turns, in descending order. */
   readonly longest: readonly Turn[]
   readonly longestGcMs: number
 }
 
-/** Where to listen; not named like a setting of the broker. */
+/** The environment variable with the socket path. It has no STREAMBUS_ prefix, because it is not a broker setting. */
 export const SOCKET_VARIABLE = 'BENCH_LOOP_WATCH'
 const LONGEST_MAX = 10
 
 const socketPath = process.env[SOCKET_VARIABLE]
 if (socketPath !== undefined && isMainThread) {
-  // Watches from the first byte to the end of what the client sends, and answers then.
+  // Measures from when the client connects until it half-closes, and then responds with the report.
   const server = net.createServer({ allowHalfOpen: true }, socket => {
     const stop = watch()
     socket.on('error', () => {})
@@ -36,7 +36,7 @@ if (socketPath !== undefined && isMainThread) {
   server.listen(socketPath).unref()
 }
 
-/** Turns the event loop as fast as it goes, so that every turn that takes longer is seen. */
+/** Spins the event loop and times every turn. Returns a function that stops and returns the report. */
 function watch(): () => LoopReport {
   let isOver = false
   let turns = 0

@@ -19,8 +19,8 @@ export interface ScrapeSeen {
 }
 
 /**
- * Fills a broker until a scrape has many lines and times scrapes of it: the first, which makes what stands before the
- * numbers, and further ones in both formats. Beside each the longest turn of the broker's event loop meanwhile.
+ * Fills a broker with many series. Then times the first scrape, which builds the text of the names and labels, and
+ * later scrapes in both formats. Also records the broker's longest event loop turn during each scrape.
  */
 export async function measureScrapes(
   broker: WatchedBroker,
@@ -32,7 +32,7 @@ export async function measureScrapes(
   const first = await scrapeOnce(broker, 'text', { system: 'first', figures })
   for (let i = 0; i < repeats; i++) {
     for (const format of ['text', 'openmetrics'] as const) await scrapeOnce(broker, format, { system: format, figures })
-    await idle(broker, figures)
+    await measureIdle(broker, figures)
   }
   return { series: Number(/^streambus_metrics_series (\d+)/m.exec(first)?.[1] ?? 0), bytes: first.length }
 }
@@ -61,13 +61,13 @@ async function scrapeOnce(
   return result.text
 }
 
-/** The same without a scrape: what the machine and the rest of the broker make of it. */
-async function idle(broker: WatchedBroker, figures: Figures): Promise<void> {
+/** Records the longest event loop turn without a scrape, as a baseline. */
+async function measureIdle(broker: WatchedBroker, figures: Figures): Promise<void> {
   const { loop } = await broker.watch(() => sleep(PAUSE_MS))
   record(figures, { name: 'longest turn', system: 'no scrape', unit: 'ms' }, loop.longest[0]?.ms ?? 0)
 }
 
-/** Not `fetch`: it takes longer for 5 MB than the broker. */
+/** Uses `http.get`, because `fetch` takes longer to read 5 MB than the broker takes to send them. */
 function get({ host, port }: Address, accept: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = http.get({ host, port, path: '/metrics', headers: { accept }, agent: false }, response => {

@@ -10,7 +10,6 @@ import { type LoopReport, SOCKET_VARIABLE } from './loop-watch.ts'
 
 const LOOP_WATCH = fileURLToPath(new URL('loop-watch.ts', import.meta.url))
 
-/** A broker that can be asked how long its event loop stood still. */
 export class WatchedBroker {
   readonly process: BrokerProcess
   readonly #directory: string
@@ -38,7 +37,7 @@ export class WatchedBroker {
     const socket = net.connect({ path: this.#socketPath, allowHalfOpen: true })
     await new Promise<void>((resolve, reject) => {
       socket.once('error', reject)
-      // It has begun when the first byte is there.
+      // The broker sends one byte once it has started measuring.
       socket.once('readable', () => {
         socket.read()
         resolve()

@@ -1,4 +1,4 @@
-// The floor's producer and consumer. client.ts describes the commands.
+// The producer and consumer of the floor, a minimal replicated log used as a baseline. client.ts has the commands.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type net from 'node:net'

@@ -1,4 +1,4 @@
-// The floor's wire format: frames with a length prefix. A frame is one partition's batch, or an acknowledgement.
+// The wire format of floor-server.ts: length-prefixed frames, each with one partition's batch or an acknowledgement.
 import net from 'node:net'
 
 export const LENGTH_BYTES = 4

@@ -1,5 +1,5 @@
-// One of the floor's three processes: the I/O of a replicated log with group commit, and nothing else.
-// It appends to the file in argv, prints its producer, consumer and replication ports, and reads those of its peers.
+// One of the three processes of the floor: a baseline that does only the I/O of a replicated log with group commit. It
+// appends to the file in argv, prints its producer, consumer and replication ports, and reads those of its peers.
 import { once } from 'node:events'
 import fs from 'node:fs'
 import net from 'node:net'
@@ -10,7 +10,7 @@ const file = fs.openSync(process.argv[2] ?? '', 'a')
 let unsynced: (() => void)[] = []
 let isSyncing = false
 
-/** All partitions share one file. Appends of the same event loop turn, or during an fdatasync, share the next one. */
+/** All partitions share one file. Appends in one event loop turn, or during an fdatasync, share the next fdatasync. */
 function append(bytes: Buffer, onDurable: () => void): void {
   fs.writeSync(file, bytes)
   unsynced.push(onDurable)

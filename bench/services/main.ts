@@ -36,7 +36,7 @@ const CLIENTS: Readonly<Record<string, ClientCommand>> = {
   librdkafka: () => pythonCommand(path.join(SOURCES, 'librdkafka.py')),
   java: () => javaCommand(path.join(SOURCES, 'Client.java'), [`${GROUP}:kafka-clients:4.3.1`, SLF4J])
 }
-/** In this order: the later passes raise the peak memory that the first one reports. */
+/** The order matters, because the later passes would raise the peak memory that the first pass reports. */
 const PASSES = ['timing', 'counts', 'wire'] as const
 
 interface Options extends Plan {

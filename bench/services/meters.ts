@@ -1,4 +1,4 @@
-// Measures what a cluster spends during one run. What this machine or system cannot report is NaN.
+// Measures a cluster's resource usage during one run. A value that cannot be measured here is NaN.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -21,7 +21,7 @@ export function cpuMeter({ pids }: System): Meter {
   }
 }
 
-/** Slows the brokers down, so it needs runs of its own. */
+/** Counts allocations, system calls and messages. This slows the brokers down, so it needs separate runs. */
 export function countingMeter({ pids, inspectorPorts }: System): Meter {
   return async () => {
     const allocations = await Promise.all(inspectorPorts.map((port, index) => sampleAllocations(port, pids[index])))
@@ -98,7 +98,7 @@ interface TcpSocket {
   readonly pid: number
   readonly localPort: string
   readonly peerPort: string
-  /** Sent and received, without retransmissions. */
+  /** The bytes sent and received, without retransmissions. */
   readonly bytes: number
   readonly dataSegmentsSent: number
 }
@@ -137,7 +137,7 @@ function orUnknown(read: () => number): number {
   }
 }
 
-/** Without any source, the sum is unknown. */
+/** Returns NaN (unknown) for an empty list. */
 function sum(values: readonly number[]): number {
   return values.length === 0 ? Number.NaN : values.reduce((total, value) => total + value)
 }

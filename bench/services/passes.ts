@@ -17,7 +17,7 @@ export interface Plan {
 }
 
 const WARM_UP_SHAPE = shapeOf('30x2000')
-/** The floor has little code to compile. */
+/** The baseline in floor-server.ts has little code to compile, so its warm-up is shorter. */
 const FLOOR_WARM_UP_SECONDS_MAX = 16
 const SETUP = { clientId: 'bench', retry: { totalMs: 120_000, pauseMs: 100, pauseMsMax: 1000 } }
 /** Followers create their replicas after the leaders respond. */
@@ -129,7 +129,7 @@ export class Passes {
     }
   }
 
-  /** The floor has its own client, and its figures appear in the rows of every other client. */
+  /** Records the results. The bare Node baseline has its own client, so its results go into every client's rows. */
   #record([system, client]: readonly [System, Client], shape: Shape, unit: string, values: Result['perRecord']): void {
     const rows = client === this.#floorClient && this.#clients.length > 0 ? this.#clients : [client]
     for (const [quantity, value] of Object.entries(values)) {

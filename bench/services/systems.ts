@@ -1,4 +1,4 @@
-// The clusters that the service workload runs on: StreamBus from a checkout, a running Apache Kafka, and the floor.
+// The clusters for the service workload: StreamBus from a checkout, a running Apache Kafka, and a bare Node baseline.
 import fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { freePort } from '@streambus/testkit'
@@ -11,7 +11,7 @@ import { LineProcess } from './client.ts'
 export interface System {
   readonly name: string
   readonly bootstrap: string
-  /** Empty if unknown. */
+  /** The process ids of the brokers. Empty if they are unknown. */
   readonly pids: readonly number[]
   /** The port on which each process opens Node's inspector after SIGUSR1. Empty for Kafka. */
   readonly inspectorPorts: readonly number[]
@@ -24,7 +24,7 @@ function threeFreePorts(): Promise<number[]> {
   return Promise.all([freePort(), freePort(), freePort()])
 }
 
-/** `checkout` must be installed. Default: this one. */
+/** `checkout` must have its dependencies installed. Default: this repository. */
 export async function startStreamBus(name: string, checkout?: string): Promise<System> {
   const main = bundledCommand(checkout)
   const inspectorPorts = await threeFreePorts()

@@ -5,28 +5,27 @@ import { type Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { check } from './context.ts'
 import { append, checkWhole, type LoadBatch, openLog } from './logs.ts'
 
-/** `synced`: whoever writes asks for a sync each time; the others leave it to their settings, `os` to the kernel. */
+/** When to fsync: after each append (`synced`), as the named setting requires, or when the kernel decides (`os`). */
 export type FlushPolicy = 'synced' | 'flush.ms' | 'flush.messages' | 'os'
 
 export interface TargetOptions {
   readonly directory: string
   readonly partitions: number
   readonly batch: LoadBatch
-  /** Both are as in LogConfig. */
+  /** `flushMs` and `flushMessages` have the same meaning as in LogConfig. */
   readonly flushMs: number
   readonly flushMessages: number
 }
 
-/** Partitions that take batches: logs, or bare files. */
 export interface AppendTarget {
   readonly syncs: number
-  /** Hears how many batches of a partition are durable, whenever that has risen. */
+  /** Called whenever a partition's count of durable batches increases. */
   onDurable: (partition: number, batches: number) => void
   append(partition: number): void
   requestSync(partition: number): void
-  /** To be called often: syncs what is older than `flush.ms`. */
+  /** Fsyncs data that is older than `flush.ms`. The caller must call this frequently. */
   flushIfDue(): void
-  /** Closes all. Throws when the files do not hold exactly the `batches` of each partition. */
+  /** Closes all files. Throws unless each partition has exactly the given number of batches. */
   finish(batches: readonly number[]): void
 }
 
@@ -43,7 +42,7 @@ export class LogTarget implements AppendTarget {
     this.#batch = batch
     this.#logs = Array.from({ length: partitions }, (_, partition) => {
       const log = openLog(path.join(directory, `append-${partition}`), { probe, config: { flushMs, flushMessages } })
-      log.assignEpoch(0) // as a leader does once; several syncs that are no part of an append
+      log.assignEpoch(0) // done up front, as by a leader, so that its fsyncs are not measured
       log.onDurable(offset => this.onDurable(partition, offset / batch.recordCount))
       return log
     })
@@ -69,10 +68,7 @@ export class LogTarget implements AppendTarget {
   }
 }
 
-/**
- * One file per partition and nothing else: a write where the last one ended, and the same group commit in its barest
- * form, at most one fdatasync per file in the thread pool.
- */
+/** The baseline: one plain file per partition, with group commit and at most one fdatasync per file in flight. */
 export class BareTarget implements AppendTarget {
   onDurable: (partition: number, batches: number) => void = () => {}
   syncs = 0
@@ -111,15 +107,15 @@ export class BareTarget implements AppendTarget {
 }
 
 class BareFile {
-  /** Since a sync was last asked for. */
+  /** The number of batches appended since the last fsync request. */
   unsyncedBatches = 0
   unsyncedSinceMs = Number.POSITIVE_INFINITY
   readonly #fd: number
   readonly #bytes: Buffer
   readonly #onDurable: (batches: number) => void
   #batches = 0
-  #isRunning = false
-  #isRequested = false
+  #isSyncing = false
+  #isSyncRequested = false
   #isFinished = false
 
   constructor(fd: number, batch: LoadBatch, onDurable: (batches: number) => void) {
@@ -137,27 +133,27 @@ class BareFile {
   requestSync(): void {
     this.unsyncedBatches = 0
     this.unsyncedSinceMs = Number.POSITIVE_INFINITY
-    if (this.#isRunning) this.#isRequested = true
-    else this.#start()
+    if (this.#isSyncing) this.#isSyncRequested = true
+    else this.#startSync()
   }
 
   finish(batches: number): void {
     const { size } = fs.fstatSync(this.#fd)
-    // A descriptor must not be closed under a running sync.
+    // The file descriptor must stay open while an fsync is in flight.
     this.#isFinished = true
-    if (!this.#isRunning) fs.closeSync(this.#fd)
+    if (!this.#isSyncing) fs.closeSync(this.#fd)
     check(size === batches * this.#bytes.length, `a bare file has ${size} bytes after ${batches} batches`)
   }
 
-  #start(): void {
+  #startSync(): void {
     const covered = this.#batches
-    this.#isRunning = true
-    this.#isRequested = false
+    this.#isSyncing = true
+    this.#isSyncRequested = false
     fs.fdatasync(this.#fd, error => {
       if (error !== null) throw error
-      this.#isRunning = false
+      this.#isSyncing = false
       if (this.#isFinished) return fs.closeSync(this.#fd)
-      if (this.#isRequested) this.#start()
+      if (this.#isSyncRequested) this.#startSync()
       this.#onDurable(covered)
     })
   }

@@ -7,7 +7,7 @@ import { type Context, inDirectory, note, noteLatency, type Place } from './cont
 import { batchOf16 } from './logs.ts'
 import type { StorageSizes } from './sizes.ts'
 
-/** So many batches between two turns of the event loop when nobody waits: what one socket read may bring. */
+/** The appends per event loop turn if the writer does not wait for fsyncs: about what one socket read delivers. */
 const BATCHES_PER_TURN = 16
 const TICK_MS = 10
 const NEVER = Number.MAX_SAFE_INTEGER
@@ -17,7 +17,7 @@ interface Appended {
   readonly batches: number
   readonly seconds: number
   readonly syncs: number
-  /** From the append of a batch until it is durable. */
+  /** The latency from appending a batch until it is durable. */
   readonly durable: Latency
 }
 
@@ -35,9 +35,9 @@ class AppendRun {
   readonly #load: AppendLoad
   readonly #histogram = createHistogram({ figures: 3 })
   /** Per partition: when each batch that is not durable yet was appended. */
-  readonly #sinceMs: number[][]
-  readonly #appended: number[]
-  readonly #durable: number[]
+  readonly #appendTimesMs: number[][]
+  readonly #appendedCounts: number[]
+  readonly #durableCounts: number[]
   readonly #startMs = performance.now()
   #batches = 0
   #durableBatches = 0
@@ -47,25 +47,25 @@ class AppendRun {
   constructor(target: AppendTarget, load: AppendLoad) {
     this.#target = target
     this.#load = load
-    this.#sinceMs = Array.from({ length: load.partitions }, () => [])
-    this.#appended = this.#sinceMs.map(() => 0)
-    this.#durable = this.#sinceMs.map(() => 0)
+    this.#appendTimesMs = Array.from({ length: load.partitions }, () => [])
+    this.#appendedCounts = this.#appendTimesMs.map(() => 0)
+    this.#durableCounts = this.#appendTimesMs.map(() => 0)
     target.onDurable = (partition, batches) => this.#onDurable(partition, batches)
   }
 
   async run(): Promise<Appended> {
     if (this.#load.policy === 'synced') await this.#runSynced()
-    else await this.#runFree()
+    else await this.#runWithoutWaiting()
     const seconds = (performance.now() - this.#startMs) / 1e3
     const { syncs } = this.#target
     this.#isMeasuring = false
-    // The next run must not share the device with what this one left behind.
+    // Flushes this run's data, so that its writeback does not slow down the next run.
     await this.#allDurable()
-    this.#target.finish(this.#appended)
+    this.#target.finish(this.#appendedCounts)
     return { batches: this.#batches, seconds, syncs, durable: summary(this.#histogram) }
   }
 
-  /** A writer per partition that keeps `inFlight` batches under way and asks for a sync with each, like a producer. */
+  /** Like a producer, keeps `inFlight` batches per partition in flight, and requests an fsync after each append. */
   async #runSynced(): Promise<void> {
     for (let i = 0; i < this.#load.inFlight; i++) {
       for (let partition = 0; partition < this.#load.partitions; partition++) this.#appendSynced(partition)
@@ -75,7 +75,7 @@ class AppendRun {
     })
   }
 
-  async #runFree(): Promise<void> {
+  async #runWithoutWaiting(): Promise<void> {
     const { partitions, policy } = this.#load
     let partition = 0
     let tickMs = this.#startMs
@@ -97,9 +97,9 @@ class AppendRun {
   }
 
   #append(partition: number): void {
-    this.#sinceMs[partition]?.push(performance.now())
+    this.#appendTimesMs[partition]?.push(performance.now())
     this.#target.append(partition)
-    this.#appended[partition] = (this.#appended[partition] as number) + 1
+    this.#appendedCounts[partition] = (this.#appendedCounts[partition] as number) + 1
     this.#batches++
   }
 
@@ -109,12 +109,12 @@ class AppendRun {
   }
 
   #onDurable(partition: number, batches: number): void {
-    const count = batches - (this.#durable[partition] as number)
+    const count = batches - (this.#durableCounts[partition] as number)
     const nowMs = performance.now()
-    for (const sinceMs of this.#sinceMs[partition]?.splice(0, count) ?? []) {
+    for (const sinceMs of this.#appendTimesMs[partition]?.splice(0, count) ?? []) {
       if (this.#isMeasuring) this.#histogram.record(Math.max(1, Math.round((nowMs - sinceMs) * 1e6)))
     }
-    this.#durable[partition] = batches
+    this.#durableCounts[partition] = batches
     this.#durableBatches += count
     if (this.#load.policy === 'synced' && this.#isMeasuring) {
       for (let i = 0; i < count && !this.#isOver(); i++) this.#appendSynced(partition)
@@ -131,7 +131,7 @@ class AppendRun {
   }
 }
 
-function noteRun(
+function recordRun(
   context: Context,
   place: Place,
   appended: Appended & { batchBytes: number; policy: FlushPolicy }
@@ -140,7 +140,7 @@ function noteRun(
   const { batches, seconds, syncs, durable, batchBytes, policy } = appended
   note(context.figures, place, { unit: 'MB/s', value: (batches * batchBytes) / seconds / 1e6 })
   note(context.figures, { name: `${name}, batches`, system }, { unit: '1/s', value: batches / seconds })
-  // With `os` the log still syncs once in 64 MiB, and nobody waits for it; a short run may end before any flush.ms.
+  // Skips `os`, which only fsyncs every 64 MiB in the background, and runs that ended before the first fsync.
   if (policy === 'os' || syncs === 0) return
   note(context.figures, { name: `${name}, syncs`, system }, { unit: '1/s', value: syncs / seconds })
   if (durable.count > 0) noteLatency(context.figures, { name: `${name}, to durable`, system }, durable)
@@ -164,12 +164,12 @@ async function measure(
       const options: TargetOptions = { directory, partitions, batch, flushMs, flushMessages }
       const target = system === 'log' ? new LogTarget(options) : new BareTarget(options)
       const appended = await new AppendRun(target, load).run()
-      noteRun(context, { name, system }, { ...appended, batchBytes: batch.bytes.length, policy })
+      recordRun(context, { name, system }, { ...appended, batchBytes: batch.bytes.length, policy })
     })
   }
 }
 
-/** Batches of 16 records of 1 KiB into 1 … many partitions, with each way of syncing them. */
+/** Appends batches of 16 records of 1 KiB, for each partition count and flush policy. */
 export async function benchAppend(context: Context): Promise<void> {
   const sizes = context.sizes.append
   const cases = sizes.partitions.flatMap(partitions => POLICIES.map(policy => ({ partitions, policy })))

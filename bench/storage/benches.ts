@@ -7,7 +7,7 @@ import { benchOpen } from './open.ts'
 import { benchRead } from './read.ts'
 import { benchRecovery } from './recovery.ts'
 
-/** By the name that --only takes, in the order in which they run. */
+/** The benchmarks run in this order. */
 export const BENCHES: ReadonlyMap<string, StorageBench> = new Map([
   ['append', benchAppend],
   ['read', benchRead],

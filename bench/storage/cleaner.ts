@@ -1,13 +1,13 @@
 // Plans a compaction round over all closed segments of a log.
 import type { CompactionInput, Log } from '@streambus/storage-log'
 
-/** Room for five million keys. */
+/** Large enough for five million keys. */
 const KEY_MAP_BYTES = 128 * 1024 * 1024
 
 export interface Round {
-  /** For `compactLog`, in whatever thread. */
+  /** The argument of `compactLog`, which can be sent to a worker thread. */
   readonly input: CompactionInput
-  /** For `Log.swapIn`. */
+  /** The log generation to pass to `Log.swapIn`. */
   readonly generation: number
 }
 

@@ -4,5 +4,4 @@ import { nodeClock, nodeDisk } from '@streambus/base/node'
 import type { CompactionInput } from '@streambus/storage-log'
 import { compactLog } from '@streambus/storage-log/compaction'
 
-// One round in a thread of its own, as a broker runs it.
 parentPort?.postMessage(compactLog(workerData as CompactionInput, { disk: nodeDisk, clock: nodeClock }))

@@ -16,7 +16,7 @@ import { bytesText } from './sizes.ts'
 const WORKER = new URL('./compaction-worker.ts', import.meta.url)
 const BARE_CHUNK_BYTES = 512 * 1024
 
-/** The time includes the start of the thread. What is left behind is swapped in or dropped by the caller. */
+/** The duration includes starting the worker. The caller must swap in or delete the cleaned segments. */
 async function cleanInWorker(round: CompactionInput): Promise<{ cleaned: CompactionResult; ms: number }> {
   const startMs = performance.now()
   const worker = new Worker(WORKER, { workerData: round })
@@ -33,7 +33,7 @@ function dropCleaned(directory: string): void {
   }
 }
 
-/** Reads the closed segments twice and writes as much as the cleaner did: what a round of two passes comes to. */
+/** The I/O baseline of a two-pass compaction: reads the closed segments twice, and writes `bytesWritten`. */
 function cleanBare(round: CompactionInput, bytesWritten: number): number {
   const chunk = Buffer.alloc(BARE_CHUNK_BYTES)
   const closed = fs.readdirSync(round.directory).filter(name => /^\d{20}\.log$/.test(name))
@@ -62,8 +62,8 @@ function openKeyed({ sizes }: Context, { directory, endOffset }: KeyedLog): Log 
   return openLog(directory, { config: { segmentBytes, deleteRetentionMs: 0 }, recoveryPoint: endOffset })
 }
 
-/** Produces at a steady rate while `run` goes on. */
-async function producing(context: Context, run: () => Promise<void>): Promise<Latency> {
+/** Produces at a steady rate during `run`, and returns the produce latency. */
+async function produceDuring(context: Context, run: () => Promise<void>): Promise<Latency> {
   return inDirectory('produce', async directory => {
     const log = openLog(`${directory}/produce-0`)
     const writer = new PacedWriter(log, batchOf16(), context.sizes.compaction.producePerSecond)
@@ -87,8 +87,8 @@ async function measure(context: Context, keyed: KeyedLog): Promise<void> {
   note(figures, { name, system: 'bare' }, rate(cleanBare(round, cleaned.stats.bytesWritten)))
   note(figures, { name, system: 'log' }, rate(ms))
 
-  const alone = await producing(context, () => sleep(aloneMs, undefined))
-  const beside = await producing(context, async () => {
+  const alone = await produceDuring(context, () => sleep(aloneMs, undefined))
+  const beside = await produceDuring(context, async () => {
     const { ms: besideMs } = await cleanInWorker(round)
     note(figures, { name: `${name}, beside produce`, system: 'log' }, rate(besideMs))
   })
@@ -101,7 +101,6 @@ async function measure(context: Context, keyed: KeyedLog): Promise<void> {
   note(figures, { name: `${produce}, p99 beside compaction to p99 alone`, system: 'log' }, { unit: '×', value })
 }
 
-/** Bytes of log that a cleaning round gets through in a worker, and what producers in the main thread feel of it. */
 export async function benchCompaction(context: Context): Promise<void> {
   const { progress, sizes } = context
   await inDirectory('compaction', async directory => {

@@ -5,7 +5,7 @@ import { type Latency } from '../latency.ts'
 import { temporaryDirectory } from '../temporary-directory.ts'
 import type { StorageSizes } from './sizes.ts'
 
-/** What every bench of this folder is given. */
+/** The argument of every storage benchmark. */
 export interface Context {
   readonly sizes: StorageSizes
   readonly figures: Figures
@@ -14,13 +14,13 @@ export interface Context {
 
 export type StorageBench = (context: Context) => Promise<void>
 
-/** A figure's place in the table: the reference under the same name is the system 'bare'. */
+/** Identifies a row of the results. Each row is compared with the row of the same name for the system 'bare'. */
 export interface Place {
   readonly name: string
   readonly system: string
 }
 
-/** Runs `run` in a directory of its own and removes it, whatever happens. */
+/** Calls `run` with a temporary directory, and removes the directory afterwards, even on failure. */
 export async function inDirectory<T>(name: string, run: (directory: string) => T | Promise<T>): Promise<T> {
   const directory = temporaryDirectory(name)
   try {
@@ -34,7 +34,7 @@ export function note(figures: Figures, { name, system }: Place, sample: { unit: 
   record(figures, { name, system, unit: sample.unit }, sample.value)
 }
 
-/** p50 and p99, in microseconds. */
+/** Records the p50 and p99 in microseconds. */
 export function noteLatency(figures: Figures, { name, system }: Place, latency: Latency): void {
   note(figures, { name: `${name}, p50`, system }, { unit: 'µs', value: latency.p50Ms * 1e3 })
   note(figures, { name: `${name}, p99`, system }, { unit: 'µs', value: latency.p99Ms * 1e3 })

@@ -9,18 +9,18 @@ const RECORDS = 16
 const VALUE_BYTES = 1024
 const KEY_BYTES = 8
 
-/** A log whose records have one of `keys` keys each, in no order, and what of it must survive a cleaning. */
+/** A log of records with random keys, and the offsets that must survive compaction. */
 export interface KeyedLog {
   readonly directory: string
   readonly sizeBytes: number
   readonly endOffset: number
   /** Base offset of the active segment. */
   readonly activeBase: number
-  /** By key: its last offset below the active segment; −1 for a key that is not there. */
+  /** The last offset of each key below the active segment, or −1 if the key does not occur there. */
   readonly lastOffsets: Float64Array
 }
 
-/** Closed clean when this returns. */
+/** Writes the log and closes it cleanly. */
 export function writeKeyedLog(
   directory: string,
   sizes: { readonly logBytes: number; readonly segmentBytes: number; readonly keys: number }
@@ -54,7 +54,7 @@ export function writeKeyedLog(
   return { directory, sizeBytes, endOffset, activeBase, lastOffsets }
 }
 
-/** Throws unless exactly the last record of each key is left below the active segment, and all of that. */
+/** Throws unless the closed segments have exactly the last record of each key, and the active segment is complete. */
 export function checkCleaned(keyed: KeyedLog): void {
   const log = openLog(keyed.directory, { recoveryPoint: keyed.endOffset })
   const survivors = keyed.lastOffsets.filter(offset => offset >= 0).length

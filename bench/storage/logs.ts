@@ -35,12 +35,12 @@ export function loadBatch(recordBytes: number, recordCount: number): LoadBatch {
   return { bytes, summary, recordCount }
 }
 
-/** Some 16 KiB: sixteen records of 1 KiB. */
+/** A batch of 16 records of 1 KiB each. */
 export function batchOf16(): LoadBatch {
   return loadBatch(1024, 16)
 }
 
-/** A log as the broker has it: real disk, real clock, pooled buffers. */
+/** Opens a log as the broker does, with the real disk, the real clock and pooled buffers. */
 export function openLog(
   directory: string,
   options: Partial<Omit<LogOptions, 'config'>> & { readonly config?: Partial<LogConfig> } = {}
@@ -71,7 +71,7 @@ export function fill(log: Log, batch: LoadBatch, bytes: number): void {
   for (let written = 0; written < bytes; written += batch.bytes.length) append(log, batch)
 }
 
-/** Resolves when everything appended so far survives a power cut. */
+/** Resolves when everything appended so far is fsynced. */
 export async function durable(log: Log): Promise<void> {
   const target = log.logEndOffset
   if (log.durableEndOffset >= target) return
@@ -83,7 +83,7 @@ export async function durable(log: Log): Promise<void> {
   })
 }
 
-/** Reads a log from its start to its end: every checksum right, no offset missing, `batches` in all. */
+/** Reads the whole log, and checks its CRCs, its batch count and that its offsets are contiguous. */
 export function checkWhole(log: Log, batches: number): void {
   let offset = log.logStartOffset
   let seen = 0

@@ -35,19 +35,19 @@ const LOOKUPS: readonly (readonly [string, Lookup])[] = [
   ['time', byTime]
 ]
 
-/** Records in places that do not repeat a pattern of the index, the same in each run. */
+/** The records to look up. Their positions are deterministic, but not aligned with the index entries. */
 class Places {
   readonly anywhere: readonly SparseRecord[]
-  /** In the newest segment that is not active. */
+  /** Records in the newest closed segment. */
   readonly newest: readonly SparseRecord[]
-  /** For each of `coldCount`: a record of another segment, in turn. */
+  /** `coldCount` records, taken from the segments in round-robin order. */
   readonly inTurn: readonly SparseRecord[]
 
   constructor(sparse: SparseLog, sizes: StorageSizes['lookup']) {
     const share = (i: number): number => (i * 0.6180339887498949) % 1
     const last = sparse.segmentCount - 1
     const numbers = Array.from({ length: sizes.count }, (_, i) => i)
-    // Segment by segment, because the files are opened one at a time.
+    // Writes the records in segment order, because SparseLog keeps only one file open.
     const anywhere = new Map<number, SparseRecord>()
     const segmentOf = (i: number): number => Math.floor(share(i * 7 + 3) * sparse.segmentCount)
     for (const i of numbers.toSorted((a, b) => segmentOf(a) - segmentOf(b)))
@@ -59,7 +59,7 @@ class Places {
   }
 }
 
-/** A log whose indexes must be found good: building one again would walk a file that is mostly hole. */
+/** Opens the log, and fails if an index is rebuilt, because a rebuild would scan the holes of a sparse file. */
 function openSparse(sparse: SparseLog): Log {
   const probe = {
     ...SILENT_LOG_PROBE,
@@ -85,7 +85,7 @@ function measureMany(
   noteLatency(context.figures, { name, system: 'log' }, summary(histogram))
 }
 
-/** The first look-up in a segment after the log was opened: the index is read for it. */
+/** Times the first lookup in a segment after opening the log, which includes loading the index. */
 function measureFirst(
   context: Context,
   sparse: SparseLog,
@@ -120,7 +120,7 @@ function measure(context: Context, sparse: SparseLog, places: Places, isDropping
   }
 }
 
-/** By offset and by time in logs of growing size: what counts is how little they differ. */
+/** Times lookups by offset and by timestamp. The latency should barely depend on the log size. */
 export async function benchLookup(context: Context): Promise<void> {
   const { progress, sizes } = context
   const isDropping = sizes.dropsPageCache && dropPageCache()
@@ -130,7 +130,7 @@ export async function benchLookup(context: Context): Promise<void> {
       progress(`look-up: building ${bytesText(logBytes)}`)
       const sparse = new SparseLog(`${directory}/lookup-0`, { ...sizes.lookup, logBytes })
       const places = new Places(sparse, sizes.lookup)
-      // The active segment's index is in memory from the start; whatever is looked up here is in a closed one.
+      // Makes all lookups hit closed segments, because the active segment's index is always in memory.
       sparse.addEmptySegment()
       for (let repeat = 1; repeat <= sizes.repeats; repeat++) {
         progress(`look-up ${repeat}/${sizes.repeats} in ${bytesText(logBytes)}`)

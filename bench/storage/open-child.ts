@@ -6,7 +6,7 @@ import { OpenFiles } from '@streambus/storage-log'
 import { check } from './context.ts'
 import { openLog } from './logs.ts'
 
-/** What the parent is told, as one line of JSON. */
+/** The result, which is printed as one line of JSON for the parent process. */
 export interface Opened {
   readonly ms: number
   readonly rssBytes: number
@@ -14,7 +14,7 @@ export interface Opened {
   readonly descriptors: number
 }
 
-// A fresh process for each start, because memory that was used once and freed would hide what is used now.
+// Each measurement needs a new process, because reuse of freed memory would hide the memory growth.
 const { values } = parseArgs({
   options: {
     directory: { type: 'string', default: '' },
@@ -31,7 +31,7 @@ function countDescriptors(): number {
   return fs.readdirSync('/proc/self/fd').length
 }
 
-/** What the kernel alone takes: list, open and stat the data files; keep the newest if there is room. */
+/** The baseline: lists, opens and stats the segment files. The newest stays open if the descriptor limit allows. */
 function openBare(name: string): number {
   const files = fs.readdirSync(path.join(directory, name)).filter(file => file.endsWith('.log'))
   let active = -1
@@ -45,7 +45,7 @@ function openBare(name: string): number {
   return -1
 }
 
-// Half of what this process may open is left to others, as the broker does.
+// Like the broker, uses at most half of the file descriptor limit for logs.
 const limit = Number(/^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'latin1'))?.[1] ?? 1024)
 const filesMax = Math.floor(limit / 2)
 const openFiles = new OpenFiles(filesMax)

@@ -19,10 +19,10 @@ interface Template {
   readonly isClean: boolean
 }
 
-/** One partition as a log leaves it, to be copied: 10,000 of them by appending would be 10,000 stops. */
+/** Writes one partition to copy, because creating 10,000 through `Log` would require closing each of them. */
 function writeTemplate(directory: string, { segments, isClean }: Template, load: StorageSizes['open']): void {
   const batch = smallBatch()
-  // With 3 the last segment holds what the last third of the batches is.
+  // Spreads the batches evenly over the segments.
   const segmentBytes = Math.ceil(load.batches / segments) * batch.bytes.length
   const log = openLog(directory, { config: { segmentBytes } })
   for (let i = 0; i < load.batches; i++) append(log, batch)
@@ -40,7 +40,7 @@ function copyFiles(from: string, to: string): void {
   for (const name of fs.readdirSync(from)) fs.copyFileSync(path.join(from, name), path.join(to, name))
 }
 
-/** Returns the directory of all partitions. */
+/** Returns the directory that contains the partitions. */
 function buildPartitions(directory: string, load: StorageSizes['open'], isClean: boolean): string {
   const [one, three] = ([1, 3] as const).map(segments => {
     const template = path.join(directory, `template-${segments}-${isClean}`)
@@ -56,7 +56,7 @@ function buildPartitions(directory: string, load: StorageSizes['open'], isClean:
 }
 
 async function openAll(directory: string, kind: (typeof KINDS)[number], load: StorageSizes['open']): Promise<Opened> {
-  // Half of the records lie above the recovery point, so an unclean start has something to do.
+  // After an unclean shutdown, half of the records are above the recovery point and must be validated.
   const recoveryPoint = kind === 'clean' ? load.batches : Math.floor(load.batches / 2)
   const { stdout } = await run(process.execPath, [
     '--expose-gc',
@@ -69,7 +69,7 @@ async function openAll(directory: string, kind: (typeof KINDS)[number], load: St
   return JSON.parse(stdout) as Opened
 }
 
-/** Time until all partitions are open, and what each takes then. Each opening finds the same. */
+/** Measures the time to open all partitions, and the resources used per partition. Every repeat sees the same data. */
 export async function benchOpen(context: Context): Promise<void> {
   const { figures, progress, sizes } = context
   const { partitions } = sizes.open
@@ -84,18 +84,18 @@ export async function benchOpen(context: Context): Promise<void> {
         const opened = await openAll(kind === 'unclean' ? unclean : clean, kind, sizes.open)
         const many = partitions.toLocaleString('en-US')
         const name = `open ${many} partitions`
-        // The bare way is the same after both kinds of stop.
+        // The baseline is the same after a clean and an unclean shutdown.
         for (const label of kind === 'bare' ? ['clean', 'unclean'] : [kind]) {
           const place = { name: `${name}, ${label}`, system: kind === 'bare' ? 'bare' : 'log' } as const
           note(figures, place, { unit: 'ms', value: opened.ms })
         }
-        if (kind !== 'bare') noteEach(context, `${name}, ${kind}`, opened)
+        if (kind !== 'bare') recordPerPartition(context, `${name}, ${kind}`, opened)
       }
     }
   })
 }
 
-function noteEach({ figures, sizes }: Context, name: string, opened: Opened): void {
+function recordPerPartition({ figures, sizes }: Context, name: string, opened: Opened): void {
   const { partitions } = sizes.open
   const each = (what: string): Place => ({ name: `${name}, ${what} each`, system: 'log' })
   note(figures, each('resident memory'), { unit: 'KiB', value: opened.rssBytes / partitions / 1024 })

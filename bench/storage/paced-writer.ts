@@ -6,8 +6,8 @@ import { check } from './context.ts'
 import { append, durable, type LoadBatch } from './logs.ts'
 
 /**
- * Appends a batch when it is due, whatever became of those before, and asks for a sync with each. The time of a batch
- * runs from when it was due until it is durable. The schedule is kept by spinning the event loop.
+ * Appends each batch on schedule and requests an fsync, without waiting for earlier batches. Latency counts from when a
+ * batch was due until it is durable. Keeps the schedule by spinning the event loop.
  */
 export class PacedWriter {
   readonly #log: Log
@@ -16,8 +16,8 @@ export class PacedWriter {
   readonly #histogram = createHistogram({ figures: 3 })
   readonly #startMs = performance.now()
   readonly #firstOffset: number
-  #appended = 0
-  #durable = 0
+  #appendedCount = 0
+  #durableCount = 0
   #isStopped = false
 
   constructor(log: Log, batch: LoadBatch, perSecond: number) {
@@ -29,18 +29,21 @@ export class PacedWriter {
     this.#tick()
   }
 
-  /** Ends when everything appended is durable. One writer per log. */
+  /** Resolves when all appended batches are durable. Assumes that the log has no other writer. */
   async stop(): Promise<Latency> {
     this.#isStopped = true
     await durable(this.#log)
-    check(this.#durable === this.#appended, `${this.#durable} of ${this.#appended} batches became durable`)
+    check(
+      this.#durableCount === this.#appendedCount,
+      `${this.#durableCount} of ${this.#appendedCount} batches became durable`
+    )
     return summary(this.#histogram)
   }
 
   #tick(): void {
     if (this.#isStopped) return
     const dueCount = Math.floor(((performance.now() - this.#startMs) * this.#perSecond) / 1e3) + 1
-    for (; this.#appended < dueCount; this.#appended++) {
+    for (; this.#appendedCount < dueCount; this.#appendedCount++) {
       append(this.#log, this.#batch)
       this.#log.requestSync()
     }
@@ -50,8 +53,8 @@ export class PacedWriter {
   #onDurable(offset: number): void {
     const nowMs = performance.now()
     const until = (offset - this.#firstOffset) / this.#batch.recordCount
-    for (; this.#durable < until; this.#durable++) {
-      const dueMs = this.#startMs + (this.#durable * 1e3) / this.#perSecond
+    for (; this.#durableCount < until; this.#durableCount++) {
+      const dueMs = this.#startMs + (this.#durableCount * 1e3) / this.#perSecond
       this.#histogram.record(Math.max(1, Math.round((nowMs - dueMs) * 1e6)))
     }
   }

@@ -1,12 +1,12 @@
-// Empties the operating system's page cache and writes out its unsaved pages before a measurement.
+// Drops the operating system's page cache and flushes its dirty pages before a measurement.
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 
 const DROP_CACHES = '/proc/sys/vm/drop_caches'
 
 /**
- * Empties the page cache of the whole machine, so that the next read comes from the device; false when this process may
- * not. Node has no posix_fadvise, which would do it for one file. What is dirty stays: sync it before.
+ * Drops the page cache of the whole machine, because Node has no posix_fadvise to do so for one file. Returns false if
+ * the process lacks permission. Dirty pages are not dropped, so fsync them first.
  */
 export function dropPageCache(): boolean {
   try {
@@ -17,7 +17,7 @@ export function dropPageCache(): boolean {
   }
 }
 
-/** Writes all dirty pages of a file out, whoever made them dirty. */
+/** Flushes all dirty pages of a file, including those written through other descriptors. */
 export function syncFile(path: string): void {
   const fd = fs.openSync(path, 'r+')
   try {
@@ -27,7 +27,7 @@ export function syncFile(path: string): void {
   }
 }
 
-/** Waits until nothing on this machine is dirty, so that what was built does not slow down what is measured. */
+/** Flushes all dirty pages on the machine, so that writeback from the setup does not slow down the measurement. */
 export function settleDisk(): void {
   execFileSync('sync')
 }

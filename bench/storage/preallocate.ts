@@ -19,7 +19,7 @@ const MIB = KIB * KIB
 
 interface Preparation {
   readonly name: string
-  /** Makes the file ready for a write that ends at `end`; called before each write and part of its time. */
+  /** Prepares the file for a write that ends at `end`. Called before each write, and included in its latency. */
   readonly prepare: (fd: number, end: number) => void
 }
 
@@ -89,7 +89,7 @@ async function measure(figures: Figures, load: { bytes: number; count: number })
     const { seconds, latency } = await inDirectory('preallocate', directory =>
       write(`${directory}/data`, preparation, load)
     )
-    // 'bare' is what the table compares with: the file as it is today.
+    // Each preallocation strategy appears as a system in the table.
     const system = preparation.name
     const at = (what: string): { name: string; system: string } => ({
       name: `${bytesText(load.bytes)} and a sync, ${what}`,
@@ -104,12 +104,12 @@ async function measure(figures: Figures, load: { bytes: number; count: number })
 
 export interface PreallocateSizes {
   readonly repeats: number
-  /** Writes per run: at least this many, and this many bytes. */
+  /** The minimum number of writes per run. A run also writes at least `bytes` bytes. */
   readonly count: number
   readonly bytes: number
 }
 
-/** The figures of the system 'grows' are what the others are compared with. */
+/** The system 'grows', which does not preallocate, is the baseline. */
 export async function runPreallocate(sizes: PreallocateSizes, progress: (line: string) => void): Promise<Figures> {
   const figures: Figures = new Map()
   await measure(new Map(), { bytes: KIB, count: Math.ceil(sizes.count / 10) })

@@ -8,17 +8,17 @@ import { append, batchOf16, checkWhole, durable, fill, openLog } from './logs.ts
 import { dropPageCache } from './page-cache.ts'
 import { bytesText } from './sizes.ts'
 
-/** What one read call returned: the bare loop reads the same. */
+/** The file range that one `Log.read` returned. The baseline reads the same ranges. */
 interface Range {
   readonly position: number
   readonly bytes: number
 }
 
-/** Larger than any log of this bench: it stays in one file. */
+/** Large enough to keep every log of this benchmark in one segment. */
 const SEGMENT_BYTES = 2 ** 31 - 1
 const TAIL_SHARE = 8
 
-/** Chunk by chunk to the end. Offsets must follow; the checksums were compared before. */
+/** Reads the whole log in chunks, and checks that the offsets are contiguous. The CRCs were verified earlier. */
 function readLog(log: Log, bytesMax: number): { ranges: Range[]; ms: number } {
   const ranges: Range[] = []
   const untilOffset = log.logEndOffset
@@ -38,7 +38,7 @@ function readLog(log: Log, bytesMax: number): { ranges: Range[]; ms: number } {
   return { ranges, ms }
 }
 
-/** The same ranges into one buffer. Returns milliseconds. */
+/** The baseline: reads the ranges directly from the file into one buffer. Returns the duration in ms. */
 function readBare(path: string, ranges: readonly Range[]): number {
   const fd = fs.openSync(path, 'r')
   let longest = 0
@@ -59,7 +59,7 @@ function measureReads(context: Context, log: Log, at: { chunkBytes: number; isCo
   const rate = (ms: number): { unit: string; value: number } => ({ unit: 'MB/s', value: log.sizeBytes / ms / 1e3 })
   const { ranges } = readLog(log, chunkBytes)
   if (isCold) {
-    // A virtual disk may be a file in another cache: once through, so that both find it alike.
+    // A virtual disk may be cached by its host. Reading it once gives both measurements the same host cache state.
     dropPageCache()
     readBare(log.activeSegment.path, ranges)
     dropPageCache()
@@ -69,7 +69,7 @@ function measureReads(context: Context, log: Log, at: { chunkBytes: number; isCo
   note(context.figures, { name, system: 'log' }, rate(readLog(log, chunkBytes).ms))
 }
 
-/** Each batch is read as soon as it is written; the time of the reads alone. */
+/** Reads each batch right after appending it, and times only the reads. */
 function measureTail(context: Context, log: Log, bytes: number): void {
   const batch = batchOf16()
   const fd = fs.openSync(log.activeSegment.path, 'r')
@@ -94,10 +94,7 @@ function measureTail(context: Context, log: Log, bytes: number): void {
   }
 }
 
-/**
- * A log that was just written, once while its pages are there and once after they were dropped; and a reader that is
- * as fast as the writer.
- */
+/** Measures reads with a warm page cache, with a cold page cache, and at the tail of a growing log. */
 export async function benchRead(context: Context): Promise<void> {
   const { figures, progress, sizes } = context
   await inDirectory('read', async directory => {

@@ -9,29 +9,29 @@ import { bytesText, type StorageSizes } from './sizes.ts'
 import { SparseLog } from './sparse-log.ts'
 
 const BARE_CHUNK_BYTES = 1024 * 1024
-/** As much as a segment can be: one size for the logs whose older data is all in the active segment. */
+/** The maximum segment size, for the cases that keep all older data in the active segment. */
 const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 
-/** A log directory as a power cut leaves it. */
-interface Crashed {
+/** A log directory after a simulated power loss. */
+interface CrashedLog {
   readonly directory: string
   readonly config: Partial<LogConfig>
   readonly activePath: string
   readonly recoveryPoint: number
   readonly endOffset: number
-  /** Of the active segment: what lies above the recovery point. */
+  /** The byte range of the active segment that is above the recovery point. */
   readonly unsynced: { readonly position: number; readonly bytes: number }
 }
 
 interface CrashShape {
   readonly olderBytes: number
   readonly unsyncedBytes: number
-  /** Where the older data is: in closed segments (as far as they go), or all of it in the active one. */
+  /** Where the data below the recovery point is. With 'closed segments', any remainder is in the active segment. */
   readonly olderIn: 'closed segments' | 'active segment'
 }
 
-/** Older data in closed segments is mostly hole (see SparseLog): a recovery that read it would fail there. */
-async function crash(directory: string, shape: CrashShape, sizes: StorageSizes['recovery']): Promise<Crashed> {
+/** Builds a crashed log. Its closed segments are sparse files (see SparseLog), so recovery fails if it reads them. */
+async function crash(directory: string, shape: CrashShape, sizes: StorageSizes['recovery']): Promise<CrashedLog> {
   const batch = batchOf16()
   const isClosed = shape.olderIn === 'closed segments'
   const closedBytes = isClosed ? Math.floor(shape.olderBytes / sizes.segmentBytes) * sizes.segmentBytes : 0
@@ -54,12 +54,12 @@ async function crash(directory: string, shape: CrashShape, sizes: StorageSizes['
   const bytes = log.activeSegment.sizeBytes - position
   const activePath = log.activeSegment.path
   log.closeUnclean()
-  // What is dirty now would be written out while the recovery is measured.
+  // Otherwise the kernel would write back the dirty pages during the measurement.
   syncFile(activePath)
   return { directory, config, activePath, recoveryPoint, endOffset, unsynced: { position, bytes } }
 }
 
-function recover(crashed: Crashed): number {
+function recover(crashed: CrashedLog): number {
   const { directory, config, recoveryPoint, endOffset, unsynced } = crashed
   let scannedBytes = -1
   const probe = {
@@ -78,8 +78,8 @@ function recover(crashed: Crashed): number {
   return ms
 }
 
-/** Reads the unsynced bytes, computes a checksum, writes them again and syncs: what recovery cannot do without. */
-function recoverBare({ activePath, unsynced }: Crashed): number {
+/** The baseline, with the minimum work of a recovery: reads, checksums, rewrites and fsyncs the unsynced bytes. */
+function recoverBare({ activePath, unsynced }: CrashedLog): number {
   const chunk = Buffer.allocUnsafeSlow(BARE_CHUNK_BYTES)
   const startMs = performance.now()
   const fd = fs.openSync(activePath, 'r+')
@@ -114,7 +114,7 @@ function shapesOf({ unsyncedBytes, olderBytes }: StorageSizes['recovery']): Cras
   ]
 }
 
-/** Time of an unclean start: it may grow with what was unsynced, not with how much is there. */
+/** The recovery time may grow with the amount of unsynced data, but not with the log size. */
 export async function benchRecovery(context: Context): Promise<void> {
   const { figures, progress, sizes } = context
   for (const shape of shapesOf(sizes.recovery)) {

@@ -3,17 +3,17 @@ const KIB = 1024
 const MIB = 1024 * KIB
 const GIB = 1024 * MIB
 
-/** How much each bench moves. Sizes are bytes unless they say otherwise. */
+/** Sizes are in bytes unless their names have another unit. */
 export interface StorageSizes {
   readonly repeats: number
-  /** Whether to empty the page cache of the whole machine where the process may. */
+  /** Whether to drop the page cache of the whole machine, if the process has permission. */
   readonly dropsPageCache: boolean
   readonly append: {
     readonly partitions: readonly number[]
-    /** Whichever of the two comes first ends a run. */
+    /** A run ends at `bytesMax` or `durationMsMax`, whichever it reaches first. */
     readonly bytesMax: number
     readonly durationMsMax: number
-    /** Batches that a writer has under way before it waits for the first of them to be durable. */
+    /** How many batches a writer appends before it waits for the first to be durable. */
     readonly inFlight: number
     readonly flushMs: number
     readonly flushMessages: number
@@ -25,20 +25,20 @@ export interface StorageSizes {
   readonly lookup: {
     readonly logBytes: readonly number[]
     readonly segmentBytes: number
-    /** Look-ups per kind, and first look-ups in a segment. */
+    /** The number of lookups of each kind. `coldCount` is the number of lookups that must load an index. */
     readonly count: number
     readonly coldCount: number
   }
   readonly open: {
     readonly partitions: number
     readonly batches: number
-    /** Every so many partitions one has three segments. */
+    /** One in this many partitions has three segments instead of one. */
     readonly severalEvery: number
   }
   readonly recovery: {
-    /** With `olderBytes[0]` of older data. */
+    /** The amounts of unsynced data to measure, each with `olderBytes[0]` of older data. */
     readonly unsyncedBytes: readonly number[]
-    /** With `unsyncedBytes[1]` unsynced. */
+    /** The amounts of older data to measure, each with `unsyncedBytes[1]` of unsynced data. */
     readonly olderBytes: readonly number[]
     readonly segmentBytes: number
   }
@@ -46,7 +46,7 @@ export interface StorageSizes {
     readonly logBytes: number
     readonly segmentBytes: number
     readonly keys: number
-    /** Batches per second that are produced beside it, and for how long without it. */
+    /** The batches per second produced during compaction, and for `aloneMs` without compaction as a baseline. */
     readonly producePerSecond: number
     readonly aloneMs: number
   }
@@ -95,7 +95,7 @@ export const QUICK: StorageSizes = {
   compaction: { ...FULL.compaction, logBytes: 64 * MIB, segmentBytes: 8 * MIB, keys: 10_000, aloneMs: 1_000 }
 }
 
-/** Enough to see that everything moves and is checked: what the tests run. */
+/** The sizes for tests: just enough to exercise every benchmark and its checks. */
 export const TINY: StorageSizes = {
   repeats: 1,
   dropsPageCache: false,

@@ -8,7 +8,7 @@ import { compareBatches } from '../fetch-load.ts'
 import { FrameBuffer } from '../frame-buffer.ts'
 import { runProduce } from '../load.ts'
 
-/** A bench that cannot see a lost, doubled or changed batch measures nothing. */
+/** A benchmark is only valid if it detects lost, duplicated and corrupt batches. */
 describe('what is moved is checked', () => {
   test('a batch is walked with its offset, count and checksum', () => {
     const batch = buildBatch({ recordBytes: 100, recordCount: 7 }, 1)

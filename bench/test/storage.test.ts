@@ -10,7 +10,7 @@ import { runPreallocate } from '../storage/preallocate.ts'
 import { TINY } from '../storage/sizes.ts'
 import { SparseLog } from '../storage/sparse-log.ts'
 
-/** Some figures of each bench, with their systems. */
+/** A sample of the figures that each benchmark must report, as `name|system`. */
 const FIGURES: Readonly<Record<string, readonly string[]>> = {
   append: [
     'append ×1 synced|bare',
@@ -44,13 +44,13 @@ const FIGURES: Readonly<Record<string, readonly string[]>> = {
   read: ['read in cache 64 KiB|bare', 'read in cache 64 KiB|log', 'read at the tail, 16 KiB, p99|log']
 }
 
-/** Every bench at tiny size, so that it cannot rot. Nothing here is a timing: only that all of it moved. */
+/** A smoke test of every benchmark at a tiny size. It makes no assertions about speed. */
 test.each([...BENCHES.keys()])('%s measures its figures', async name => {
   const figures: Figures = new Map()
   await BENCHES.get(name)?.({ sizes: TINY, figures, progress() {} })
   for (const { name: figure, system, samples } of figures.values()) {
     expect(samples, `${figure} of ${system}`).not.toHaveLength(0)
-    // A handful of partitions may take no memory that can be seen.
+    // With so few partitions, the measured memory per partition can be zero or negative.
     const least = figure.endsWith('each') ? Number.NEGATIVE_INFINITY : 0
     expect(
       samples.every(sample => sample > least),
@@ -66,7 +66,7 @@ test('preallocate measures each kind of file', async () => {
   expect(figures.size).toBe(3 * 4 * 4)
 })
 
-/** A bench that cannot see what is missing measures nothing. */
+/** A benchmark is only valid if it detects missing data. */
 describe('what is moved is checked', () => {
   const many = Number.MAX_SAFE_INTEGER
   const options = (directory: string): TargetOptions => ({

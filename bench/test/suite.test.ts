@@ -3,10 +3,7 @@ import { type Figures, table } from '../figures.ts'
 import { runSuite, TINY } from '../suite.ts'
 import { ceilingSystem, type System } from '../systems.ts'
 
-/**
- * Every bench at tiny size, so that it cannot rot. Nothing here is a timing: only that all of it moved and was found
- * right.
- */
+/** A smoke test of every benchmark and its data checks. It makes no assertions about speed. */
 describe('the suite at tiny size', () => {
   const systems: System[] = []
 
@@ -23,7 +20,7 @@ describe('the suite at tiny size', () => {
     const seen: string[] = []
     const figures: Figures = await runSuite(systems, { sizes: TINY, only: '', progress: line => seen.push(line) })
     const names = new Set([...figures.values()].map(figure => figure.name))
-    // 2 sizes × 2 connection counts × 3 acks, and fetch without the acks; 4 kinds of latency in three quantiles.
+    // Produce has 2 record sizes × 2 connection counts × 3 acks values, and fetch has 2 × 2.
     expect([...names].filter(name => name.startsWith('produce'))).toHaveLength(12)
     expect([...names].filter(name => name.startsWith('fetch'))).toHaveLength(4)
     expect([...names].filter(name => name.startsWith('latency'))).toHaveLength(9)

@@ -2,12 +2,12 @@
 import { commitOffsets, withClient } from '@streambus/client'
 import { startBroker, startCluster } from '@streambus/testkit'
 
-/** Times only the part that it passes to `timed`. */
+/** One run of a scenario. Only the work that it passes to `timed` is measured. */
 type Run = (timed: <T>(work: () => Promise<T>) => Promise<T>) => Promise<void>
 
 export interface Scenario {
   readonly name: string
-  /** Null: none. */
+  /** Null if the scenario has no target duration. */
   readonly targetMs: number | null
   readonly run: Run
 }

@@ -20,11 +20,11 @@ const PASSING: ReadonlySet<number> = new Set([
   Errors.COORDINATOR_NOT_AVAILABLE.code,
   Errors.NOT_COORDINATOR.code,
   Errors.CONCURRENT_TRANSACTIONS.code,
-  // What a produce request says while the coordinator loads.
+  // Produce returns this error while the transaction coordinator is loading.
   Errors.NOT_ENOUGH_REPLICAS.code
 ])
 const RETRY_MS = 2
-const PATIENCE_MS = 120_000
+const RETRY_TIMEOUT_MS = 120_000
 
 export interface Producer {
   readonly transactionalId: string
@@ -37,7 +37,7 @@ export interface Place {
   readonly partition: number
 }
 
-/** One connection: a request at a time. Errors that may pass are tried again at once. */
+/** A connection with one request in flight, which retries after retriable errors. */
 export class TransactionClient {
   readonly #caller: Caller
 
@@ -55,39 +55,44 @@ export class TransactionClient {
 
   async init(transactionalId: string): Promise<Producer> {
     const request = { transactionalId, transactionTimeoutMs: 900_000 }
-    const { producerId, producerEpoch } = await this.#ask(initProducerIdApi, 4, request, answer => answer.errorCode)
+    const { producerId, producerEpoch } = await this.#request(
+      initProducerIdApi,
+      4,
+      request,
+      response => response.errorCode
+    )
     return { transactionalId, producerId, producerEpoch }
   }
 
-  /** One record, with which the transaction begins. */
+  /** Begins a transaction by producing one record. */
   async begin({ transactionalId, ...producer }: Producer, { topic: name, partition: index }: Place): Promise<void> {
     const builder = new RecordBatchBuilder()
     builder.append({ key: null, value: Buffer.alloc(100), headers: [], timestamp: Date.now() })
     const records = builder.build({ ...producer, baseSequence: 0, isTransactional: true })
     const topicData = [{ name, partitionData: [{ index, records }] }]
     const request = { transactionalId, acks: -1, timeoutMs: 30_000, topicData }
-    await this.#ask(produceApi, 12, request, ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode)
+    await this.#request(produceApi, 12, request, ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode)
   }
 
-  /** Resolves with what the producer goes on with. */
+  /** Resolves with the producer id and epoch for the next transaction. */
   async commit({ transactionalId, ...producer }: Producer): Promise<Producer> {
     const request = { transactionalId, ...producer, committed: true }
-    const { producerId, producerEpoch } = await this.#ask(endTxnApi, 5, request, answer => answer.errorCode)
+    const { producerId, producerEpoch } = await this.#request(endTxnApi, 5, request, response => response.errorCode)
     return { transactionalId, producerId, producerEpoch }
   }
 
-  async #ask<Req, Res>(
+  async #request<Req, Res>(
     api: ApiSchema<Req, Res>,
     version: number,
     body: Input<Req>,
     errorOf: (answer: Res) => number | undefined
   ): Promise<Res> {
-    const untilMs = performance.now() + PATIENCE_MS
+    const untilMs = performance.now() + RETRY_TIMEOUT_MS
     for (;;) {
       const frame = encodeRequestFrame({ api, version, correlationId: 1, clientId: 'bench', body })
-      const answer = decodeResponse(api, version, await this.#caller.call(frame)).body
-      const errorCode = errorOf(answer) ?? Errors.UNKNOWN_SERVER_ERROR.code
-      if (errorCode === Errors.NONE.code) return answer
+      const response = decodeResponse(api, version, await this.#caller.call(frame)).body
+      const errorCode = errorOf(response) ?? Errors.UNKNOWN_SERVER_ERROR.code
+      if (errorCode === Errors.NONE.code) return response
       if (!PASSING.has(errorCode) || performance.now() > untilMs) {
         throw new Error(`${api.name}: ${errorByCode(errorCode).name}`)
       }
@@ -96,7 +101,7 @@ export class TransactionClient {
   }
 }
 
-/** Does it for all items, over `connections` at a time. */
+/** Calls `run` for every item, concurrently on `connections` connections. */
 export async function forEach<T>(
   address: Address,
   items: readonly T[],

@@ -17,7 +17,7 @@ export const TINY: Sizes = { ids: 200, open: 50, partitions: 2 }
 
 const CONNECTIONS = 100
 const TOPIC = 'orders'
-/** After this the garbage of the load has had time to go. */
+/** How long the broker idles before its memory is read, so that the load's garbage can be collected. */
 const IDLE_MS = 3_000
 
 /** Times in ms, memory in MiB. */
@@ -29,7 +29,7 @@ export interface TransactionFigures {
   readonly knownMib: number
   readonly beginMs: number
   readonly openMib: number
-  /** From the start of the process after a kill -9. */
+  /** The time from process start to readiness, after a kill -9. */
   readonly readyMs: number
   readonly firstCpuMs: number
   readonly firstCommitMs: number

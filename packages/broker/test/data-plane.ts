@@ -41,7 +41,7 @@ import { completed } from './completed.ts'
 import { SILENT_GROUP_PROBE, SILENT_SHARE_PROBE, SILENT_TRANSACTION_PROBE } from './coordinator/silent-probes.ts'
 
 export interface Reply<Res> {
-  /** Null while the request is pending; 'none' if it gets no response; 'closed' if the connection was closed. */
+  /** 'none' if the request gets no response, and 'closed' if the connection was closed. */
   outcome: 'pending' | 'answered' | 'none' | 'closed'
   body: Res | null
   closeReason: string
@@ -276,9 +276,15 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   }
 
   async function createTopic(name: string, partitionCount = 1): Promise<void> {
-    const wish = { name, partitionCount, replicationFactor: 1, assignments: null, configs: new Map<string, string>() }
+    const newTopic = {
+      name,
+      partitionCount,
+      replicationFactor: 1,
+      assignments: null,
+      configs: new Map<string, string>()
+    }
     let isDone = false
-    const done = controller.createTopics([wish], { validateOnly: false }).finally(() => (isDone = true))
+    const done = controller.createTopics([newTopic], { validateOnly: false }).finally(() => (isDone = true))
     while (!isDone) {
       await new Promise(setImmediate)
       disk.completeSyncs()

@@ -9,7 +9,7 @@ export function openFiles(): string[] {
     try {
       return fs.readlinkSync(`${LISTING}/${fd}`)
     } catch {
-      // Closed since it was listed.
+      // The descriptor was closed after it was listed.
       return ''
     }
   })

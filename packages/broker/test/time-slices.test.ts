@@ -82,15 +82,15 @@ test('creating a topic with many partitions does not block other requests, and r
   const time = new ManualClock()
   const plane = await openDataPlane({ turns: busyClock(time) })
   await plane.createTopic('small')
-  let isAnswered = false
-  const creation = plane.createTopic('large', 100).then(() => (isAnswered = true))
+  let hasResponded = false
+  const creation = plane.createTopic('large', 100).then(() => (hasResponded = true))
   await plane.settle()
-  expect([isAnswered, plane.partitions.find('large', 0) === undefined]).toEqual([false, false])
+  expect([hasResponded, plane.partitions.find('large', 0) === undefined]).toEqual([false, false])
   expect(plane.partitions.find('large', 99)).toBe(undefined)
   const other = produce(plane, 'small')
   await plane.settle()
   expect(other.body?.responses[0]?.partitionResponses[0]?.errorCode).toBe(Errors.NONE.code)
-  expect(isAnswered).toBe(false)
+  expect(hasResponded).toBe(false)
   time.advance(100)
   await creation
   expect(plane.partitions.find('large', 99)).toBeDefined()

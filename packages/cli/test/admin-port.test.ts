@@ -89,7 +89,7 @@ describe('without --admin, the admin port', () => {
 
   it('defaults to port 8080 of the bootstrap host if no broker responds', async () => {
     const bootstrap = formatAddress(await refusingPort())
-    const question = { options: { bootstrap, timeout: 1_000 }, io: { clock: nodeClock } }
-    expect(await findAdminPort(question)).toMatchObject({ address: { host: '127.0.0.1', port: 8080 } })
+    const context = { options: { bootstrap, timeout: 1_000 }, io: { clock: nodeClock } }
+    expect(await findAdminPort(context)).toMatchObject({ address: { host: '127.0.0.1', port: 8080 } })
   })
 })

@@ -46,13 +46,13 @@ test('without an admin port, a broker is healthy while it accepts connections', 
 })
 
 test('the admin port decides whether a broker is healthy, and whether it has caught up', async () => {
-  const answers = new Map([
+  const statusByPath = new Map([
     ['/health/live', 200],
     ['/health/ready', 200],
     ['/health/ready?synced=1', 503]
   ])
   const server = http.createServer(({ url = '' }, response) => {
-    response.statusCode = answers.get(url) ?? 404
+    response.statusCode = statusByPath.get(url) ?? 404
     response.end()
   })
   await new Promise<void>(resolve => server.listen({ host: '127.0.0.1', port: 0 }, resolve))

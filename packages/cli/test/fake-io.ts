@@ -38,12 +38,12 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     Object.assign(stdout, { isTTY: true }, options.terminal)
     Object.assign(stdin, { isTTY: true })
   }
-  const nobody = formatAddress(await refusingPort())
+  const closedAddress = formatAddress(await refusingPort())
   const io: Io = {
     stdin,
     stdout: new Sink(stdout, options.env?.['TERM']),
     stderr: new Sink(stderr, options.env?.['TERM']),
-    env: { STREAMBUS_BOOTSTRAP: nobody, STREAMBUS_ADMIN: nobody, ...options.env },
+    env: { STREAMBUS_BOOTSTRAP: closedAddress, STREAMBUS_ADMIN: closedAddress, ...options.env },
     clock: options.clock ?? nodeClock,
     onInterrupt(interrupt) {
       options.onInterrupt?.(

@@ -75,7 +75,7 @@ class FakePartition {
 
 /** A minimal broker with one topic ('t') and one partition on a real socket, with scripted failures. */
 export class FakeKafka {
-  readonly #fates: readonly ProduceOutcome[]
+  readonly #outcomes: readonly ProduceOutcome[]
   readonly #partition = new FakePartition()
   readonly #sockets = new Set<net.Socket>()
   readonly #server: net.Server
@@ -83,7 +83,7 @@ export class FakeKafka {
   #port = 0
 
   private constructor(fates: readonly ProduceOutcome[]) {
-    this.#fates = fates
+    this.#outcomes = fates
     this.#server = net.createServer(socket => this.#serve(socket))
   }
 
@@ -123,7 +123,7 @@ export class FakeKafka {
     socket.on('close', () => this.#sockets.delete(socket))
     socket.on('data', chunk => {
       try {
-        for (const frame of framer.push(chunk)) if (!socket.destroyed) this.#answer(socket, frame)
+        for (const frame of framer.push(chunk)) if (!socket.destroyed) this.#respond(socket, frame)
       } catch {
         // Close the connection on an invalid frame, as Kafka does.
         socket.destroy()
@@ -131,7 +131,7 @@ export class FakeKafka {
     })
   }
 
-  #answer(socket: net.Socket, frame: Buffer): void {
+  #respond(socket: net.Socket, frame: Buffer): void {
     const reader = new WireReader(frame)
     const { apiKey, apiVersion: version, correlationId } = decodeRequestHeader(reader)
     const api = SUPPORTED_APIS.find(({ key }) => key === apiKey) as AnyApi
@@ -166,7 +166,7 @@ export class FakeKafka {
   }
 
   #produce({ acks, topicData }: ProduceRequest, socket: net.Socket): object | null {
-    const fate = this.#fates[this.#produced++] ?? 'take'
+    const fate = this.#outcomes[this.#produced++] ?? 'take'
     if (fate === 'drop') {
       socket.destroy()
       return null
@@ -177,8 +177,8 @@ export class FakeKafka {
     const errorCode = ERROR_CODES[fate] ?? this.#partition.append(records)
     if (fate === 'lose') socket.destroy()
     if (fate === 'lose' || acks === 0) return null
-    const answer = { index: 0, errorCode, baseOffset: errorCode === 0 ? baseOffset : -1, recordErrors: [] }
-    return { responses: [{ name: 't', partitionResponses: [answer] }] }
+    const response = { index: 0, errorCode, baseOffset: errorCode === 0 ? baseOffset : -1, recordErrors: [] }
+    return { responses: [{ name: 't', partitionResponses: [response] }] }
   }
 
   #fetch({ topics }: FetchRequest): Input<FetchResponse> {

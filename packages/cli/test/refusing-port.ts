@@ -6,11 +6,11 @@ let held: Promise<Address> | null = null
 
 /** The local port of a loopback connection: no other process can bind it, and nothing listens on it. */
 export function refusingPort(): Promise<Address> {
-  held ??= hold()
+  held ??= reservePort()
   return held
 }
 
-async function hold(): Promise<Address> {
+async function reservePort(): Promise<Address> {
   const server = net.createServer(socket => void socket.unref())
   await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
   const socket = net.connect({ host: '127.0.0.1', port: (server.address() as net.AddressInfo).port })

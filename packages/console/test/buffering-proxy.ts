@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 const REQUEST_LINE_MAX = 8 * 1024
 
 export interface Proxy {
-  /** With the prefix, without a trailing slash. */
+  /** The proxy's URL, including the path prefix but no trailing slash. */
   readonly url: string
   /** The paths of the requests outside the prefix. */
   readonly strays: readonly string[]

@@ -43,7 +43,7 @@ export interface ConsoleTab {
 
 export interface ConsoleCluster {
   readonly cluster: TestCluster
-  /** Broker 5. */
+  /** Broker 5, which has no replicas. */
   readonly emptyBroker: ClusterBroker
   /** Creates topics with these replicas, and resolves when every running broker knows them. */
   createTopics(assignments: Assignments): Promise<void>

@@ -40,15 +40,15 @@ describe('the clock', () => {
   it('skew excludes the request latency and the timestamp resolution', () => {
     const ms = fc.integer({ min: 0, max: 20_000 })
     fc.assert(
-      fc.property(fc.integer({ min: -100_000, max: 100_000 }), ms, ms, (offset, there, back) => {
+      fc.property(fc.integer({ min: -100_000, max: 100_000 }), ms, ms, (offset, outboundMs, returnMs) => {
         const sentMs = T0 + 123
-        const answeredMs = sentMs + there
-        const timestamp = new Date(Math.floor((answeredMs + offset) / 1000) * 1000).toISOString()
-        const found = clockSkewMs({ ...HEALTHY, timestamp, sentMs, receivedMs: answeredMs + back }) ?? Number.NaN
-        // At most the true offset, and less by no more than the round trip and the resolution.
-        expect(Math.abs(found)).toBeLessThanOrEqual(Math.abs(offset))
-        expect(Math.abs(offset) - Math.abs(found)).toBeLessThanOrEqual(there + back + 1000)
-        if (found !== 0) expect(Math.sign(found)).toBe(Math.sign(offset))
+        const respondedMs = sentMs + outboundMs
+        const timestamp = new Date(Math.floor((respondedMs + offset) / 1000) * 1000).toISOString()
+        const skewMs = clockSkewMs({ ...HEALTHY, timestamp, sentMs, receivedMs: respondedMs + returnMs }) ?? Number.NaN
+        // The estimate never exceeds the true skew, and is below it by at most the round trip plus the 1 s resolution.
+        expect(Math.abs(skewMs)).toBeLessThanOrEqual(Math.abs(offset))
+        expect(Math.abs(offset) - Math.abs(skewMs)).toBeLessThanOrEqual(outboundMs + returnMs + 1000)
+        if (skewMs !== 0) expect(Math.sign(skewMs)).toBe(Math.sign(offset))
       })
     )
   })

@@ -56,22 +56,22 @@ describe('advertised addresses', () => {
   })
 
   it('on loopback are ok locally, unless the broker also accepts remote connections', () => {
-    const judge = (listeners: string, others: Readonly<Record<string, string>> = {}) =>
+    const diagnose = (listeners: string, others: Readonly<Record<string, string>> = {}) =>
       checkAdvertised(
         gathered({
           bootstrap: [port({ address: LOCAL })],
           brokers: [broker({ address: LOCAL, settings: settings({ listeners, ...others }) })]
         })
       )
-    expect(judge('PLAINTEXT://127.0.0.1:9092')).toMatchObject([{ state: 'ok' }])
-    expect(judge('PLAINTEXT://:9092')).toMatchObject([
+    expect(diagnose('PLAINTEXT://127.0.0.1:9092')).toMatchObject([{ state: 'ok' }])
+    expect(diagnose('PLAINTEXT://:9092')).toMatchObject([
       { state: 'warning', found: expect.stringContaining('all interfaces') }
     ])
     // Without advertised.listeners, StreamBus advertises the address that the client connected to.
     const admin = { 'admin.listener': ':8080' }
-    expect(judge('PLAINTEXT://:9092', { ...admin, 'advertised.listeners': '' })).toMatchObject([{ state: 'ok' }])
+    expect(diagnose('PLAINTEXT://:9092', { ...admin, 'advertised.listeners': '' })).toMatchObject([{ state: 'ok' }])
     expect(
-      judge('PLAINTEXT://:9092', { ...admin, 'advertised.listeners': 'PLAINTEXT://localhost:9092' })
+      diagnose('PLAINTEXT://:9092', { ...admin, 'advertised.listeners': 'PLAINTEXT://localhost:9092' })
     ).toMatchObject([{ state: 'warning' }])
   })
 })

@@ -101,17 +101,17 @@ streambus_log_corruptions_total{reason="range"} 0`
 })
 
 describe('partitions', () => {
-  const judge = (leaderId: number, inSync: number, text = '') => {
+  const diagnose = (leaderId: number, inSync: number, text = '') => {
     const partitions = [{ name: 't-0', leaderId, replicas: 2, inSync }]
     const metadata = succeeded({ clusterId: 'c', brokers: [], partitions, topics: succeeded([]) })
     return checkPartitions(gathered({ metadata, admin: admin(text) }))
   }
 
   it('are ok with a leader and a full ISR, and are listed otherwise', () => {
-    expect(judge(0, 2)).toMatchObject([{ state: 'ok' }])
-    expect(judge(-1, 2)).toMatchObject([{ state: 'failed', found: 'offline (no leader): t-0' }])
-    expect(judge(0, 1)).toMatchObject([{ state: 'warning', found: 'under-replicated: t-0' }])
-    expect(judge(0, 2, 'streambus_offline_partitions 3')).toMatchObject([{ state: 'failed' }])
+    expect(diagnose(0, 2)).toMatchObject([{ state: 'ok' }])
+    expect(diagnose(-1, 2)).toMatchObject([{ state: 'failed', found: 'offline (no leader): t-0' }])
+    expect(diagnose(0, 1)).toMatchObject([{ state: 'warning', found: 'under-replicated: t-0' }])
+    expect(diagnose(0, 2, 'streambus_offline_partitions 3')).toMatchObject([{ state: 'failed' }])
     expect(checkPartitions(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })
 })

@@ -1,4 +1,4 @@
-// Facts about a healthy broker, which tests of `doctor` change as they need.
+// The data that `doctor` would gather from a healthy broker, which tests override as needed.
 import type { BrokerFacts, DoctorFacts, HealthFacts, KafkaPort } from '../../src/doctor/facts.ts'
 import { parseExposition, type ScrapeInterval } from '../../src/monitoring/metrics.ts'
 

@@ -1,4 +1,5 @@
-// The cut of a cluster backup, against a model with transactions, compaction, failovers and deposed leaders.
+// Tests that a cluster backup is consistent, against a model with transactions, compaction, failovers and stale
+// leaders.
 import type { Clock } from '@streambus/base'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { expect, test } from 'vitest'

@@ -14,7 +14,7 @@ import type {
 export const WRITERS = [0, 1, 2]
 export const PLAIN = ['first', 'second']
 export const COMPACTED = 'compacted'
-/** Compacted too, without transactions that would keep compaction from its end. */
+/** A second compacted topic. It has no transactions, so compaction can reach the end of its log. */
 export const KEYS = 'keys'
 export const OFFSETS = '__consumer_offsets'
 const TRANSACTIONS = '__transaction_state'
@@ -27,7 +27,7 @@ interface Entry {
   readonly writer: number
   readonly key: string
   readonly value: string | null
-  /** Undefined: its transaction is open. */
+  /** Undefined while the entry's transaction is open. */
   outcome: 'commit' | 'abort' | undefined
   readonly isMarker: boolean
   horizonMs?: number
@@ -52,7 +52,7 @@ export class ModelCluster implements BackupSource {
   readonly #prng: Prng
   readonly #deleteRetentionMs: number
   readonly #partitions: Partition[]
-  readonly #held = new Set<number>()
+  readonly #holdingBrokers = new Set<number>()
   /** Writers whose commit is decided, and whether the markers have been started. */
   readonly #committing = new Map<number, boolean>()
   readonly #writers = WRITERS.map(writer => this.#write(writer))
@@ -69,7 +69,7 @@ export class ModelCluster implements BackupSource {
     })
   }
 
-  /** `steps` of writers and of a consumer that commits offsets outside of transactions, and perhaps a fault. */
+  /** Runs `steps` random writes and non-transactional offset commits, and then may inject a fault. */
   run(steps: number): void {
     for (let step = 0; step < steps; step++) {
       this.nowMs++
@@ -77,10 +77,10 @@ export class ModelCluster implements BackupSource {
       else if (this.#chance(3)) this.#writeKey()
       else this.#pick(this.#writers).next()
     }
-    if (this.#faultsLeft === 0 || !this.#chance(this.#held.size > 0 ? 3 : 15)) return
+    if (this.#faultsLeft === 0 || !this.#chance(this.#holdingBrokers.size > 0 ? 3 : 15)) return
     this.#faultsLeft--
     if (this.#chance(3)) this.#failOver()
-    else if (this.#chance(4)) this.#lift(this.#pick(BROKERS))
+    else if (this.#chance(4)) this.#releaseCommitHold(this.#pick(BROKERS))
     else for (const name of [COMPACTED, KEYS, OFFSETS]) this.#compact(this.#find(name))
   }
 
@@ -100,7 +100,7 @@ export class ModelCluster implements BackupSource {
 
   hold(brokerId: number): Promise<readonly CoordinatorShard[]> {
     return this.#serve(() => {
-      this.#held.add(brokerId)
+      this.#holdingBrokers.add(brokerId)
       const shards = this.#partitions.filter(({ name, leaderId }) => name === TRANSACTIONS && leaderId === brokerId)
       for (const { index } of shards) while (this.#committing.get(index) === true) this.#writers[index]?.next()
       return shards.map(({ index: partitionIndex, leaderEpoch }) => ({ partitionIndex, leaderEpoch }))
@@ -109,7 +109,7 @@ export class ModelCluster implements BackupSource {
 
   release(brokerId: number): Promise<void> {
     return this.#serve(() => {
-      if (!this.#lift(brokerId)) throw new RetriableCutError("the backup's hold on commits has expired")
+      if (!this.#releaseCommitHold(brokerId)) throw new RetriableCutError("the backup's hold on commits has expired")
     })
   }
 
@@ -162,7 +162,7 @@ export class ModelCluster implements BackupSource {
       const outcome = this.#chance(5) ? 'abort' : 'commit'
       if (outcome === 'commit') {
         this.acknowledged[writer] = number++
-        this.#committing.set(writer, !this.#held.has(this.#find(TRANSACTIONS, writer).leaderId))
+        this.#committing.set(writer, !this.#holdingBrokers.has(this.#find(TRANSACTIONS, writer).leaderId))
         do yield
         while (this.#committing.get(writer) === false)
       }
@@ -187,29 +187,29 @@ export class ModelCluster implements BackupSource {
     })
   }
 
-  /** A new leader for one partition. The old leader keeps responding, or has restarted and lost its hold. */
+  /** Elects a new leader for one partition. The old leader keeps responding, or restarts and stops delaying commits. */
   #failOver(): void {
     const partition = this.#pick(this.#partitions)
     const isRestart = this.#chance(2)
     partition.stale = isRestart ? null : { leaderEpoch: partition.leaderEpoch, end: partition.end }
-    if (isRestart) this.#lift(partition.leaderId)
+    if (isRestart) this.#releaseCommitHold(partition.leaderId)
     partition.leaderId = this.#pick(BROKERS)
     partition.leaderEpoch++
     this.#startCommits()
   }
 
-  #lift(brokerId: number): boolean {
-    const wasHeld = this.#held.delete(brokerId)
+  #releaseCommitHold(brokerId: number): boolean {
+    const wasHeld = this.#holdingBrokers.delete(brokerId)
     this.#startCommits()
     return wasHeld
   }
 
   #startCommits(): void {
     for (const writer of this.#committing.keys())
-      if (!this.#held.has(this.#find(TRANSACTIONS, writer).leaderId)) this.#committing.set(writer, true)
+      if (!this.#holdingBrokers.has(this.#find(TRANSACTIONS, writer).leaderId)) this.#committing.set(writer, true)
   }
 
-  /** Below the last stable offset. Tombstones, and markers without records, stay for `delete.retention.ms` more. */
+  /** Compacts below the last stable offset. Keeps tombstones and markers without records for `delete.retention.ms`. */
   #compact(partition: Partition): void {
     const until = partition.entries.find(({ outcome }) => outcome === undefined)?.offset ?? partition.end - 1
     const committed = partition.entries.filter(each => each.offset < until && each.outcome === 'commit')

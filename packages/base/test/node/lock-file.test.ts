@@ -18,7 +18,7 @@ afterAll(() => fs.rmSync(directory, { recursive: true }))
 
 const MODULE = JSON.stringify(new URL('../../src/node/lock-file.ts', import.meta.url).href)
 /** For each input line, tries to take the lock, prints the result, and holds the lock until the next line. */
-const TAKER = `
+const LOCKER_SCRIPT = `
   import { lockFile } from ${MODULE}
   import { createInterface } from 'node:readline'
   let lock = null
@@ -27,11 +27,11 @@ const TAKER = `
     try { lock = lockFile(${JSON.stringify(file)}); console.log('taken') }
     catch (error) { console.log(error.code + ' ' + error.message) }
   }`
-const NODE = [process.execPath, '--input-type=module', '--no-warnings', '-e', TAKER]
+const NODE = [process.execPath, '--input-type=module', '--no-warnings', '-e', LOCKER_SCRIPT]
 const IN_CONTAINER = ['unshare', '--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc']
 
 /** A child process that prints one line for each input line. */
-function taker(command: readonly string[] = NODE): { child: ChildProcess; say(line: string): Promise<string> } {
+function startLocker(command: readonly string[] = NODE): { child: ChildProcess; say(line: string): Promise<string> } {
   const [name, ...rest] = command as [string, ...string[]]
   const child = spawn(name, rest, { stdio: ['pipe', 'pipe', 'inherit'] })
   children.push(child)
@@ -39,8 +39,8 @@ function taker(command: readonly string[] = NODE): { child: ChildProcess; say(li
     child,
     async say(line) {
       child.stdin?.write(`${line}\n`)
-      const [answer] = (await once(child.stdout, 'data')) as [Buffer]
-      return answer.toString().trim()
+      const [response] = (await once(child.stdout, 'data')) as [Buffer]
+      return response.toString().trim()
     }
   }
 }
@@ -61,7 +61,7 @@ test('a second lock attempt fails and names the holder', () => {
 })
 
 test('the lock of a killed process is available immediately', async () => {
-  const { child, say } = taker()
+  const { child, say } = startLocker()
   expect(await say('take')).toBe('taken')
   expect(() => nodeDisk.lock(file)).toThrow(`held by ${holder(child.pid)}`)
   child.kill('SIGKILL')
@@ -71,8 +71,8 @@ test('the lock of a killed process is available immediately', async () => {
 
 test('the lock works across PID namespaces, in both directions', async context => {
   context.skip(spawnSync('unshare', [...IN_CONTAINER.slice(1), 'true']).status !== 0, 'no namespaces on this machine')
-  const inside = taker([...IN_CONTAINER, ...NODE])
-  const outside = taker()
+  const inside = startLocker([...IN_CONTAINER, ...NODE])
+  const outside = startLocker()
   expect(await outside.say('take')).toBe('taken')
   expect(await inside.say('take')).toMatch(/^ELOCKED .*held by a process that cannot be seen from here/)
   expect(await outside.say('release')).toBe('released')
@@ -82,13 +82,13 @@ test('the lock works across PID namespaces, in both directions', async context =
 })
 
 test('exactly one process wins the race for the lock of a killed process', async () => {
-  const racers = [taker(), taker(), taker()]
+  const racers = [startLocker(), startLocker(), startLocker()]
   for (let round = 0; round < 50; round++) {
     // A killed process leaves an empty file, or its PID in the legacy format. This PID is unused.
     if (round % 2 === 0) fs.writeFileSync(file, '99999999 1\n')
-    const answers = await Promise.all(racers.map(({ say }) => say('take')))
-    expect(answers.filter(answer => answer === 'taken')).toHaveLength(1)
-    expect(answers.filter(answer => answer.startsWith('ELOCKED'))).toHaveLength(racers.length - 1)
+    const responses = await Promise.all(racers.map(({ say }) => say('take')))
+    expect(responses.filter(response => response === 'taken')).toHaveLength(1)
+    expect(responses.filter(response => response.startsWith('ELOCKED'))).toHaveLength(racers.length - 1)
     await Promise.all(racers.map(({ say }) => say('release')))
   }
 })

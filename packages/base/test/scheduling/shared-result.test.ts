@@ -15,12 +15,12 @@ function setup() {
 
 test('concurrent callers, and callers within a second, share one result', async () => {
   const { clock, runs, shared } = setup()
-  const asked = [shared.get(), shared.get()]
+  const results = [shared.get(), shared.get()]
   // The cache lifetime starts when the computation finishes.
   clock.advance(5_000)
-  asked.push(shared.get())
+  results.push(shared.get())
   runs[0]?.resolve('one')
-  expect(await Promise.all(asked)).toEqual(['one', 'one', 'one'])
+  expect(await Promise.all(results)).toEqual(['one', 'one', 'one'])
   clock.advance(999)
   expect(await shared.get()).toBe('one')
   expect(runs).toHaveLength(1)
@@ -32,9 +32,9 @@ test('concurrent callers, and callers within a second, share one result', async 
 
 test('a failure reaches all waiting callers and is not cached', async () => {
   const { runs, shared } = setup()
-  const asked = [shared.get(), shared.get()]
+  const results = [shared.get(), shared.get()]
   runs[0]?.reject(new Error('boom'))
-  for (const each of asked) await expect(each).rejects.toThrow('boom')
+  for (const each of results) await expect(each).rejects.toThrow('boom')
   const again = shared.get()
   runs[1]?.resolve('two')
   expect(await again).toBe('two')

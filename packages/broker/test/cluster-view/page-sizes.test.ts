@@ -1,4 +1,4 @@
-// A message above 64 MiB resets the connection that also carries Raft's heartbeats.
+// Tests the size of paged RPC messages: one above 64 MiB resets the connection that also carries Raft's heartbeats.
 import { expect, test } from 'vitest'
 import { fromLeaders } from '../../src/cluster-view/broker-calls.ts'
 import { viewServices } from '../../src/cluster-view/view-services.ts'

@@ -14,7 +14,7 @@ test('a timeline includes the events of former coordinators in order, and does n
   view.currentCluster = { ...view.currentCluster, brokers }
   const earlier: TimelineEvent = { id: 5, timeMs: 5, kind: 'rebalance-started', generation: 1, reason: 'member_joined' }
   const hanging = Promise.withResolvers<void>()
-  const ask = (brokerId: number): Promise<unknown> => {
+  const sendRequest = (brokerId: number): Promise<unknown> => {
     if (brokerId === 2) return Promise.resolve([earlier])
     hanging.resolve()
     return new Promise(() => {})
@@ -24,7 +24,7 @@ test('a timeline includes the events of former coordinators in order, and does n
     view,
     clock,
     local,
-    others: { call: ask },
+    others: { call: sendRequest },
     hasShareGroups: () => true
   }).group('g')
   await hanging.promise

@@ -8,9 +8,9 @@ const change = (index: number) => ({ topicId: 't', index, nodeId: 1, leaderEpoch
 function openBatcher() {
   const clock = new ManualClock()
   const requests: { readonly partitions: readonly number[]; readonly answer: PromiseWithResolvers<ErrorName[]> }[] = []
-  const wishes = new AlterPartitionBatcher(clock, asked => {
+  const wishes = new AlterPartitionBatcher(clock, changes => {
     const answer = Promise.withResolvers<ErrorName[]>()
-    requests.push({ partitions: asked.map(({ index }) => index), answer })
+    requests.push({ partitions: changes.map(({ index }) => index), answer })
     return answer.promise
   })
   const asked = () => requests.map(({ partitions }) => partitions.join())
@@ -19,13 +19,13 @@ function openBatcher() {
 
 test('the first change is sent at once, and those that arrive before its response are batched', async () => {
   const { requests, wishes, asked } = openBatcher()
-  const answers = [0, 1, 2].map(index => wishes.submit(change(index)))
+  const responses = [0, 1, 2].map(index => wishes.submit(change(index)))
   expect(asked()).toEqual(['0'])
   requests[0]?.answer.resolve(['NONE'])
-  expect(await answers[0]).toBe('NONE')
+  expect(await responses[0]).toBe('NONE')
   expect(asked()).toEqual(['0', '1,2'])
   requests[1]?.answer.resolve(['INELIGIBLE_REPLICA', 'NONE'])
-  expect(await Promise.all(answers)).toEqual(['NONE', 'INELIGIBLE_REPLICA', 'NONE'])
+  expect(await Promise.all(responses)).toEqual(['NONE', 'INELIGIBLE_REPLICA', 'NONE'])
   void wishes.submit(change(3))
   expect(asked()).toEqual(['0', '1,2', '3'])
 })

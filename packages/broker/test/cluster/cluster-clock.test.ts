@@ -4,7 +4,7 @@ import { ClusterClock } from '../../src/cluster/cluster-clock.ts'
 
 const HOUR_MS = 3_600_000
 
-/** A broker whose peers' clocks are ahead of the true time by the given amounts; null: the peer does not respond. */
+/** A broker whose peers' clocks are ahead of the true time by these amounts. Null is a peer that does not respond. */
 async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
   const machine = new ManualClock()
   const rightMs = (): number => machine.wallMs()

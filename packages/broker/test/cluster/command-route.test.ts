@@ -6,14 +6,14 @@ import { letRun } from '../completed.ts'
 
 test('when the active controller exits, only idempotent commands are retried on the next one', async () => {
   const clock = new ManualClock()
-  const asked: string[] = []
+  const requests: string[] = []
   const route = new CommandRoute({
     clock,
     isLocalController: () => false,
-    leader: () => `${asked.length + 1}-disk`,
+    leader: () => `${requests.length + 1}-disk`,
     call(to, name) {
-      asked.push(`${name} ${to}`)
-      const isFirst = asked.length % 2 === 1
+      requests.push(`${name} ${to}`)
+      const isFirst = requests.length % 2 === 1
       return isFirst
         ? Promise.reject(new PeerCallFailed('unknown', 'it has ended'))
         : Promise.resolve({ answer: null, index: 1 })
@@ -31,7 +31,7 @@ test('when the active controller exits, only idempotent commands are retried on 
   clock.advance(50)
   await registered
   await expect(createTopics()).rejects.toThrow('it has ended')
-  expect(asked).toEqual(['register 1-disk', 'register 2-disk', 'createTopics 3-disk'])
+  expect(requests).toEqual(['register 1-disk', 'register 2-disk', 'createTopics 3-disk'])
 })
 
 /** The first request gets no response. `sent` has the controller of each request. */

@@ -20,8 +20,8 @@ test.each([2, 3])(
       await expect(SpawnedBroker.start({ dataDir: copy, config })).rejects.toThrow(
         /broker 1 is already running, and log.dirs has a copy of its data/
       )
-      const answer = await fetch(`${original?.adminUrl}/api/v1/cluster`)
-      const { brokers } = (await answer.json()) as { brokers: { id: number; port: number }[] }
+      const response = await fetch(`${original?.adminUrl}/api/v1/cluster`)
+      const { brokers } = (await response.json()) as { brokers: { id: number; port: number }[] }
       const port = Number(original?.bootstrap.split(':')[1])
       expect(brokers.find(({ id }) => id === 1)).toMatchObject({ port })
     } finally {

@@ -25,8 +25,8 @@ async function place(): Promise<string> {
 }
 
 async function clusterOf(broker: TestBroker): Promise<{ id: string; brokers: readonly number[] }> {
-  const answer = await fetch(`${broker.adminUrl}/api/v1/cluster`)
-  const { cluster_id: id, brokers } = (await answer.json()) as {
+  const response = await fetch(`${broker.adminUrl}/api/v1/cluster`)
+  const { cluster_id: id, brokers } = (await response.json()) as {
     cluster_id: string
     brokers: { id: number }[]
   }
@@ -228,7 +228,7 @@ test('a broker in this process stops and reports it when it forms a second clust
   const onFatal = vi.fn()
   const replaced = await startBroker({ config, memory: true, onFatal })
   running.add(replaced)
-  // It dials the first broker, and never finds its controller.
+  // The second broker connects to the replaced first broker, and never finds its own controller.
   second.start().catch(() => {})
   await vi.waitFor(() => expect(String(onFatal.mock.lastCall)).toContain('a cluster of its own'), { timeout: 10_000 })
   expect(replaced.isRunning).toBe(false)

@@ -9,7 +9,7 @@ const clock = new ManualClock(Date.now())
 const caOptions = { fromMs: clock.wallMs(), days: 3_650 }
 const authority = makeCertificate({ commonName: 'CA', authority: null, ...caOptions })
 
-const refused: string[] = []
+const rejections: string[] = []
 
 function sockets(brokerId: number, ca: KeyAndCertificate = authority): Promise<Sockets> {
   const disk = new MemoryDisk()
@@ -24,7 +24,7 @@ function sockets(brokerId: number, ca: KeyAndCertificate = authority): Promise<S
   return peerSockets({ values: { 'node.id': brokerId, ...places } } as never, {
     disk,
     clock,
-    onTlsError: (address, { code, message }) => void refused.push(`${brokerId}: ${address} ${code ?? message}`)
+    onTlsError: (address, { code, message }) => void rejections.push(`${brokerId}: ${address} ${code ?? message}`)
   })
 }
 
@@ -43,11 +43,11 @@ function exchange(socket: net.Socket): Promise<string> {
 
 test('only brokers with the same CA can connect to each other', async () => {
   const one = await sockets(1)
-  const heard: string[] = []
+  const received: string[] = []
   const { address, close } = await one.listen('127.0.0.1:0', socket => {
     socket.on('error', () => {})
     socket.on('data', chunk => {
-      heard.push(chunk.toString())
+      received.push(chunk.toString())
       socket.write('welcome')
     })
   })
@@ -59,8 +59,8 @@ test('only brokers with the same CA can connect to each other', async () => {
     const files = { key: client.key, cert: client.certificate, ca: authority.certificate, isMember: () => true }
     const strangers = [await sockets(3, other), tlsSockets(files), plainSockets()]
     for (const stranger of strangers) expect(await exchange(stranger.dial(address))).toBe('')
-    expect(heard).toEqual(['hello'])
-    expect(refused).toEqual([
+    expect(received).toEqual(['hello'])
+    expect(rejections).toEqual([
       `3: ${address} SELF_SIGNED_CERT_IN_CHAIN`,
       '1: 127.0.0.1 the certificate does not belong to a cluster member',
       '1: 127.0.0.1 ERR_SSL_WRONG_VERSION_NUMBER'

@@ -30,7 +30,7 @@ test('acknowledged records survive the failure of the leader, which then returns
   const admin = kafka.admin()
   await admin.connect()
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, replicationFactor: 3 }] })
-  const look = async () => {
+  const readMetadata = async () => {
     const { topics } = await admin.fetchTopicMetadata({ topics: [TOPIC] })
     return topics[0]?.partitions[0]
   }
@@ -40,13 +40,13 @@ test('acknowledged records survive the failure of the leader, which then returns
     for (let i = from; i < from + 100; i++) await producer.send({ topic: TOPIC, messages: [{ value: String(i) }] })
   }
   await write(0)
-  const before = await look()
+  const before = await readMetadata()
   const leader = brokers[(before?.leader ?? 0) - 1] as SpawnedBroker
   await leader.kill()
   await write(100)
-  expect((await look())?.leader).not.toBe(before?.leader)
+  expect((await readMetadata())?.leader).not.toBe(before?.leader)
   await leader.start()
-  await vi.waitFor(async () => expect((await look())?.isr).toHaveLength(3), { timeout: 120_000, interval: 100 })
+  await vi.waitFor(async () => expect((await readMetadata())?.isr).toHaveLength(3), { timeout: 120_000, interval: 100 })
   await producer.disconnect()
   await admin.disconnect()
   const values: string[] = []
@@ -64,12 +64,14 @@ test('a topic that is created while one of three brokers is down gets its third 
   const [, , third] = brokers as [SpawnedBroker, SpawnedBroker, SpawnedBroker]
   await third.terminate()
   const topic = 'meanwhile'
-  const look = async () => (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]?.partitions ?? []
+  const readMetadata = async () => (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]?.partitions ?? []
   await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: -1 }] })
   await admin.createPartitions({ topicPartitions: [{ topic, count: 4 }] })
-  expect((await look()).map(({ replicas, isr }) => [replicas.length, isr.length])).toEqual(Array(4).fill([3, 2]))
+  expect((await readMetadata()).map(({ replicas, isr }) => [replicas.length, isr.length])).toEqual(
+    Array(4).fill([3, 2])
+  )
   await third.start()
-  const isWhole = async () => expect((await look()).map(({ isr }) => isr.length)).toEqual([3, 3, 3, 3])
+  const isWhole = async () => expect((await readMetadata()).map(({ isr }) => isr.length)).toEqual([3, 3, 3, 3])
   await vi.waitFor(isWhole, { timeout: 120_000, interval: 100 })
   await admin.disconnect()
 })

@@ -81,7 +81,7 @@ describe('effective settings', () => {
       maxMessageBytes: 1000,
       messageTimestampType: 'LogAppendTime',
       minInsyncReplicas: 2,
-      // A jitter above the age would make every segment roll at once.
+      // A jitter above `segment.ms` would make every segment roll immediately.
       log: { segmentBytes: 2048, segmentMs: 50, segmentJitterMs: 50, retentionBytes: 10, retentionMs: 20, flushMs: 2 }
     })
     expect(settings.log).toMatchObject({ maxMessageBytes: 1000, flushMessages: 1, flushPolicy: 'os' })

@@ -40,20 +40,20 @@ test("fencing removes a broker's leaderships and ISR memberships in one batch; i
 
 test('a leader may change its ISR, and gets an error for an invalid change', async () => {
   const { partitions, commands, topicId, change, members } = await openCluster()
-  const ask = (nodeId: number, isr: number[], epochs = {}) => {
+  const proposeIsr = (nodeId: number, isr: number[], epochs = {}) => {
     const { leaderEpoch = 0, partitionEpoch = 0 } = { ...partitions()[0], ...epochs }
     return commands.alterPartition([{ topicId, index: 0, nodeId, leaderEpoch, partitionEpoch, isr: members(isr) }])
   }
-  expect(await ask(1, [1, 2])).toEqual(['NONE'])
+  expect(await proposeIsr(1, [1, 2])).toEqual(['NONE'])
   expect(partitions()[0]?.isr).toEqual([1, 2])
-  expect(await ask(2, [2])).toEqual(['INVALID_REQUEST'])
-  expect(await ask(1, [3])).toEqual(['INVALID_REQUEST'])
-  expect(await ask(1, [1], { partitionEpoch: 0 })).toEqual(['INVALID_UPDATE_VERSION'])
-  expect(await ask(1, [1], { partitionEpoch: 9 })).toEqual(['NOT_CONTROLLER'])
+  expect(await proposeIsr(2, [2])).toEqual(['INVALID_REQUEST'])
+  expect(await proposeIsr(1, [3])).toEqual(['INVALID_REQUEST'])
+  expect(await proposeIsr(1, [1], { partitionEpoch: 0 })).toEqual(['INVALID_UPDATE_VERSION'])
+  expect(await proposeIsr(1, [1], { partitionEpoch: 9 })).toEqual(['NOT_CONTROLLER'])
   await change(3, true)
-  expect(await ask(1, [1, 2, 3])).toEqual(['INELIGIBLE_REPLICA'])
+  expect(await proposeIsr(1, [1, 2, 3])).toEqual(['INELIGIBLE_REPLICA'])
   await change(1, true)
-  expect(await ask(1, [1], { leaderEpoch: 0 })).toEqual(['FENCED_LEADER_EPOCH'])
+  expect(await proposeIsr(1, [1], { leaderEpoch: 0 })).toEqual(['FENCED_LEADER_EPOCH'])
 })
 
 test('a reassignment completes when the new replicas have caught up, or can be cancelled', async () => {
@@ -67,8 +67,8 @@ test('a reassignment completes when the new replicas have caught up, or can be c
   expect(partitions()[0]).toMatchObject({ leader: 3, replicas: [1, 3], adding: [1], removing: [3] })
   expect(await commands.reassign([{ topicId, index: 0, replicas: null }])).toEqual(['NONE'])
   expect(partitions()[0]).toMatchObject({ leader: 3, replicas: [3], adding: [], removing: [] })
-  const refused = [[], [1, 1], [4]].map((replicas, index) => ({ topicId, index, replicas }))
-  expect(new Set(await commands.reassign(refused))).toEqual(new Set(['INVALID_REPLICA_ASSIGNMENT']))
+  const invalidTargets = [[], [1, 1], [4]].map((replicas, index) => ({ topicId, index, replicas }))
+  expect(new Set(await commands.reassign(invalidTargets))).toEqual(new Set(['INVALID_REPLICA_ASSIGNMENT']))
   expect(await commands.reassign([{ topicId, index: 0, replicas: null }])).toEqual(['NO_REASSIGNMENT_IN_PROGRESS'])
 })
 

@@ -10,7 +10,7 @@ async function open() {
   const { clock, store, controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
   const state = { voters: [1, 2, 3].map(member), learners: [] as QuorumMember[], away: [] as number[], wanted: 1 }
   const changes: unknown[] = []
-  const care = new ClusterReconciler({
+  const reconciler = new ClusterReconciler({
     clock,
     image: store.image,
     knownIndex: () => store.knownIndex,
@@ -42,7 +42,7 @@ async function open() {
   })
   const tickAfter = async (ms: number) => {
     clock.advance(ms)
-    await care.tick()
+    await reconciler.tick()
     return changes.splice(0)
   }
   return { store, controller, cluster, state, tickAfter }

@@ -200,11 +200,11 @@ describe('order', () => {
   test('a change is neither visible nor acknowledged before it is durable', async () => {
     const disk = new MemoryDisk({ syncs: 'manual' })
     const { controller } = await completed(disk, openController({ disk }))
-    let isAnswered = false
-    const creation = controller.createTopics([newTopic('t')], { validateOnly: false }).then(() => (isAnswered = true))
+    let hasResponded = false
+    const creation = controller.createTopics([newTopic('t')], { validateOnly: false }).then(() => (hasResponded = true))
     await letRun()
     expect(disk.pendingSyncs).toBe(1)
-    expect(isAnswered).toBe(false)
+    expect(hasResponded).toBe(false)
     expect(controller.image.topicCount).toBe(0)
     disk.completeSyncs()
     await creation

@@ -28,7 +28,7 @@ const step = fc.oneof(
 
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** A partition, and how many of the committed records each broker has: those in sync have all. */
+/** Models a partition and how many committed records each broker has. ISR members have all of them. */
 class World {
   readonly available = new Set(BROKERS)
   readonly has = new Map(BROKERS.map(nodeId => [nodeId, 0]))

@@ -52,13 +52,13 @@ export interface HarnessOptions {
   readonly elections?: Pick<ElectionWatch, 'decided'>
   readonly disk?: MemoryDisk
   readonly clock?: ManualClock
-  /** Default: one. */
+  /** Default: a single broker. */
   readonly brokerIds?: readonly number[]
   readonly isClean?: boolean
   readonly probe?: ControllerProbe
-  /** The static broker setting; null: not set. Default: 1. */
+  /** The broker's static `min.insync.replicas`, or null if it is not set. Default: 1. */
   readonly minInSync?: number | null
-  /** Default: no. */
+  /** Default: always false. */
   readonly hasOlderBrokers?: () => boolean
   /** Default: 1. */
   readonly replicationFactor?: number

@@ -6,7 +6,7 @@ import { electByLogs, type LogElection } from '../../src/controller/log-election
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import type { LogCondition, LogReport } from '../../src/rpc/log-report.ts'
 
-/** A log is the leader epoch of each record. Two records are the same if offset and epoch are. */
+/** A log is modelled as the leader epoch of each record. Records with the same offset and epoch are identical. */
 type Log = readonly number[]
 
 function reportOf(log: Log, condition: LogCondition = 'intact'): LogReport {

@@ -28,12 +28,16 @@ export async function openTopic(replicas: readonly number[], options: HarnessOpt
     proposeIsr,
     catchUp: (...nodeIds: number[]) => proposeIsr([...partition().isr, ...nodeIds]),
     reassign: async (target: readonly number[] | null) => (await cluster.reassign([{ ...name, replicas: target }]))[0],
-    /** `of`: the topic, a broker id, or '' for all brokers. */
-    async setMinimum(of: string, value: string | null): Promise<void> {
-      const resource = { resource: of === 't' ? 'topic' : 'broker', name: of, validateOnly: false } as const
+    /** Sets `min.insync.replicas` for the topic `t`, a broker id, or '' (all brokers). */
+    async setMinimum(resourceName: string, value: string | null): Promise<void> {
+      const resource = {
+        resource: resourceName === 't' ? 'topic' : 'broker',
+        name: resourceName,
+        validateOnly: false
+      } as const
       expect((await controller.alterConfigs({ ...resource, ...change(MIN_IN_SYNC, value) })).errorCode).toBe(0)
     },
-    /** What broker 1 enforces as the leader. */
+    /** The minimum ISR that broker 1 enforces as the leader. */
     minimum: (): number => effectiveMinInSync(minInSync.forLeader(topic()), partition()),
     stored: (): string | undefined => topic().configs.get(MIN_IN_SYNC)
   }

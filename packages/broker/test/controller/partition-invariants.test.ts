@@ -54,7 +54,7 @@ test('the queue rejects an unsafe batch as a whole, reports it, and runs the nex
   for (const unsafe of [replaced, { ...record, topicId: 'unknown' }, { ...record, index: 2 }]) {
     expect(await propose([safe, unsafe])).toBe(Errors.POLICY_VIOLATION.code)
   }
-  // As for records that another broker has decided: callers handle this error without exiting.
+  // Simulates records forwarded by another broker. Callers handle this error without exiting.
   const forwarded = queue.run('alter_acls', () => ({ records: [replaced], respond: () => true }))
   await expect(forwarded).rejects.toBeInstanceOf(ProposalRefused)
   expect([store.knownIndex, violations.length]).toEqual([knownIndex, 4])

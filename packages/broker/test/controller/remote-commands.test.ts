@@ -114,7 +114,7 @@ test('a store is replaced only while it has no segments, and only the current on
 
 const step = fc.record({
   kind: fc.constantFrom('append', 'append', 'append', 'trim', 'clear', 'copied', 'elect'),
-  /** Relative to the remote end. */
+  /** The step's offset, relative to the remote end offset. */
   shift: fc.oneof(fc.constant(0), fc.integer({ min: -12, max: 3 })),
   length: fc.integer({ min: 0, max: 5 }),
   /** A stale sequence, or an unclean election. */
@@ -122,13 +122,13 @@ const step = fc.record({
 })
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
 
-/** Knows only which object holds each readable offset. */
+/** A reference model that tracks only which object holds each readable offset. */
 class Model {
   holders = new Map<number, { readonly id: number; readonly baseOffset: number; origin: string | undefined }>()
   start = 0
   end = 0
 
-  /** False: the change is rejected. `id` identifies an appended segment. */
+  /** Returns false if the change is rejected. `id` identifies an appended segment. */
   apply({ kind, length, isFaulty }: Step, offset: number, id: number): boolean {
     if (kind === 'append') {
       const fits = this.holders.size === 0 ? offset + length > this.end : offset === this.end

@@ -276,13 +276,13 @@ export interface AclCase {
 export function casesOf(api: ServedApi): AclCase[] {
   const needs = requiredAclsOf(api).map(need => (typeof need === 'string' ? [need] : [...need]))
   const all = needs.flatMap(([first]) => (first === undefined ? [] : [ruleFor(first)]))
-  const questions: AclCase[] = [{ rules: all, isDenied: false }]
-  if (FILTERED.has(api)) return questions
+  const cases: AclCase[] = [{ rules: all, isDenied: false }]
+  if (FILTERED.has(api)) return cases
   for (const [at, choices] of needs.entries()) {
     const others = all.filter((_, i) => i !== at)
     const denied = choices.map(choice => ruleFor(choice, 'DENY'))
-    questions.push({ rules: others, isDenied: true }, { rules: [...all, ...denied], isDenied: true })
-    for (const choice of choices) questions.push({ rules: [...others, ruleFor(choice)], isDenied: false })
+    cases.push({ rules: others, isDenied: true }, { rules: [...all, ...denied], isDenied: true })
+    for (const choice of choices) cases.push({ rules: [...others, ruleFor(choice)], isDenied: false })
   }
-  return questions
+  return cases
 }

@@ -68,17 +68,20 @@ test.skipIf(PEER === '')(
     await admin.send(deleteAclsApi, { filters: [{ ...any, hostFilter: null, operation: 1, permissionType: 1 }] })
     await admin.send(createAclsApi, { creations })
     const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
-    const wish: Input<Parameters<typeof createTopicsApi.request.encode>[1]> = { topics: [topic], timeoutMs: 30_000 }
+    const createRequest: Input<Parameters<typeof createTopicsApi.request.encode>[1]> = {
+      topics: [topic],
+      timeoutMs: 30_000
+    }
     const differences: unknown[] = []
     for (const [i, { api, rules }] of CASES.entries()) {
-      await admin.send(createTopicsApi, wish)
+      await admin.send(createTopicsApi, createRequest)
       await commitOffset(admin)
       const client = await connect(`q${i}`, 'q')
       const { version, body } = REQUESTS[api]
       const response: unknown = await client.send(APIS.get(api) as never, body as never, { version }).catch(String)
       await client.close()
-      const refusals = (codes: readonly number[]) => [...new Set(codes.filter(code => DENIALS.has(code)))]
-      const [theirs, ours] = [refusals(codesIn(response)), refusals(await codesFor(api, rules))]
+      const denials = (codes: readonly number[]) => [...new Set(codes.filter(code => DENIALS.has(code)))]
+      const [theirs, ours] = [denials(codesIn(response)), denials(await codesFor(api, rules))]
       const what = rules.map(({ permission, operation, resourceType }) => `${permission} ${operation} ${resourceType}`)
       const isSame = typeof response !== 'string' && theirs.join() === ours.join()
       if (!isSame) differences.push({ api, what, theirs: typeof response === 'string' ? response : theirs, ours })

@@ -51,7 +51,7 @@ export class ConsumerClient {
   ): Promise<HeartbeatResult> {
     const reply = this.send(memberId, memberEpoch, fields, version)
     await this.#plane.settle()
-    return this.#heard(reply.body)
+    return this.#summarize(reply.body)
   }
 
   /** The owned partitions of topic t, as a heartbeat reports them. */
@@ -64,7 +64,7 @@ export class ConsumerClient {
     return this.beat(memberId, -1, { instanceId })
   }
 
-  /** Error names of the partitions of topic t. */
+  /** Commits offsets for these partitions of topic t, and returns the error name of each. */
   async commit(memberId: string, epoch: number, partitions: readonly number[], version = 9): Promise<string[]> {
     const reply = this.#plane.inject(offsetCommitApi, version, {
       groupId: GROUP,
@@ -107,7 +107,7 @@ export class ConsumerClient {
     return [`${group.groupState} ${group.groupEpoch}/${group.assignmentEpoch}`, ...members.sort()].join(' ')
   }
 
-  #heard(response: ConsumerGroupHeartbeatResponse | null): HeartbeatResult {
+  #summarize(response: ConsumerGroupHeartbeatResponse | null): HeartbeatResult {
     if (response === null) return 'nothing'
     if (response.errorCode !== 0) return errorByCode(response.errorCode)?.name ?? ''
     const { memberEpoch, assignment } = response

@@ -46,8 +46,8 @@ describe('a heartbeat', () => {
     ['with a pattern that is none', 'a', 0, { ...join, subscribedTopicRegex: '(' }, 'INVALID_REGULAR_EXPRESSION'],
     ['in an epoch of a group that is not there', 'a', 3, {}, 'GROUP_ID_NOT_FOUND'],
     ['that leaves a group that is not there', 'a', -1, {}, 'GROUP_ID_NOT_FOUND']
-  ])('%s is rejected', async (...[, memberId, epoch, wish, error]) => {
-    expect(await client.beat(memberId, epoch, wish)).toBe(error)
+  ])('%s is rejected', async (...[, memberId, epoch, fields, error]) => {
+    expect(await client.beat(memberId, epoch, fields)).toBe(error)
     expect(await client.picture()).toBe('GROUP_ID_NOT_FOUND')
   })
 

@@ -31,7 +31,7 @@ export class GroupClient {
     this.#plane = plane
   }
 
-  join({ version = 5, ...wish }: JoinOptions = {}) {
+  join({ version = 5, ...options }: JoinOptions = {}) {
     return this.#plane.inject(joinGroupApi, version, {
       groupId: GROUP,
       sessionTimeoutMs: 10_000,
@@ -39,7 +39,7 @@ export class GroupClient {
       memberId: '',
       protocolType: 'consumer',
       protocols: [{ name: 'range', metadata: encodeSubscription({ topics: ['t'] }) }],
-      ...wish
+      ...options
     })
   }
 
@@ -129,17 +129,17 @@ export class GroupClient {
   }
 
   /** Joins with version 5: gets a member id, then joins with it, which may be parked. Returns the id and the reply. */
-  async member(wish: JoinOptions = {}) {
-    const first = this.join(wish)
+  async member(options: JoinOptions = {}) {
+    const first = this.join(options)
     await this.#plane.settle()
     const memberId = first.body?.memberId ?? ''
-    return { memberId, reply: this.join({ ...wish, memberId }) }
+    return { memberId, reply: this.join({ ...options, memberId }) }
   }
 
   /** Creates a group in its first generation. Each member's assignment is its number. */
-  async stableGroup(count: number, wish: JoinOptions = {}): Promise<string[]> {
+  async stableGroup(count: number, options: JoinOptions = {}): Promise<string[]> {
     const members = []
-    for (let i = 0; i < count; i++) members.push(await this.member(wish))
+    for (let i = 0; i < count; i++) members.push(await this.member(options))
     this.#plane.clock.advance(3_000)
     this.#plane.clock.advance(3_000)
     await this.#plane.settle()

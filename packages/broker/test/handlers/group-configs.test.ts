@@ -164,8 +164,8 @@ test('the overrides apply to consumer protocol members, also after a restart', a
   plane.disk.kill()
   const reopened = await openGroups({ disk: plane.disk })
   const consumer = new ConsumerClient(reopened.plane)
-  const wish = { rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['t'], topicPartitions: [] }
-  const joined = consumer.send('m', 0, wish)
+  const fields = { rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['t'], topicPartitions: [] }
+  const joined = consumer.send('m', 0, fields)
   await reopened.plane.settle()
   expect(joined.body?.heartbeatIntervalMs).toBe(9_000)
   reopened.plane.clock.advance(59_000)

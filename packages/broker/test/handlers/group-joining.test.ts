@@ -102,8 +102,8 @@ describe('joining', () => {
     [{ memberId: 'who' }, 'UNKNOWN_MEMBER_ID'],
     [{ protocolType: '' }, 'INCONSISTENT_GROUP_PROTOCOL'],
     [{ protocols: [] }, 'INCONSISTENT_GROUP_PROTOCOL']
-  ] as const)('%j gets %s', async (wish, error) => {
-    const reply = client.join(wish)
+  ] as const)('%j gets %s', async (options, error) => {
+    const reply = client.join(options)
     await plane.settle()
     expect(reply.body?.errorCode).toBe(Errors[error].code)
   })

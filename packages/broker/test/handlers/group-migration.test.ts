@@ -27,8 +27,8 @@ const range = (owned: number[] = []) => {
 }
 
 /** Joins and syncs a classic protocol member. Returns null if it must rejoin. */
-async function cycle(memberId: string, wish: JoinOptions = {}): Promise<{ epoch: number; owns: string } | null> {
-  const join = classic.join({ memberId, ...range(), ...wish })
+async function cycle(memberId: string, options: JoinOptions = {}): Promise<{ epoch: number; owns: string } | null> {
+  const join = classic.join({ memberId, ...range(), ...options })
   await plane.settle()
   expect(join.body?.errorCode).toBe(0)
   return sync(join.body as JoinGroupResponse)
@@ -48,7 +48,7 @@ async function classicGroup(): Promise<string> {
   plane.clock.advance(3_000)
   await plane.settle()
   const partitions = [{ topic: 't', partitions: [0, 1, 2, 3] }]
-  // No user data of length −1, so that the bytes are text.
+  // The user data is empty rather than null, because a length of −1 would not survive the conversion to text.
   const assignment = encodeAssignment({ partitions, userData: Buffer.alloc(0) }).toString()
   const { generationId = -1 } = reply.body ?? {}
   const synced = classic.sync(memberId, generationId, { [memberId]: assignment })
@@ -232,8 +232,8 @@ test('a process replaces another with the same instance id, whose earlier reques
 })
 
 describe('a classic member of a group of the consumer protocol', () => {
-  const member = async (wish: JoinOptions = {}) => {
-    const { memberId, reply } = await classic.member({ ...range(), ...wish })
+  const member = async (options: JoinOptions = {}) => {
+    const { memberId, reply } = await classic.member({ ...range(), ...options })
     await plane.settle()
     return { memberId, errorCode: reply.body?.errorCode, epoch: reply.body?.generationId ?? -1 }
   }

@@ -95,24 +95,24 @@ describe('offsets', () => {
 
   test('version 10 uses topic ids', async () => {
     const topicId = plane.controller.image.topicByName('t')?.id ?? ''
-    const nobody = '0123456789abcdefghijkA'
+    const unknownId = '0123456789abcdefghijkA'
     const partitions = [{ partitionIndex: 0, committedOffset: 4, committedMetadata: null }]
     const ids = [
       { topicId, partitions },
-      { topicId: nobody, partitions }
+      { topicId: unknownId, partitions }
     ]
     const commit = plane.inject(offsetCommitApi, 10, { groupId: GROUP, memberId: '', topics: ids })
     await plane.settle()
     expect(commit.body?.topics.map(each => each.partitions[0]?.errorCode)).toEqual([0, Errors.UNKNOWN_TOPIC_ID.code])
     const wanted = [
-      { topicId: nobody, partitionIndexes: [0] },
+      { topicId: unknownId, partitionIndexes: [0] },
       { topicId, partitionIndexes: [0] }
     ]
     const some = plane.inject(offsetFetchApi, 10, { groups: [{ groupId: GROUP, topics: wanted }] })
     const all = plane.inject(offsetFetchApi, 10, { groups: [{ groupId: GROUP, topics: null }] })
     await plane.settle()
     expect(some.body?.groups[0]?.topics).toMatchObject([
-      { topicId: nobody, partitions: [{ errorCode: Errors.UNKNOWN_TOPIC_ID.code }] },
+      { topicId: unknownId, partitions: [{ errorCode: Errors.UNKNOWN_TOPIC_ID.code }] },
       { topicId, partitions: [{ committedOffset: 4, errorCode: 0 }] }
     ])
     expect(all.body?.groups[0]?.topics).toMatchObject([{ topicId, partitions: [{ committedOffset: 4 }] }])

@@ -127,9 +127,9 @@ describe('static members', () => {
     expect(reply.body?.members).toMatchObject([{ errorCode: 0 }])
     expect(await client.heartbeat(a, 1, 'i')).toBe(Errors.UNKNOWN_MEMBER_ID.code)
     expect(await client.heartbeat(b, 1)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
-    const nobody = client.leave('', 'j')
+    const unknownMember = client.leave('', 'j')
     await plane.settle()
-    expect(nobody.body?.members).toMatchObject([{ errorCode: Errors.UNKNOWN_MEMBER_ID.code }])
+    expect(unknownMember.body?.members).toMatchObject([{ errorCode: Errors.UNKNOWN_MEMBER_ID.code }])
   })
 })
 

@@ -44,8 +44,8 @@ describe('odd requests', () => {
   })
 
   test('an unknown group has no authorized operations', async () => {
-    const wish = { groups: [GROUP], includeAuthorizedOperations: true }
-    const { groups } = await request(plane.inject(describeGroupsApi, 6, wish))
+    const describeRequest = { groups: [GROUP], includeAuthorizedOperations: true }
+    const { groups } = await request(plane.inject(describeGroupsApi, 6, describeRequest))
     expect(groups[0]).toMatchObject({ errorCode: Errors.GROUP_ID_NOT_FOUND.code, authorizedOperations: -2147483648 })
   })
 })
@@ -83,7 +83,7 @@ describe('time and tools', () => {
     await plane.settle()
     plane.clock.advance(10_000)
     expect(plane.groups.describe('other')?.state).toBe('Empty')
-    // It stays for as long as an unused group whose offsets were deleted.
+    // The group is retained for as long as an unused group whose offsets were deleted.
     plane.clock.advance(600_000)
     plane.clock.advance(600_000)
     expect(plane.groups.describe('other')).toBeNull()

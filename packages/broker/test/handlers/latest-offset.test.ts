@@ -30,9 +30,9 @@ function write(partition: number, count: number, acks = 1, timestamp?: number): 
   if (acks === 1) expect(body?.responses[0]?.partitionResponses[0]?.errorCode).toBe(0)
 }
 
-function listOffsets(timestamps: readonly number[], version = 9, wish: Partial<Input<ListOffsetsRequest>> = {}) {
+function listOffsets(timestamps: readonly number[], version = 9, overrides: Partial<Input<ListOffsetsRequest>> = {}) {
   const partitions = timestamps.map((timestamp, partitionIndex) => ({ partitionIndex, timestamp }))
-  return plane.inject(listOffsetsApi, version, { replicaId: -1, topics: [{ name: 't', partitions }], ...wish })
+  return plane.inject(listOffsetsApi, version, { replicaId: -1, topics: [{ name: 't', partitions }], ...overrides })
 }
 
 type ListOffsetsReply = ReturnType<typeof listOffsets>

@@ -87,7 +87,7 @@ test('a text of 32,768 bytes closes the connection', async () => {
     encodeRequestFrame({ api: deleteGroupsApi, version: 2, correlationId: 7, clientId: '', body })
   )
   const at = frame.indexOf('ggg')
-  // The compact length 32,768 + 1 in place of 32,767 + 1.
+  // Extends the string from 32,767 to 32,768 bytes. A compact string's prefix is its length + 1.
   const longer = Buffer.concat([
     frame.subarray(4, at - 3),
     Buffer.of(0x81, 0x80, 0x02),

@@ -335,7 +335,7 @@ test("a fetch is empty at the log end and out of range outside, and reports the 
     errorCode: Errors.OFFSET_OUT_OF_RANGE.code,
     logStartOffset: 2
   })
-  // Whole batches: the one that contains the offset comes from its beginning.
+  // A fetch returns whole batches, including the records before the requested offset.
   expect(valuesIn(fetched(fetch(plane, { offset: 2 }))?.records)).toEqual(['0:a', '1:b', '2:c'])
 })
 
@@ -361,7 +361,7 @@ test('leader epochs: older fenced, newer unknown; a diverging last-fetched epoch
   produce(plane, batchOf(['a']))
   await plane.settle()
   disk.crash()
-  // An unclean start is a new epoch.
+  // A start after an unclean shutdown bumps the leader epoch.
   const again = await openDataPlane({ disk })
   produce(again, batchOf(['b']))
   await again.settle()
@@ -469,7 +469,7 @@ test('metadata: all, none, unknown, auto-created, invalid names, by id', async (
   expect(plane.bugs).toEqual([])
 })
 
-// Java sends the empty name with an id, others null.
+// With a topic id, the Java client sends an empty name, and other clients send null.
 test.each([null, '', 'other'])('metadata: a topic id has precedence over the name: %j', async name => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
@@ -493,8 +493,8 @@ test('metadata: a topic that is requested many times is described once', async (
 test('metadata: authorized operations are included on request, as in Kafka without an authorizer', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
-  const request = (isAsked: boolean) => {
-    const flags = { includeClusterAuthorizedOperations: isAsked, includeTopicAuthorizedOperations: isAsked }
+  const request = (include: boolean) => {
+    const flags = { includeClusterAuthorizedOperations: include, includeTopicAuthorizedOperations: include }
     const { body } = plane.inject(metadataApi, 10, { topics: null, ...flags })
     return [body?.clusterAuthorizedOperations, body?.topics[0]?.topicAuthorizedOperations]
   }
@@ -564,9 +564,9 @@ test('a metadata change gets KAFKA_STORAGE_ERROR on a full disk, and succeeds on
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk })
   // More than the space that the log has preallocated.
-  const wish = { name: 't', partitionCount: 1500, replicationFactor: 1, assignments: null, configs: new Map() }
+  const newTopic = { name: 't', partitionCount: 1500, replicationFactor: 1, assignments: null, configs: new Map() }
   const create = async () => {
-    const creation = plane.controller.createTopics([wish], { validateOnly: false })
+    const creation = plane.controller.createTopics([newTopic], { validateOnly: false })
     await plane.settle()
     return (await creation)[0]?.errorCode
   }

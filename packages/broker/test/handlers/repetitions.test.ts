@@ -4,7 +4,7 @@ import { createTopicsHandler } from '../../src/handlers/19-create-topics.ts'
 import { describeUserScramCredentialsHandler } from '../../src/handlers/50-describe-user-scram-credentials.ts'
 import { call, openAdmin } from './admin-harness.ts'
 
-/** With this many entries, a step for each pair takes minutes and exceeds the timeout. */
+/** With this many entries, a quadratic algorithm takes minutes and exceeds the timeout. */
 const COUNT = 500_000
 const timeout = 60_000
 

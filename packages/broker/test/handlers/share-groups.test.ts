@@ -98,7 +98,7 @@ const owner = () => ({ groupId: 'g', topicId: topicId('t'), partition: 0, ownerI
 const load = () => settled(rpcs().loadShareState({ ...owner(), leaderEpoch: 1_000, fromSlot: 0 }))
 const storedPages = (id = owner()) => plane.groups.runtime.shardOf('g')?.share.store.pagesOf(id).size
 
-/** As the leader of t-0 that has delivered 6 jobs, of which 3 are unfinished. */
+/** Writes share state as the leader of t-0 would after delivering 6 jobs, of which 3 are unfinished. */
 async function write(sequence = 1): Promise<string | undefined> {
   const progress = { startOffset: 1, nextOffset: 6, unfinishedCount: 3, leaderEpoch: 0 }
   const pages = [{ slot: 0, bytes: Uint8Array.of(1) }]

@@ -30,9 +30,9 @@ test('results are in order, and each item waits for the previous one', async () 
     expect(began.at(-1)).toBe(item)
     return `answer ${item}`
   }
-  const answers = mapSequentially(clock, [3, 1, 2], request)
-  await turnsOf(clock, answers)
-  expect(await answers).toEqual(['answer 3', 'answer 1', 'answer 2'])
+  const responses = mapSequentially(clock, [3, 1, 2], request)
+  await turnsOf(clock, responses)
+  expect(await responses).toEqual(['answer 3', 'answer 1', 'answer 2'])
 })
 
 test('an exception stops the iteration', async () => {

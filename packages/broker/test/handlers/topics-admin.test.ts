@@ -176,10 +176,10 @@ describe('DeleteTopics', () => {
   })
 
   test('a failed deletion is not reported as an unknown topic', async () => {
-    const refusal = apiError('NOT_CONTROLLER', 'there is no active controller')
-    admin.controller.deleteTopic = async () => refusal
+    const rejection = apiError('NOT_CONTROLLER', 'there is no active controller')
+    admin.controller.deleteTopic = async () => rejection
     const { responses } = await remove([{ name: 't' }])
-    expect(responses).toEqual([{ name: 't', topicId: ZERO_UUID, ...refusal }])
+    expect(responses).toEqual([{ name: 't', topicId: ZERO_UUID, ...rejection }])
   })
 
   test('neither name nor id, or both, is contradictory', async () => {

@@ -81,15 +81,15 @@ function client(plane: DataPlane) {
     return nameOf(responses[0]?.partitionResponses[0]?.errorCode)
   }
   const end = async (transactionalId: string, { producerId, producerEpoch }: Producer, committed: boolean) => {
-    const answer = await ask(endTxnApi, 3, { transactionalId, producerId, producerEpoch, committed })
+    const response = await ask(endTxnApi, 3, { transactionalId, producerId, producerEpoch, committed })
     await plane.settle()
-    return nameOf(answer.errorCode)
+    return nameOf(response.errorCode)
   }
   const read = async (isolationLevel: 0 | 1, fetchOffset = 0) => {
     const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }]
     const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20 }
-    const answer = await ask(fetchApi, 11, { ...limits, isolationLevel, topics: [{ topic: 't', partitions }] })
-    const part = answer.responses[0]?.partitions[0]
+    const response = await ask(fetchApi, 11, { ...limits, isolationLevel, topics: [{ topic: 't', partitions }] })
+    const part = response.responses[0]?.partitions[0]
     const aborted = part?.abortedTransactions?.map(each => [each.producerId, each.firstOffset]) ?? null
     const records = valuesIn(part?.records as Buffer).filter(value => !value.includes('\0'))
     return { records, aborted, stable: part?.lastStableOffset }
@@ -101,8 +101,8 @@ function client(plane: DataPlane) {
   const commitOffset = async (transactionalId: string, producer: Producer, committedOffset: number, version = 3) => {
     const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: '' }]
     const of = { transactionalId, groupId: 'g', ...named(producer) }
-    const answer = await ask(txnOffsetCommitApi, version, { ...of, topics: [{ ...topic, partitions }] })
-    return nameOf(answer.topics[0]?.partitions[0]?.errorCode)
+    const response = await ask(txnOffsetCommitApi, version, { ...of, topics: [{ ...topic, partitions }] })
+    return nameOf(response.topics[0]?.partitions[0]?.errorCode)
   }
   const committed = async (requireStable: boolean) => {
     const groups = [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }]
@@ -111,8 +111,8 @@ function client(plane: DataPlane) {
   }
   /** Ends the transaction as KIP-890 clients do, which get a new epoch for each transaction. */
   const finish = async (transactionalId: string, producer: Producer, isCommit: boolean) => {
-    const answer = await ask(endTxnApi, 5, { transactionalId, ...named(producer), committed: isCommit })
-    return { error: nameOf(answer.errorCode), ...named(answer) }
+    const response = await ask(endTxnApi, 5, { transactionalId, ...named(producer), committed: isCommit })
+    return { error: nameOf(response.errorCode), ...named(response) }
   }
   return { ask, init, add, produce, end, finish, read, latest, commitOffset, committed }
 }
@@ -142,7 +142,7 @@ test('an older instance is fenced, and what it has left open is aborted', async 
   await add('tx', old)
   await produce('tx', old, 'a')
   const next = await init('tx')
-  // One epoch fences, the next is for the new instance.
+  // The epoch is bumped twice: once to fence the old instance, and once for the new one.
   expect(next).toMatchObject({ error: 'NONE', producerId: old.producerId, producerEpoch: 2 })
   expect(await read(1)).toMatchObject({ aborted: [[old.producerId, 0]], stable: 2 })
   expect(await add('tx', old)).toBe('PRODUCER_FENCED')

@@ -82,7 +82,7 @@ describe('idle connections', () => {
     const response = await fetch(`${admin.url}/health/live`)
     expect(response.status).toBe(200)
     expect(admin.lines.filter(({ fields }) => fields['event'] === 'admin_connections_full').length).toBeGreaterThan(0)
-    // 256 connections fit, and so does the probe.
+    // The limit is 256 connections, and the probe takes one of them.
     expect(admin.metrics.cells.httpRateLimited.child('connections').value).toBe(400 - 256 + 1)
     for (const socket of sockets) socket.destroy()
     await admin.server.stop(0)

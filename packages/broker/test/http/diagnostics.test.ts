@@ -30,12 +30,12 @@ describe('diagnostics', () => {
   })
 
   it('event-loop measures for the requested time', async () => {
-    const asked = get('event-loop?seconds=2')
+    const pending = get('event-loop?seconds=2')
     await untilRunning()
     admin.clock.advance(10)
     admin.clock.advance(25)
     admin.clock.advance(2_000)
-    expect(await (await asked).json()).toMatchObject({
+    expect(await (await pending).json()).toMatchObject({
       seconds: 2,
       delay_ms: { min: 0, max: expect.any(Number) },
       utilization: expect.any(Number),
@@ -52,12 +52,12 @@ describe('diagnostics', () => {
   })
 
   it('cpu-profile gives a profile that names what ran', async () => {
-    const asked = get('cpu-profile?seconds=1')
+    const pending = get('cpu-profile?seconds=1')
     await untilRunning()
     const busyUntilMs = performance.now() + 150
     while (performance.now() < busyUntilMs) burn()
     admin.clock.advance(1_000)
-    const response = await asked
+    const response = await pending
     expect(response.headers.get('content-disposition')).toBe('attachment; filename="broker-1.cpuprofile"')
     const profile = (await response.json()) as {
       readonly nodes: { readonly id: number; readonly callFrame: { readonly functionName: string } }[]

@@ -81,6 +81,6 @@ test('no client input crashes the server, counts as a server error or gets an in
   expect((await fetch(`${admin.url}/health/live`)).status).toBe(200)
   expect(admin.lines.filter(({ level }) => level === 'error')).toEqual([])
   await expect.poll(() => admin.metrics.cells.httpRequestsInFlight.value).toBe(0)
-  // Neither paths nor methods of clients become series.
+  // Client-chosen paths and methods must not create metric series.
   expect(admin.metrics.cells.httpRequests.size).toBeLessThan(80)
 })

@@ -23,9 +23,9 @@ function rig(seriesMax?: number) {
     ...(seriesMax === undefined ? {} : { seriesMax })
   })
   const ask = async (query: string, accept?: string): Promise<DetailedResponse> => {
-    const answer = await requestDetailed(route, query, accept)
-    answer.end()
-    return answer
+    const response = await requestDetailed(route, query, accept)
+    response.end()
+    return response
   }
   return { view, route, ask }
 }
@@ -53,8 +53,8 @@ async function requestDetailed(
     correlationId: 'x',
     caller: { client_host: '127.0.0.1' }
   }
-  const answer = await route.handle({ ...request, signal: over.signal })
-  return { ...answer, text: await textOf(answer), end: () => over.abort() }
+  const response = await route.handle({ ...request, signal: over.signal })
+  return { ...response, text: await textOf(response), end: () => over.abort() }
 }
 
 async function textOf({ stream, text }: AdminResponse): Promise<string> {
@@ -280,7 +280,7 @@ test('computing and writing the response does not block the event loop', async (
   const clock = new BusyClock(new ManualClock())
   const route = metricsDetailedRoute({ view, clock, isEnabled: true })
   let text: string | null = null
-  void requestDetailed(route, 'family=streambus_partition_end_offset').then(answer => (text = answer.text))
+  void requestDetailed(route, 'family=streambus_partition_end_offset').then(response => (text = response.text))
   let turns = 0
   while (text === null && turns < 10_000) {
     await Promise.resolve()
@@ -289,6 +289,6 @@ test('computing and writing the response does not block the event loop', async (
     turns++
   }
   expect(seriesIn(text ?? '')).toHaveLength(4_000)
-  // Half a millisecond a step, 5 ms a turn; the text is of two pieces.
+  // Each step takes 0.5 ms on the test clock, and each event loop turn is limited to 5 ms.
   expect(turns).toBeGreaterThan(300)
 })

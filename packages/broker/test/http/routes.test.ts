@@ -278,9 +278,9 @@ describe('GET /api/v1/transactions', () => {
     const producer = { producerId: 9, producerEpoch: 0, coordinatorEpoch: 0 }
     const hanging = { topic: 't', partition: 1, ...producer, firstOffset: 5, lastTimestampMs: 0 }
     admin.view.currentHanging = Array.from({ length: 101 }, () => hanging)
-    const answer = (await getJson('/api/v1/transactions')) as { hanging: object[]; hanging_total: number }
-    expect(answer.hanging).toHaveLength(100)
-    expect(answer).toMatchObject({
+    const response = (await getJson('/api/v1/transactions')) as { hanging: object[]; hanging_total: number }
+    expect(response.hanging).toHaveLength(100)
+    expect(response).toMatchObject({
       hanging: expect.arrayContaining([
         expect.objectContaining({ first_offset: 5, last_write_at: '1970-01-01T00:00:00.000Z' })
       ]),
@@ -389,10 +389,10 @@ describe('topics and cluster', () => {
   })
 
   it('describes one topic, including a partition without a local replica', async () => {
-    const away = { index: 1, leader: 2, leaderEpoch: 4, replicas: [2], isr: [2], local: null }
+    const nonLocal = { index: 1, leader: 2, leaderEpoch: 4, replicas: [2], isr: [2], local: null }
     const { partitions } = topic('orders')
     admin.view.currentTopics = [
-      topic('orders', { configs: new Map([['retention.ms', '1000']]), partitions: [...partitions, away] })
+      topic('orders', { configs: new Map([['retention.ms', '1000']]), partitions: [...partitions, nonLocal] })
     ]
     expect(await getJson('/api/v1/topics/orders')).toEqual({
       name: 'orders',

@@ -67,11 +67,11 @@ function exchange(bytes: string | Buffer): Promise<string> {
 
 describe('AdminServer', () => {
   it('sends all pieces of a response with its length, and no body for HEAD', async () => {
-    const answer = await fetch(`${admin.url}/long`)
-    expect(answer.headers.get('content-length')).toBe(String(Buffer.byteLength(PIECES.join(''))))
-    expect(await answer.text()).toBe(PIECES.join(''))
+    const response = await fetch(`${admin.url}/long`)
+    expect(response.headers.get('content-length')).toBe(String(Buffer.byteLength(PIECES.join(''))))
+    expect(await response.text()).toBe(PIECES.join(''))
     const head = await fetch(`${admin.url}/long`, { method: 'HEAD' })
-    expect(head.headers.get('content-length')).toBe(answer.headers.get('content-length'))
+    expect(head.headers.get('content-length')).toBe(response.headers.get('content-length'))
     expect(await head.text()).toBe('')
   })
 
@@ -237,8 +237,8 @@ describe('tokens', () => {
         error: 'unauthorized',
         message: expect.stringMatching(/admin\.tokens/)
       })
-      const refused = guarded.lines.filter(({ fields }) => fields['event'] === 'admin_refused')
-      expect(refused).toHaveLength(1)
+      const rejections = guarded.lines.filter(({ fields }) => fields['event'] === 'admin_refused')
+      expect(rejections).toHaveLength(1)
       expect(JSON.stringify(guarded.lines)).not.toMatch(/wrong-token|test-token/)
     } finally {
       await guarded.server.stop(0)
@@ -348,9 +348,9 @@ describe('too many requests', () => {
 describe('clients on the wrong port', () => {
   it('sends a Kafka client an HTTP error, and logs the right address once', async () => {
     const apiVersions = Buffer.from('0000001400120003000000010007726474657374000000', 'hex')
-    const answer = await exchange(apiVersions)
-    expect(answer).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*127\.0\.0\.1:9092/)
-    expect(answer).toMatch(/\r\nX-Correlation-ID: [0-9a-f]{8}\r\n/)
+    const response = await exchange(apiVersions)
+    expect(response).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*127\.0\.0\.1:9092/)
+    expect(response).toMatch(/\r\nX-Correlation-ID: [0-9a-f]{8}\r\n/)
     await exchange(apiVersions)
     const warnings = admin.lines.filter(({ level }) => level === 'warn')
     expect(warnings).toHaveLength(1)
@@ -372,7 +372,7 @@ describe('stop', () => {
   it('lets a request in flight finish, then refuses connections', async () => {
     const pending = fetch(`${admin.url}/slow`)
     await expect.poll(() => admin.metrics.cells.httpRequestsInFlight.value).toBe(1)
-    // Longer than the test may take: only the end of the request can end this.
+    // The grace period exceeds the test's timeout, so only the end of the request can complete the shutdown.
     const stopped = admin.server.stop(60_000)
     release()
     expect((await pending).status).toBe(200)

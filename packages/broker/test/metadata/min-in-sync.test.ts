@@ -104,7 +104,7 @@ test('a default that an older release stored goes when the feature level is rais
   let isStored = true
   const opened = await openTopic([1, 2, 3], { hasOlderBrokers: () => isStored })
   const { controller, queue, partition, minimum, stored, proposeIsr } = opened
-  // As an older controller commits it: without effects on topics.
+  // An older controller commits only this record, without updating the topics.
   const record = { type: 'config', resource: 'broker', name: '', key: MIN_IN_SYNC, value: '1' } as const
   await queue.run('alter_configs', () => ({ records: [record], respond: () => undefined }))
   await proposeIsr([1])

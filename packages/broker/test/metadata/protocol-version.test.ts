@@ -41,7 +41,7 @@ test('a record with a field of a later version is not written', async () => {
   const errorCode = await controller.execute(
     'change_broker',
     () => ({ records, respond: () => 0 }),
-    refusal => refusal.errorCode
+    rejection => rejection.errorCode
   )
   expect([errorCode, store.knownIndex]).toEqual([Errors.UNSUPPORTED_VERSION.code, before])
 })

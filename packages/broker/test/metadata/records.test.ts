@@ -82,7 +82,7 @@ test('ids are never zero, never begin with a dash, and do not repeat', () => {
   const ids = Array.from({ length: 5_000 }, () => randomUuid(prng))
   expect(new Set(ids).size).toBe(ids.length)
   for (const id of ids) expect(id).toMatch(/^[A-Za-z0-9_][A-Za-z0-9_-]{21}$/)
-  // 0xf8 begins an id with '-', zeros are the zero id: both are drawn again.
+  // The first two draws are rejected: zeros give the reserved zero id, and 0xf8 gives an id that starts with '-'.
   const draws = [new Uint8Array(16), new Uint8Array(16).fill(0xf8), new Uint8Array(16).fill(1)]
   const bytes = (): Uint8Array => draws.shift() ?? new Uint8Array(16).fill(2)
   expect(randomUuid({ u32: () => 0, bytes })).toBe(Buffer.alloc(16, 1).toString('base64url'))
@@ -93,8 +93,8 @@ test("replicas are spread over the racks, and one broker's leaderships fail over
   const placed = placeReplicas({ brokers, start: 0, count: 60, replicationFactor: 3 })
   const racksOf = (replicas: number[]) => new Set(replicas.map(id => (id <= 3 ? 'a' : 'b')))
   for (const replicas of placed) expect(racksOf(replicas).size).toBe(2)
-  const heirs = new Set(placed.filter(([leader]) => leader === 1).map(([, heir]) => heir))
-  expect(heirs).toEqual(new Set([4, 5, 6]))
+  const nextLeaders = new Set(placed.filter(([leader]) => leader === 1).map(([, next]) => next))
+  expect(nextLeaders).toEqual(new Set([4, 5, 6]))
 })
 
 test('a broker that is down gets a follower only if no other broker, or none in another rack, is left', () => {

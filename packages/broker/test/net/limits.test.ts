@@ -135,8 +135,8 @@ test('the authentication timeout applies to a TLS handshake without SASL', async
   const clock = new ManualClock()
   const handshakes: (() => void)[] = []
   const acceptor: Acceptor = {
-    open(accepted, read, visitor) {
-      handshakes.push(() => visitor.accepted(null))
+    open(accepted, read, callbacks) {
+      handshakes.push(() => callbacks.accepted(null))
       return adopt(accepted, read)
     }
   }

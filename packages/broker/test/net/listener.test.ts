@@ -120,8 +120,8 @@ test('reading pauses while a client does not read its responses, which are count
   socket.write(Buffer.concat(Array.from({ length: 200 }, () => frame('more'))))
   await new Promise<void>(resolve => {
     let last = -1
-    const look = () => (executed === last ? resolve() : ((last = executed), setTimeout(look, 50)))
-    look()
+    const poll = () => (executed === last ? resolve() : ((last = executed), setTimeout(poll, 50)))
+    poll()
   })
   expect(executed).toBeLessThan(20)
   const waiting = executed

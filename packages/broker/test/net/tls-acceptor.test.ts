@@ -135,8 +135,8 @@ test.each([
     { servername: '' },
     /lacks the CA.*or connects to 127\.0\.0\.1, while the certificate is for localhost/
   ]
-])("explains the failure when the broker's certificate %s", async (_, wish, more, reason) => {
-  const shown = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
+])("explains the failure when the broker's certificate %s", async (_, options, more, reason) => {
+  const shown = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...options })
   const { reasons, dial } = await secured(echo, { cert: shown.certificate, key: shown.key })
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     await once(dial({ ...more, maxVersion }), 'error')

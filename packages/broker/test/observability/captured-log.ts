@@ -7,7 +7,6 @@ export interface Line {
   readonly fields: LogFields
 }
 
-/** A log that keeps its lines. */
 export function capturedLog(): { readonly log: Log; readonly lines: Line[] } {
   const lines: Line[] = []
   const write: Log['write'] = (level, message, fields = {}) => void lines.push({ level, message, fields })

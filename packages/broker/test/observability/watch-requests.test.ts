@@ -221,14 +221,14 @@ describe('the span attributes of', () => {
 
   test('a produce request to one partition: the partition and offset', () => {
     const body = { topicData: [{ name: 't', partitionData: [{ index: 3, records: null }] }] }
-    const answered = (baseOffset: number, errorCode = 0) => ({
+    const responseAt = (baseOffset: number, errorCode = 0) => ({
       responses: [{ partitionResponses: [{ errorCode, baseOffset }] }]
     })
-    expect(attributesOf({}, answered(17), body)?.attributes).toMatchObject({ 'messaging.kafka.offset': 17 })
-    const refused = attributesOf({}, answered(-1, Errors.MESSAGE_TOO_LARGE.code), body)
-    expect(refused?.attributes).not.toHaveProperty(['messaging.kafka.offset'])
+    expect(attributesOf({}, responseAt(17), body)?.attributes).toMatchObject({ 'messaging.kafka.offset': 17 })
+    const rejected = attributesOf({}, responseAt(-1, Errors.MESSAGE_TOO_LARGE.code), body)
+    expect(rejected?.attributes).not.toHaveProperty(['messaging.kafka.offset'])
     const two = { topicData: [{ name: 't', partitionData: [{ index: 0 }, { index: 1 }] }] }
-    expect(attributesOf({}, answered(17), two)?.attributes).not.toHaveProperty(['messaging.kafka.offset'])
+    expect(attributesOf({}, responseAt(17), two)?.attributes).not.toHaveProperty(['messaging.kafka.offset'])
   })
 
   test('a fetch of one partition: the topic, also by id, the offset and the record count', () => {

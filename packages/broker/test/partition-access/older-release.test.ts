@@ -12,7 +12,7 @@ import type { FollowerReader } from '../../src/replica/follower-reader.ts'
 const TOO_OLD = new DataAccessError('UNSUPPORTED_VERSION', 'broker 2 runs an older release')
 const clock = new ManualClock()
 
-/** On broker 1, a follower of broker 2. */
+/** Creates a reader on broker 1, which is a follower of broker 2. */
 function readerWith(isr: readonly number[]): ClusterReader {
   const image = { topicByName: () => ({ partitions: [{ leader: 2, leaderEpoch: 0, replicas: [1, 2], isr }] }) }
   const replica = { sharedLogStart: 0, highWatermark: 7, lastStableOffset: 7 }

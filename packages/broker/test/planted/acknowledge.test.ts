@@ -8,9 +8,9 @@ import { SILENT_PARTITION_PROBE } from '../../src/replica/partition-probe.ts'
 import { Replica } from '../../src/replica/replica.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test is named after the deliberately injected bug in tests/planted that it detects.
 
-/** A partition under the synced policy, on a disk whose syncs end when the test says so. */
+/** A partition with the `synced` flush policy, on a disk whose fsyncs the test completes explicitly. */
 function setup() {
   const disk = new MemoryDisk({ syncs: 'manual' })
   disk.makeDirectory('/data')
@@ -84,7 +84,7 @@ test('planted: the high watermark falls when the flush policy changes', () => {
   produce()
   expect([replica.highWatermark, disk.pendingSyncs]).toEqual([2, 1])
   replica.updateSettings(TOPIC_DEFAULTS)
-  // The sync covers the first one only.
+  // The fsync in flight covers only the first batch.
   disk.completeSyncs(1)
   expect(replica.highWatermark).toBe(2)
 })

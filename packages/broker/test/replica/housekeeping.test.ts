@@ -248,7 +248,7 @@ test('thousands of segments are deleted in time slices of 5 ms, at a constant co
     plane.clock.advance(5)
     perTurn.push(before - log.segmentCount)
   }
-  // Two turns, at the beginning and at the end of those 5 ms.
+  // Each 5 ms advance can run two event loop turns: one at its start and one at its end.
   expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
   expect(listed.length).toBe(1)
   expect(plane.disk.counts.syncDirectory - syncDirectory).toBeLessThan(40)

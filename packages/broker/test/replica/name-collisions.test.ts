@@ -24,7 +24,7 @@ async function started(disk: Disk): Promise<TestBroker> {
   return broker
 }
 
-/** The error codes. */
+/** Creates the topics and returns their error codes. */
 async function create({ broker }: TestBroker, ...names: string[]): Promise<number[]> {
   const topics = names.map(name => ({
     name,

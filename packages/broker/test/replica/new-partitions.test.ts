@@ -40,9 +40,9 @@ test('thousands of new partitions are fsynced concurrently, off the event loop',
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk })
   const { sync, syncDirectory } = { ...disk.counts }
-  const wish = { name: 't', partitionCount: 50, replicationFactor: 1, assignments: null, configs: new Map() }
+  const newTopic = { name: 't', partitionCount: 50, replicationFactor: 1, assignments: null, configs: new Map() }
   let isCreated = false
-  void plane.controller.createTopics([wish], { validateOnly: false }).then(() => (isCreated = true))
+  void plane.controller.createTopics([newTopic], { validateOnly: false }).then(() => (isCreated = true))
   const pending: number[] = []
   while (!isCreated) {
     await new Promise(setImmediate)
@@ -54,7 +54,7 @@ test('thousands of new partitions are fsynced concurrently, off the event loop',
   expect(pending.reduce((sum, count) => sum + count, 0)).toBe(
     disk.counts.sync - sync + disk.counts.syncDirectory - syncDirectory
   )
-  // File and directory of each, the log directory and the metadata.
+  // One fsync for each partition's file and directory, one for the log directory, and one for the metadata.
   expect(disk.counts.sync - sync + disk.counts.syncDirectory - syncDirectory).toBe(102)
   await produce(plane, 1, 49)
   disk.crash()

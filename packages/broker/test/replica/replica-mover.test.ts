@@ -41,7 +41,7 @@ async function open(disk: MemoryDisk, config: Record<string, string | number> = 
       const { results } = await client.sendToAny(alterReplicaLogDirsApi, { dirs })
       return errorByCode(results[0]!.partitions[0]!.errorCode).name
     },
-    /** For example ['/a', '/b future']. */
+    /** The log directories that hold t-0, for example ['/a', '/b future']. */
     places: async () => {
       const { results } = await client.sendToAny(describeLogDirsApi, { topics: [{ topic: 't', partitions: [0] }] })
       return results.flatMap(({ logDir, topics }) =>
@@ -57,7 +57,7 @@ function directoriesOf(disk: MemoryDisk): string[] {
   return paths.filter(path => path.includes('/t-0')).map(path => path.replace(/\.[^.]{22}-/, ' '))
 }
 
-const soon = <T>(look: () => T) => expect.poll(look, { interval: 1 })
+const soon = <T>(read: () => T) => expect.poll(read, { interval: 1 })
 
 test('a replica moves there and back, and leaves nothing behind', async () => {
   const disk = new MemoryDisk()
@@ -197,7 +197,7 @@ test('a power loss at any step of a move loses no record', async () => {
   await first.close()
   const replay = new TraceReplay(trace)
   for (let at = from; at <= acknowledged; at++) {
-    // Names decide which copy counts, so the other operations are covered by the next of these.
+    // Directory names decide which copy is used, so it is enough to crash after each rename and directory fsync.
     if (at < acknowledged && !['rename', 'syncDirectory'].includes(trace.operations[at - 1]!.kind)) continue
     replay.advanceTo(at)
     for (const choice of crashChoices(replay.pending.length, 2, at).filter(

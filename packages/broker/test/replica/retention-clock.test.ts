@@ -36,7 +36,7 @@ function setup(options: Given = {}) {
       behind: ms => void (behindMs = ms)
     }
   })
-  /** Reads once a minute, as housekeeping does more often. */
+  /** Advances the time, and reads the retention clock once a minute. Housekeeping reads it more often. */
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= MINUTE_MS) {
       clock.advance(Math.min(left, MINUTE_MS))
@@ -173,11 +173,11 @@ test('the retention time is never ahead of the wall clock or of a lasting jump, 
     fc.property(fc.array(step, { maxLength: 20 }), steps => {
       const { clock, retention } = setup()
       const seen: { atMs: number; offsetMs: number }[] = []
-      const look = (): void => {
+      const checkBounds = (): void => {
         const [atMs, wallMs, nowMs] = [clock.monotonicMs(), clock.wallMs(), retention.nowMs()]
         seen.push({ atMs, offsetMs: wallMs - atMs })
         expect(nowMs).toBeLessThanOrEqual(wallMs)
-        // The slowest that the wall clock was since `sinceMs`, taking the last reading before it as still true then.
+        // The minimum offset of the wall clock from the monotonic clock, starting at the last reading up to `sinceMs`.
         const slowestSince = (sinceMs: number): number => {
           const first = seen.findLastIndex(each => each.atMs <= sinceMs)
           return Math.min(...seen.slice(Math.max(0, first)).map(({ offsetMs }) => offsetMs))
@@ -185,13 +185,13 @@ test('the retention time is never ahead of the wall clock or of a lasting jump, 
         expect(nowMs - atMs).toBeLessThanOrEqual(slowestSince(atMs - HOUR_MS) + LIMITS.jumpMs)
         expect(nowMs - atMs).toBeGreaterThanOrEqual(slowestSince(atMs - HOUR_MS - LATE_MS))
       }
-      look()
+      checkBounds()
       for (const { jumpMs, passMs } of steps) {
         clock.jumpWall(jumpMs)
-        look()
+        checkBounds()
         for (let left = passMs; left > 0; left -= MINUTE_MS) {
           clock.advance(MINUTE_MS)
-          look()
+          checkBounds()
         }
       }
     }),

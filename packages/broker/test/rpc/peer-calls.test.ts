@@ -32,38 +32,38 @@ beforeEach(() => {
   peers = { a: create('a'), b: create('b') }
 })
 
-const ask = (name: string, ...args: readonly unknown[]) => (peers['a'] as PeerCalls).call('b', name, args, 1_000)
+const call = (name: string, ...args: readonly unknown[]) => (peers['a'] as PeerCalls).call('b', name, args, 1_000)
 
 test('requests and responses can be any plain data', async () => {
   const args = [{ configs: new Map([['k', 'v']]), list: [null, 1, -1, true] }, 2 ** 50]
-  expect(await ask('echo', ...args)).toEqual({ question: 'echo', args, from: 'a' })
+  expect(await call('echo', ...args)).toEqual({ question: 'echo', args, from: 'a' })
 })
 
 test('an error comes back with its name', async () => {
-  await expect(ask('refuse')).rejects.toMatchObject({ reason: 'NOT_CONTROLLER', message: 'not me' })
+  await expect(call('refuse')).rejects.toMatchObject({ reason: 'NOT_CONTROLLER', message: 'not me' })
 })
 
 test('a request that was not sent is distinguished from one with an unknown outcome', async () => {
-  const late = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown' })
+  const late = expect(call('wait')).rejects.toMatchObject({ reason: 'unknown' })
   clock.advance(1_000)
   await late
-  const ended = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has exited' })
+  const ended = expect(call('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has exited' })
   peers['a']?.onPeerExited('b')
   await ended
   isCut = true
-  await expect(ask('echo')).rejects.toMatchObject({ reason: 'unreachable' })
+  await expect(call('echo')).rejects.toMatchObject({ reason: 'unreachable' })
 })
 
 test('a message that is neither a request nor a response is ignored', async () => {
   for (const bytes of [[5], [0xc0], [0xc1], []]) peers['b']?.receive('a', Buffer.from(bytes))
-  expect(await ask('echo')).toMatchObject({ question: 'echo' })
+  expect(await call('echo')).toMatchObject({ question: 'echo' })
 })
 
 test('a response to the previous process is ignored', async () => {
-  void ask('hold', 'before').catch(() => {})
+  void call('hold', 'before').catch(() => {})
   await Promise.resolve()
   peers['a'] = create('a', 1_000)
-  const own = ask('wait')
+  const own = call('wait')
   release()
   await new Promise(resolve => setImmediate(resolve))
   clock.advance(1_000)

@@ -21,7 +21,7 @@ const rule = {
   permission: 'ALLOW'
 } as const
 const credential = { salt: 'cw==', storedKey: 'aw==', serverKey: 'bA==', iterations: 4096 }
-const refusal = { errorCode: 42, errorMessage: 'why' }
+const rejection = { errorCode: 42, errorMessage: 'why' }
 const configs = new Map([['k', 'v']])
 const member = { nodeId: 1, directoryId: 'd' }
 const members = [{ ...member, lastIndex: 9, heardMs: 8, caughtUpMs: 7 }]
@@ -89,13 +89,13 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
       { validateOnly: false, before: { names: ['s'], partitions: 1 } }
     ],
     [
-      refusal,
+      rejection,
       { errorCode: 0, topic: { name: 't', id: 'T', partitions: [partition], configs, automatic: new Set(['k']) } }
     ]
   ],
   ensureTopics: [[['t']], new Map([['t', 0]])],
   deleteTopic: [['T'], { errorCode: 0 }],
-  createPartitions: [[{ name: 't', partitionCount: 2, assignments: null, validateOnly: true }], refusal],
+  createPartitions: [[{ name: 't', partitionCount: 2, assignments: null, validateOnly: true }], rejection],
   alterAllConfigs: [
     [
       [
@@ -112,20 +112,20 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
         }
       ]
     ],
-    [refusal]
+    [rejection]
   ],
   allocateProducerIds: [[], { first: 1_000, count: 1_000 }],
   assignDirectories: [[1, [{ ...place, directoryId: 'd' }]], true],
   register: [[{ ...broker, clusterId: 'c', directoryIds: ['d'], maxVersion: 1 }], undefined],
-  unregister: [[1], refusal],
+  unregister: [[1], rejection],
   changeBrokerState: [[state], undefined],
   reportDiskFull: [[{ nodeId: 1, isFull: true }], undefined],
   alterPartition: [[[{ ...place, nodeId: 1, ...epochs, isr: [{ brokerId: 1, brokerEpoch: -1 }] }]], ['NONE']],
   electLeaders: [[[place], true], ['ELECTION_NOT_NEEDED']],
   reassign: [[[{ ...place, replicas: [1, 2] }]], ['NONE']],
-  raiseVersion: [[{ version: 1, validateOnly: false }], refusal],
+  raiseVersion: [[{ version: 1, validateOnly: false }], rejection],
   describeQuorum: [[], { term: 2, leader: member, commitIndex: 9, voters: members, learners: members }],
-  changeVoter: [[{ ...member, kind: 'remove' }], refusal],
+  changeVoter: [[{ ...member, kind: 'remove' }], rejection],
   join: [['2-d', 'h:9093'], undefined],
   catchUp: [[], 9],
   commitIfUnchanged: [['alter_acls', 9, [RECORD_SAMPLES.acl]], true],

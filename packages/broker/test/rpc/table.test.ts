@@ -19,7 +19,7 @@ const golden: { records: Record<string, string>; rpcs: Record<string, { request:
   JSON.parse(readFileSync(new URL('golden.json', import.meta.url), 'utf8'))
 
 const frame = (base64 = '') => Buffer.from(base64, 'base64')
-const unpack = (bytes: Uint8Array) => new Unpackr({ mapsAsObjects: false, moreTypes: true }).unpack(bytes)
+const deserialize = (bytes: Uint8Array) => new Unpackr({ mapsAsObjects: false, moreTypes: true }).unpack(bytes)
 const pack = (value: unknown) => new Packr({ useRecords: true, moreTypes: true }).pack(value)
 
 /** One end of a connection, whose outgoing frames are collected. It responds to every RPC with `answer`. */
@@ -78,7 +78,7 @@ describe.each(SAMPLES)('the RPC %s', (key, name, [args, answer]) => {
     const result = sendRpc(calls, '2-d', { name, args }, 1_000)
     const [own] = sent as [Buffer]
     expect(request, `request: ${own.toString('base64')}`).toBeDefined()
-    expect(unpack(own)).toEqual([...unpack(frame(request)).slice(0, 4), LATEST_VERSION])
+    expect(deserialize(own)).toEqual([...deserialize(frame(request)).slice(0, 4), LATEST_VERSION])
     if (response === undefined) expect.fail(`response: ${(await endpoint(answer).respondTo(own)).toString('base64')}`)
     calls.receive('2-d', frame(response))
     expect(await result).toEqual({ answer, index: 9 })
@@ -93,7 +93,7 @@ describe.each(SAMPLES)('the RPC %s', (key, name, [args, answer]) => {
 
 test('an unknown RPC is rejected as unsupported', async () => {
   const response = await endpoint().respondTo(pack(['call', 1, 'fromTheFuture', [], 7]))
-  expect(unpack(response)).toEqual(['error', 1, 'UNSUPPORTED_VERSION', expect.any(String), LATEST_VERSION])
+  expect(deserialize(response)).toEqual(['error', 1, 'UNSUPPORTED_VERSION', expect.any(String), LATEST_VERSION])
 })
 
 test('an RPC that a controller of version 0 does not know fails at once, without a retry', async () => {
@@ -116,7 +116,7 @@ test('an RPC that a controller of version 0 does not know fails at once, without
 test('a malformed request is rejected before its handler runs, and the error names the field', async () => {
   const { served, respondTo } = endpoint()
   const response = await respondTo(pack(['call', 1, 'noteRoom', [{ nodeId: '1', isFull: true }]]))
-  expect(unpack(response).slice(2, 4)).toEqual(['INVALID_REQUEST', 'nodeId: expected a number, found string'])
+  expect(deserialize(response).slice(2, 4)).toEqual(['INVALID_REQUEST', 'nodeId: expected a number, found string'])
   expect(served).toEqual([])
 })
 

@@ -1,4 +1,4 @@
-// Random members, time and failovers in the middle of writes, against a ledger of what was confirmed.
+// Runs random member actions, clock advances and mid-write failovers, and checks them against the confirmed results.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Member, openShareFixture, range, type ShareFixture } from './share-fixture.ts'

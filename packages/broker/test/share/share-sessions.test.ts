@@ -89,9 +89,9 @@ test('a forgotten partition is not fetched', async () => {
 test('the number of sessions is limited', async () => {
   const fixture = await openShareFixture({}, { sessionsMax: 1 })
   const a = await fixture.member('a')
-  const refused = errorOf(new Member(fixture, 'b').send({ maxWaitMs: 100 }))
+  const rejected = errorOf(new Member(fixture, 'b').send({ maxWaitMs: 100 }))
   await fixture.advance(100)
-  expect(await refused).toBe('SHARE_SESSION_LIMIT_REACHED')
+  expect(await rejected).toBe('SHARE_SESSION_LIMIT_REACHED')
   a.disconnect()
   expect(await errorOf(new Member(fixture, 'b').send())).toBe('NONE')
 })

@@ -14,7 +14,7 @@ const VALUE = Buffer.alloc(MIB / 4 - 100)
 
 interface Shape {
   readonly segments: number
-  /** Per segment. Each has one record. */
+  /** The number of single-record batches per segment. */
   readonly batches: number
   readonly value?: Buffer
   readonly timestampOf?: (offset: number) => number

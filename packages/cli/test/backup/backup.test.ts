@@ -93,8 +93,8 @@ describe('a backup of a broker under load', () => {
     const backup = path.join(place(), 'monday')
     const before = [...load.acknowledged]
     const committedBefore = JSON.parse(await cli(['group', 'describe', 'billing', '--json', ...at]))
-    const said = JSON.parse(await cli(['backup', backup, '--json', ...at])) as { damage: string[] }
-    expect(said.damage).toEqual([])
+    const summary = JSON.parse(await cli(['backup', backup, '--json', ...at])) as { damage: string[] }
+    expect(summary.damage).toEqual([])
     await load.until(load.acknowledged.length + 50)
     await load.stop()
 
@@ -141,10 +141,10 @@ describe('a backup of one of several brokers', () => {
     const copied = await cli(['backup', backup, '--log-dirs', `${dataDir}/1`])
     expect(copied).toMatch(/all data of broker 1/)
     const data = path.join(place(), 'data')
-    const said = await cli(['restore', backup, '--log-dirs', data])
-    expect(said).toMatch(/single-broker cluster \S+; broker 2, 3 can join/)
-    expect(said).toMatch(/2 partitions had replicas only on other brokers: elsewhere-\d, elsewhere-\d/)
-    const lost = /log\.dirs\.lost=(\S+)/.exec(said)?.[1] ?? ''
+    const output = await cli(['restore', backup, '--log-dirs', data])
+    expect(output).toMatch(/single-broker cluster \S+; broker 2, 3 can join/)
+    expect(output).toMatch(/2 partitions had replicas only on other brokers: elsewhere-\d, elsewhere-\d/)
+    const lost = /log\.dirs\.lost=(\S+)/.exec(output)?.[1] ?? ''
 
     const config = { 'node.id': 1, 'cluster.listener': `127.0.0.1:${await freePort()}` }
     const before = await startBroker({ dataDir: data, config })

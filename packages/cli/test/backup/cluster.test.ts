@@ -126,8 +126,8 @@ async function smallBackup(root: string): Promise<string> {
 test('one broker is restored onto two, and only its owner can read the backup and the result', async () => {
   const root = place()
   await smallBackup(root)
-  const said = await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/data`, '--brokers', '2'])
-  expect(said).toContain(`streambus start --log-dirs ${root}/data --brokers 2`)
+  const output = await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/data`, '--brokers', '2'])
+  expect(output).toContain(`streambus start --log-dirs ${root}/data --brokers 2`)
   const all = fs.readdirSync(root, { recursive: true, encoding: 'utf8' })
   if (process.platform !== 'win32') expect(all.filter(name => fs.statSync(`${root}/${name}`).mode & 0o077)).toEqual([])
   const bootstrap = await startOn([`${root}/data/1`, `${root}/data/2`])
@@ -151,14 +151,14 @@ test('a backup with a missing, truncated or changed file is rejected, and the re
   ]
   for (const [name, change, exitCode] of faults) {
     const path = `${root}/backup/${name}`
-    const sound = fs.readFileSync(path)
-    const changed = change(Buffer.from(sound))
+    const validBytes = fs.readFileSync(path)
+    const changed = change(Buffer.from(validBytes))
     if (changed === null) fs.rmSync(path)
     else fs.writeFileSync(path, changed)
     const result = await run(['restore', `${root}/backup`, '--log-dirs', `${root}/data`])
     expect([name, result.exitCode], result.stderr).toEqual([name, exitCode])
     expect(fs.existsSync(`${root}/data`) ? fs.readdirSync(`${root}/data`) : []).toEqual([])
-    fs.writeFileSync(path, sound)
+    fs.writeFileSync(path, validBytes)
   }
 })
 

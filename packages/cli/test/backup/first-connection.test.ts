@@ -15,7 +15,7 @@ const connect: Dial = async address => {
   await once(socket, 'connect')
   return socket
 }
-const refused: Dial = address => Promise.reject(new WireError('refused', address, 'connection refused'))
+const refuseConnection: Dial = address => Promise.reject(new WireError('refused', address, 'connection refused'))
 const closed: Dial = async address => (await connect(address)).end()
 
 /** The first `count` connections to the broker that is not the bootstrap server use `fault`. */
@@ -36,7 +36,7 @@ async function backupWith(fault: Dial, count: number, options: readonly string[]
 }
 
 test.for([
-  ['refused', refused],
+  ['refused', refuseConnection],
   ['closed before the ApiVersions response', closed]
 ] as const)('the backup retries a connection that is %s', async ([, fault]) => {
   const { exitCode, stderr } = await backupWith(fault, 1)
@@ -44,7 +44,7 @@ test.for([
 })
 
 test('an advertised address that stays unreachable is reported with exit code 3', async () => {
-  const { exitCode, stderr } = await backupWith(refused, Infinity, ['--timeout', '2000'])
+  const { exitCode, stderr } = await backupWith(refuseConnection, Infinity, ['--timeout', '2000'])
   expect(stderr).toContain('fix advertised.listeners')
   expect(exitCode).toBe(3)
 })

@@ -24,7 +24,7 @@ test('a backup under load has whole transactions, and their producers continue a
   const small = ['-c', 'segment.bytes=1024', '-b', bootstrap]
   await cli(['topic', 'create', 'credit', 'debit', ...small])
   await cli(['topic', 'create', 'balance', '-c', 'cleanup.policy=compact', ...small])
-  // Copied between the other two.
+  // The backup copies this topic between `credit` and `debit`.
   await cli(['topic', 'create', 'customers', '-p', '20', '-b', bootstrap])
   const topics = { plain: ['credit', 'debit'], compacted: 'balance' }
   const loads = ['a', 'b'].map(id => new Transfers(bootstrap, { id, topics: [...topics.plain, topics.compacted] }))

@@ -1,4 +1,4 @@
-// A transactional producer for backup tests, and the check that its transactions are whole.
+// A transactional producer for backup tests, and the check that its transactions are restored atomically.
 
 import { nodeClock } from '@streambus/base/node'
 import { createClient, readPartition, TransactionalProducer, withClient } from '@streambus/client'

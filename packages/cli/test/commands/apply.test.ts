@@ -242,8 +242,8 @@ test('with SASL and ACLs: passwords are compared, the caller keeps access, and a
     { bootstrap: broker.bootstrap, adminUrl: 'none' },
     login.flatMap(pair => ['-X', pair])
   )
-  const refused = await cli(['export'])
-  expect(refused).toMatchObject({ exitCode: 1, stdout: '', stderr: expect.stringMatching(/topics may be missing/) })
+  const rejected = await cli(['export'])
+  expect(rejected).toMatchObject({ exitCode: 1, stdout: '', stderr: expect.stringMatching(/topics may be missing/) })
   expect((await cli(['export', '--allow-partial'])).stdout).toMatch(/^# INCOMPLETE: topics may be missing/)
 
   const file = 'users: { alice: { password: { env: PASSWORD } } }\nacls: []'

@@ -79,8 +79,8 @@ test('records the principal, action and address at any log level', async () => {
   }
   const who = ({ event, client_host: host }: Record<string, unknown>): boolean =>
     event !== 'change' && event !== 'log_opened' && host === '127.0.0.1'
-  const told = events().filter(who)
-  expect(told).toMatchObject([
+  const clientEvents = events().filter(who)
+  expect(clientEvents).toMatchObject([
     { event: 'admin_action', outcome: 'done', user: 'bob', method: 'PUT', path: '/api/v1/log-level', level: 'fatal' },
     { event: 'admin_action', outcome: 'done', user: 'bob', method: 'POST', path: '/subjects/s/versions' },
     { event: 'admin_action', token: 'admin.tokens 1', method: 'GET', path: '/api/v1/diagnostics/heap' },

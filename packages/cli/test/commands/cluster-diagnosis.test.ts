@@ -2,12 +2,12 @@ import { type ClusterState, diagnoseCluster, type PartitionState } from '@stream
 import { expect, test } from 'vitest'
 import { parseRate } from '../../src/commands/cluster-reassign.ts'
 
-function state(away: readonly number[], partitions: readonly Partial<PartitionState>[], leaderId = 1): ClusterState {
+function state(downIds: readonly number[], partitions: readonly Partial<PartitionState>[], leaderId = 1): ClusterState {
   const member = (id: number) => ({ id, directoryId: '', behind: 0, heardMs: 0, caughtUpMs: 0 })
   const whole = { topic: 't', isInternal: false, leader: 1, replicas: [1, 2, 3], inSync: [1, 2, 3] }
   return {
     clusterId: 'c',
-    brokers: [1, 2, 3].map(id => ({ id, host: 'h', port: id, rack: null, isThere: !away.includes(id) })),
+    brokers: [1, 2, 3].map(id => ({ id, host: 'h', port: id, rack: null, isThere: !downIds.includes(id) })),
     partitions: partitions.map((each, index) => ({ ...whole, index, ...each })),
     moves: [],
     quorum: { leaderId, epoch: 1, highWatermark: 1, voters: [1, 2, 3].map(member), observers: [] }

@@ -37,8 +37,8 @@ test('the replication factor grows from 1 to 3, and a failed broker is decommiss
     topicsOnOneBroker: ['orders'],
     findings: [{ problem: expect.stringContaining('one disk'), wayOut: expect.stringContaining('--replicas 3') }]
   })
-  const refused = await cli('cluster', 'reassign', 'orders', '--replicas', '3')
-  expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--yes') })
+  const rejected = await cli('cluster', 'reassign', 'orders', '--replicas', '3')
+  expect(rejected).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--yes') })
   expect((await cli('cluster', 'reassign', 'orders', '--replicas', '4', '--yes')).exitCode).toBe(2)
   expect((await cli('cluster', 'reassign', 'orders', '--brokers', '1,1', '--yes')).exitCode).toBe(2)
   const unknown = await cli('cluster', 'reassign', 'orders', '--brokers', '1,9', '--throttle', '1MB', '--yes')
@@ -56,12 +56,12 @@ test('the replication factor grows from 1 to 3, and a failed broker is decommiss
   const fewer = await cli('cluster', 'reassign', 'orders', '--brokers', '1,2', '--dry-run')
   expect(fewer.stderr).toContain('3 partitions will have fewer replicas: each replica needs its own broker')
   await (brokers[2] as SpawnedBroker).kill()
-  const isAway = async () => {
+  const isDown = async () => {
     const { brokers: seen, findings } = (await json('cluster', 'status')) as Status
     expect(seen).toMatchObject([{}, {}, { id: 3, isThere: false }])
     expect(findings[0]?.wayOut).toContain('cluster leave 3')
   }
-  await vi.waitFor(isAway, { timeout: 60_000, interval: 200 })
+  await vi.waitFor(isDown, { timeout: 60_000, interval: 200 })
   const early = await cli('cluster', 'reassign', '--all', '--yes')
   expect(early).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('start it first') })
   expect(await json('cluster', 'leave', '3', '--yes')).toEqual({ broker: 3, moved: 3, wasMember: true })

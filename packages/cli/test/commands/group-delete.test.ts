@@ -22,10 +22,10 @@ describe('group delete', () => {
     ['n\n', 1, ['asked', 'busy']],
     ['\n', 1, ['asked', 'busy']],
     ['', 1, ['asked', 'busy']]
-  ])('prompts for confirmation: %j', async (answer, code, left) => {
+  ])('prompts for confirmation: %j', async (input, code, left) => {
     await rig.commit('asked', 'orders', { 0: 1 })
     const { exitCode, stderr } = await rig.cli(['group', 'delete', 'asked'], {
-      stdin: Buffer.from(answer),
+      stdin: Buffer.from(input),
       ...TERMINAL
     })
     expect(stderr).toMatch(/^delete group asked with all committed offsets\? This cannot be undone \[y\/N\] /)

@@ -97,10 +97,10 @@ test('the cut-over requires an idle source', async () => {
   await source.commit('d', 'busy', { 0: 1 })
   const leave = await source.join('d', { assignment: assignmentOf({ busy: [0] }) })
   await write(from, 'busy', [5], 'open')
-  const said = await problem('busy', '--commit-offsets')
+  const message = await problem('busy', '--commit-offsets')
   await leave()
-  expect(said).toContain('a transaction is open on the source at offset 8')
-  expect(said).toContain('group d still has members')
+  expect(message).toContain('a transaction is open on the source at offset 8')
+  expect(message).toContain('group d still has members')
   expect(await committed('d')).toEqual([])
 })
 

@@ -13,19 +13,19 @@ async function produce(...lines: string[]): Promise<void> {
 }
 
 describe('a corrupt batch', () => {
-  async function damagedSecond(): Promise<void> {
+  async function corruptSecondBatch(): Promise<void> {
     kafka = await FakeKafka.start()
     await produce('a', 'b')
     await produce('c', 'd', 'e')
     await produce('f')
-    const damaged = kafka.log[1] as Buffer
-    damaged[damaged.length - 2] = (damaged.at(-2) as number) ^ 1
+    const corruptBatch = kafka.log[1] as Buffer
+    corruptBatch[corruptBatch.length - 2] = (corruptBatch.at(-2) as number) ^ 1
   }
 
   it.each([[], ['--follow']])(
     'stops the output after the valid records, with its offset and how to skip it %s',
     async (...args) => {
-      await damagedSecond()
+      await corruptSecondBatch()
       const { exitCode, stdout, stderr } = await run(['consume', 't', '-b', kafka.bootstrap, ...args])
       expect([exitCode, stdout.toString()]).toEqual([1, 'a\nb\n'])
       expect(stderr).toMatch(/^streambus: partition 0 of t is corrupt at offset 2 .* --partition 0 --offset 5\n$/)
@@ -35,7 +35,7 @@ describe('a corrupt batch', () => {
   )
 
   it('is ignored if the record count is reached before it', async () => {
-    await damagedSecond()
+    await corruptSecondBatch()
     const { exitCode, stdout } = await run(['consume', 't', '-b', kafka.bootstrap, '-n', '2'])
     expect([exitCode, stdout.toString()]).toEqual([0, 'a\nb\n'])
   })

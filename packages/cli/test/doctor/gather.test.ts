@@ -32,8 +32,8 @@ function silent(): Promise<{ host: string; port: number }> {
   )
 }
 
-function serving(answer: (path: string) => string): Promise<{ host: string; port: number }> {
-  return listening(http.createServer((request, response) => response.end(answer(request.url ?? ''))))
+function serving(bodyFor: (path: string) => string): Promise<{ host: string; port: number }> {
+  return listening(http.createServer((request, response) => response.end(bodyFor(request.url ?? ''))))
 }
 
 /** The probe timeout, which is long enough for a busy machine. */
@@ -76,22 +76,26 @@ describe('gathering', () => {
 
   it('parses both health formats, and recognizes a server that is not an admin port', async () => {
     const bootstrap = [await refusingPort()]
-    const ask = async (body: object) => {
+    const gatherWith = async (body: object) => {
       const address = await serving(path =>
         path === '/metrics' ? 'streambus_broker_status 2\n' : JSON.stringify(body)
       )
       return (await gather({ ...OPTIONS, bootstrap, admin: address })).admin
     }
-    const plain = await ask({ status: 'unhealthy', timestamp: 't', checks: { a: 'ok', b: 'warning: w', c: 'bad' } })
+    const plain = await gatherWith({
+      status: 'unhealthy',
+      timestamp: 't',
+      checks: { a: 'ok', b: 'warning: w', c: 'bad' }
+    })
     expect(plain?.health.value?.checks).toEqual([
       { name: 'a', status: 'ok', message: '' },
       { name: 'b', status: 'warning', message: 'w' },
       { name: 'c', status: 'error', message: 'bad' }
     ])
     expect(plain?.metrics.value?.after.scrape.get('streambus_broker_status')).toEqual([{ labels: {}, value: 2 }])
-    const verbose = await ask({ status: 's', checks: { a: { status: 'degraded', message: 'm' } } })
+    const verbose = await gatherWith({ status: 's', checks: { a: { status: 'degraded', message: 'm' } } })
     expect(verbose?.health.value?.checks).toEqual([{ name: 'a', status: 'degraded', message: 'm' }])
-    expect((await ask({ hello: 'world' }))?.health.error?.message).toContain('no checks')
+    expect((await gatherWith({ hello: 'world' }))?.health.error?.message).toContain('no checks')
   })
 
   it('records the error of an invalid file', async () => {

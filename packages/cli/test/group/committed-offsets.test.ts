@@ -20,7 +20,7 @@ function scripted(fetchVersion: number, commitErrors: readonly number[] = []) {
       ]
     }
   ]
-  const answer = (key: number, body: object): object => {
+  const respond = (key: number, body: object): object => {
     if (key === findCoordinatorApi.key) {
       const { coordinatorKeys } = body as { coordinatorKeys: string[] }
       return { coordinators: coordinatorKeys.map(id => ({ key: id, nodeId: 1, errorCode: 0, errorMessage: null })) }
@@ -37,7 +37,7 @@ function scripted(fetchVersion: number, commitErrors: readonly number[] = []) {
     requireVersion: ({ key }: { key: number }) => (key === offsetFetchApi.key ? fetchVersion : 10),
     send: async ({ key, name }: { key: number; name: string }, body: object, options?: { version: number }) => {
       sent.push([name, options?.version])
-      return answer(key, body)
+      return respond(key, body)
     }
   }
   const cluster = { retry: (run: () => unknown) => run(), any: async () => connection, node: async () => connection }

@@ -20,7 +20,7 @@ interface Script {
 /** A single-broker cluster with scripted responses, which records its requests. */
 function scripted({ findVersion, consumer, classic }: Script) {
   const asked: string[] = []
-  const answers = new Map<number, (body: { groups?: string[]; coordinatorKeys?: string[] }) => unknown>([
+  const handlers = new Map<number, (body: { groups?: string[]; coordinatorKeys?: string[] }) => unknown>([
     [
       findCoordinatorApi.key,
       ({ coordinatorKeys = [] }) =>
@@ -39,7 +39,7 @@ function scripted({ findVersion, consumer, classic }: Script) {
     requireVersion: () => findVersion,
     send: async (api: { key: number; name: string }, body: object) => {
       asked.push(api.name)
-      return answers.get(api.key)?.(body)
+      return handlers.get(api.key)?.(body)
     }
   }
   const cluster = { retry: (run: () => unknown) => run(), any: async () => connection, node: async () => connection }
@@ -118,8 +118,8 @@ describe('describing groups', () => {
   it.each([
     ['by state, before version 6', { errorCode: 0, groupState: 'Dead' }],
     ['by error, from version 6', { errorCode: Errors.GROUP_ID_NOT_FOUND.code, groupState: 'Dead' }]
-  ])('recognizes an unknown group %s', async (_, said) => {
-    const { cluster } = scripted({ findVersion: 4, consumer: null, classic: [{ ...CLASSIC, ...said }] })
+  ])('recognizes an unknown group %s', async (_, fields) => {
+    const { cluster } = scripted({ findVersion: 4, consumer: null, classic: [{ ...CLASSIC, ...fields }] })
     const [described] = await describeGroups(cluster, ['old'])
     expect(described !== undefined && isUnknownGroup(described)).toBe(true)
   })
@@ -130,7 +130,7 @@ describe('describing groups', () => {
         'old'
       ])
     await expect(failing(Errors.COORDINATOR_LOAD_IN_PROGRESS.code)).rejects.toThrow(BrokerError)
-    const refused = await failing(Errors.GROUP_AUTHORIZATION_FAILED.code)
-    expect(refused).toMatchObject([{ group: null, error: { errorName: 'GROUP_AUTHORIZATION_FAILED' } }])
+    const rejected = await failing(Errors.GROUP_AUTHORIZATION_FAILED.code)
+    expect(rejected).toMatchObject([{ group: null, error: { errorName: 'GROUP_AUTHORIZATION_FAILED' } }])
   })
 })

@@ -20,19 +20,19 @@ test.skipIf(process.platform === 'win32')(
     const quiet = ['--set', 'schema.registry.listener=none', '--set', 'log.level=error']
     const args = ['start', '--brokers', '3', ...listeners, '--log-dirs', data.path, ...quiet]
     const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-    let said = ''
-    child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()))
+    let output = ''
+    child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()))
     const ended = once(child, 'exit')
     const [line] = (await Promise.race([once(child.stdout, 'data'), ended])) as [unknown]
-    expect(String(line), said).toContain(
+    expect(String(line), output).toContain(
       `streambus ready: kafka 127.0.0.1:${port}, 127.0.0.1:${port + 100}, 127.0.0.1:${port + 200}, data in ${data.path}/1 `
     )
-    expect(said).toContain(`the topics of the single broker in ${data.path} are not in this cluster`)
-    const answer = await fetch(`http://127.0.0.1:${admin}/api/v1/cluster`)
-    const { brokers } = (await answer.json()) as { brokers: { id: number }[] }
+    expect(output).toContain(`the topics of the single broker in ${data.path} are not in this cluster`)
+    const response = await fetch(`http://127.0.0.1:${admin}/api/v1/cluster`)
+    const { brokers } = (await response.json()) as { brokers: { id: number }[] }
     expect(brokers.map(({ id }) => id).toSorted((a, b) => a - b)).toEqual([1, 2, 3])
     child.kill('SIGINT')
-    expect(await ended, said).toEqual([0, null])
+    expect(await ended, output).toEqual([0, null])
     await expect(fetch(`http://127.0.0.1:${admin + 200}/health`)).rejects.toThrow()
     data.remove()
   }

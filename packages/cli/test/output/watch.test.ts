@@ -25,13 +25,13 @@ async function watched(frames: readonly (readonly string[] | Error)[], size: obj
       return () => undone++
     }
   }
-  let asked = 0
+  let frameCount = 0
   const ended = watch({
     io,
     intervalMs: 1000,
     abort() {},
     async frame() {
-      const frame = frames[asked++]
+      const frame = frames[frameCount++]
       if (frame === undefined) {
         interrupt()
         throw UNREACHABLE

@@ -37,14 +37,14 @@ describe('with acks=all', () => {
 
 describe('a broker that rejects writes', () => {
   const FULL: ProduceOutcome[] = Array.from({ length: 2000 }, () => 'full')
-  const said = (stderr: string): string[] => stderr.trimEnd().split('\n')
+  const linesOf = (stderr: string): string[] => stderr.trimEnd().split('\n')
 
   it('is reported once, and the command succeeds when it recovers', async () => {
     kafka = await FakeKafka.start(FULL.slice(0, 3))
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], { stdin: TEXT })
     expect(exitCode).toBe(0)
     expect(values()).toEqual(LINES)
-    const [first = '', last, ...others] = said(stderr)
+    const [first = '', last, ...others] = linesOf(stderr)
     expect(first).toMatch(/^streambus: the broker rejects writes: .*\(KAFKA_STORAGE_ERROR\); retrying$/)
     expect([last, others]).toEqual([expect.stringContaining('sent to t: 2,000 records'), []])
   })
@@ -52,7 +52,7 @@ describe('a broker that rejects writes', () => {
   it('is not reported if the first retry succeeds', async () => {
     kafka = await FakeKafka.start(['refuse'])
     const { stderr } = await run(['produce', 't', '-b', kafka.bootstrap], { stdin: TEXT })
-    expect(said(stderr)).toEqual([expect.stringContaining('sent to t')])
+    expect(linesOf(stderr)).toEqual([expect.stringContaining('sent to t')])
   })
 
   it('fails the command after --timeout, with the unacknowledged count', async () => {
@@ -63,7 +63,7 @@ describe('a broker that rejects writes', () => {
     expect(kafka.produceRequestCount).toBeLessThan(60)
     expect(exitCode).toBe(1)
     const unsent = (2000 - values().length).toLocaleString('en')
-    expect(said(stderr).at(-1)).toMatch(
+    expect(linesOf(stderr).at(-1)).toMatch(
       new RegExp(`KAFKA_STORAGE_ERROR\\); ${unsent} of 2,000 records were not acknowledged$`)
     )
   })
@@ -78,7 +78,7 @@ describe('a broker that rejects writes', () => {
       onInterrupt: (interrupt, _printed, hasWarned) => void vi.waitUntil(hasWarned, 20_000).then(interrupt)
     })
     expect(exitCode).toBe(130)
-    expect(said(stderr)).toEqual([
+    expect(linesOf(stderr)).toEqual([
       expect.stringContaining(what),
       'streambus: interrupted: 2,000 of 2,000 records were not acknowledged'
     ])

@@ -53,7 +53,7 @@ it('keys, values, headers, nulls, times and partitions go through JSON unchanged
         const text = print(builder.build(), partition)
         const writer = new BatchWriter({ codec: 'none', identity: null, headers: [], clock: new ManualClock() })
         const partitions = new Set<number | null | undefined>()
-        const notice = (said: string): never => expect.fail(said)
+        const notice = (message: string): never => expect.fail(message)
         const rules = { format: 'json', key: null, separator: null, nullText: null, notice } as const
         const lines = lineRecords(rules, (key, value, extras) => {
           writer.append(key, value, extras)

@@ -56,8 +56,8 @@ test.skipIf(process.platform === 'win32')(
     expect(await make()).toEqual([])
     expect(content()).toEqual(before)
     expect(await make(true)).toEqual(['broker.pem'])
-    const authority = new X509Certificate(readFileSync(files.authority))
-    expect(new X509Certificate(readFileSync(files.broker)).verify(authority.publicKey)).toBe(true)
+    const ca = new X509Certificate(readFileSync(files.authority))
+    expect(new X509Certificate(readFileSync(files.broker)).verify(ca.publicKey)).toBe(true)
     const open = readdirSync(directory.path).filter(name => (statSync(`${directory.path}/${name}`).mode & 0o077) !== 0)
     expect(open).toEqual(['ca.pem'])
   }

@@ -36,18 +36,18 @@ test('a broker that joins a secured cluster starts, whatever its listeners are c
 
 test('an advertised host that the certificate lacks is reported with a remedy', async () => {
   await secured({ listeners: 'SASL_SSL://127.0.0.1:9092' })
-  const told = { listeners: 'SASL_SSL://:9092', 'advertised.listeners': 'SASL_SSL://broker.example.com:9092' }
-  const { said } = await secured(told)
+  const advertised = { listeners: 'SASL_SSL://:9092', 'advertised.listeners': 'SASL_SSL://broker.example.com:9092' }
+  const { said } = await secured(advertised)
   expect(said).toMatch(
     /does not cover it: streambus secure init --dir \S+\.secure --renew --host broker\.example\.com\n/
   )
   expect(
     await run(['secure', 'init', '--dir', `${directory.path}/.secure`, '--renew', '--host', 'broker.example.com'])
   ).toMatchObject({ exitCode: 0 })
-  expect((await secured(told)).said).toBe('')
+  expect((await secured(advertised)).said).toBe('')
   // A certificate that the operator supplies is not checked.
   expect(
-    (await secured({ ...told, 'advertised.listeners': 'SASL_SSL://b:1', 'ssl.keystore.location': '/b' })).said
+    (await secured({ ...advertised, 'advertised.listeners': 'SASL_SSL://b:1', 'ssl.keystore.location': '/b' })).said
   ).toBe('')
 })
 
@@ -132,12 +132,12 @@ test('only new setups get the strict defaults', async () => {
 test("the start names the principals of --secure that the operator's super.users leaves out", async () => {
   const place = tempDir('super-users')
   const authorizer = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
-  const said = async (given: Record<string, string>): Promise<string> =>
+  const outputWith = async (given: Record<string, string>): Promise<string> =>
     (await secured({ 'log.dirs': place.path, ...given })).said
-  expect(await said({ ...authorizer, 'super.users': 'User:ann' })).toContain('lacks User:admin and Token:admin,')
-  expect(await said({ ...authorizer, 'super.users': 'User:admin' })).toContain('lacks Token:admin,')
-  expect(await said({ ...authorizer, 'super.users': 'User:admin', 'admin.acl.required': 'false' })).toBe('')
-  expect(await said({ 'super.users': 'User:ann' })).toBe('')
-  expect(await said(authorizer)).toBe('')
+  expect(await outputWith({ ...authorizer, 'super.users': 'User:ann' })).toContain('lacks User:admin and Token:admin,')
+  expect(await outputWith({ ...authorizer, 'super.users': 'User:admin' })).toContain('lacks Token:admin,')
+  expect(await outputWith({ ...authorizer, 'super.users': 'User:admin', 'admin.acl.required': 'false' })).toBe('')
+  expect(await outputWith({ 'super.users': 'User:ann' })).toBe('')
+  expect(await outputWith(authorizer)).toBe('')
   place.remove()
 })

@@ -69,7 +69,7 @@ test('an ordered job survives the crash of its leader, which is also the only bo
   await leader.kill()
   onTestFinished(() => leader.start())
   await queue.add(2, { key: 'same' })
-  // The renewal in the new session.
+  // Waits until the worker renews its lock in the new share session.
   await expect.poll(() => cluster.requests({ api: 'ShareAcknowledge', topic: setUp.name })).not.toHaveLength(0)
   expect(events).toHaveLength(1)
   finish.resolve()
@@ -92,6 +92,6 @@ test('jobs without a key avoid an offline partition, which a worker reports', as
   const offline = { code: 'LEADER_NOT_AVAILABLE', message: expect.stringContaining(`partition 1 of ${name}`) }
   await expect.poll(() => errors).toContainEqual(expect.objectContaining(offline))
   await queue.close({ timeout: 0 })
-  // It was never sent, so it is not ADD_UNCONFIRMED.
+  // The job was never sent, so the error is not ADD_UNCONFIRMED.
   expect(['CLOSED', 'LEADER_NOT_AVAILABLE']).toContain((await keyed).code)
 })

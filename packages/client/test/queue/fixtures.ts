@@ -28,7 +28,7 @@ export async function untilAborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
 }
 
-/** The settings that the resource has of its own. */
+/** The resource's config overrides, without inherited defaults. */
 export function ownConfigs(bootstrap: string, resource: ConfigResource): Promise<Record<string, string | null>> {
   return withClient({ bootstrap, clientId: 'test' }, async cluster => {
     const own = [...(await describeConfigs(await cluster.any(), resource))].filter(([, { isOwn }]) => isOwn)

@@ -64,11 +64,11 @@ test('the status matches a literal transcription of the rules', () => {
           return { offset, timeMs, lag }
         })
         const recentEndOffsets = ends.map(end => end + 8)
-        const question = { commits, recentEndOffsets, currentLag, nowMs: timeMs + later }
-        const asked = allowedLag === undefined ? question : { ...question, allowedLag }
-        const status = statusOf(asked)
+        const baseInput = { commits, recentEndOffsets, currentLag, nowMs: timeMs + later }
+        const input = allowedLag === undefined ? baseInput : { ...baseInput, allowedLag }
+        const status = statusOf(input)
         seen.add(status)
-        expect(status).toBe(referenceStatus(asked))
+        expect(status).toBe(referenceStatus(input))
       }
     ),
     { numRuns: 3000 }

@@ -141,7 +141,7 @@ test('one large group is measured in time slices too', async () => {
 
 test('a shutdown ends the round without reading closed logs', async () => {
   await makeGroups(40)
-  const seen = slowLookUps(0)
+  const seen = slowLookups(0)
   const { result, turns } = await finish(lag.all(), async turn => {
     if (turn !== 2) return
     plane.groups.close('NOT_COORDINATOR')
@@ -220,7 +220,7 @@ test('concurrent and closely following callers share one result, without deleted
 })
 
 /** Makes each partition's lookup take `ms` on the busy clock. */
-function slowLookUps(ms: number): { count: number } {
+function slowLookups(ms: number): { count: number } {
   const seen = { count: 0 }
   for (const partition of plane.partitions.all()) {
     const findUnread = partition.findUnread.bind(partition)
@@ -237,7 +237,7 @@ function slowLookUps(ms: number): { count: number } {
 
 test('a time slice ends after the lookup that exceeds its limit', async () => {
   await makeGroups(20)
-  const seen = slowLookUps(8)
+  const seen = slowLookups(8)
   const counts: number[] = []
   const { result } = await finish(lag.all(), async () => void counts.push(seen.count))
   expect(counts.length).toBeGreaterThan(20)
@@ -248,7 +248,7 @@ test('a time slice ends after the lookup that exceeds its limit', async () => {
 test('a round reads logs for at most two seconds, and the next round resumes there', async () => {
   const ids = await makeGroups(20)
   const pairs = ids.length * 5
-  const seen = slowLookUps(100)
+  const seen = slowLookups(100)
   const known = new Set<string>()
   let rounds = 0
   for (; known.size < ids.length; rounds++) {
@@ -329,7 +329,7 @@ test('no group is starved of lookups when all groups keep advancing, even if one
   const ids = await makeGroups(20)
   await plane.createTopic('wide', 25)
   for (let index = 0; index < 25; index++) await produce('wide', index, 10)
-  slowLookUps(100)
+  slowLookups(100)
   const known = new Set<string>()
   for (let round = 0; round < 9; round++) {
     commit('group-3', 'wide', Array(25).fill(round))
@@ -347,7 +347,7 @@ test('no group is starved of lookups when all groups keep advancing, even if one
 
 test('a leader evicts the cached unread record once no coordinator requests it', async () => {
   await makeGroups(1)
-  const seen = slowLookUps(0)
+  const seen = slowLookups(0)
   const round = async (): Promise<number> => {
     seen.count = 0
     busy.busyMs += 1_000

@@ -68,7 +68,7 @@ test('a group that has read every record has no lag, despite trailing markers an
   await reads(async round => {
     await write(1)
     await end(true)
-    // "Last record + 1", as many clients commit: the marker stays ahead.
+    // Many clients commit the last record's offset + 1, which leaves the transaction marker unread.
     await commit(round * 2 + 1)
   })
   expect(await lagAfter(0)).toEqual([0, 0, 'OK', false])

@@ -8,15 +8,15 @@ export interface ModelLog {
   readonly records: string
   /** The log start offset. The records below it are deleted, and are kept here only to tell histories apart. */
   readonly start: number
-  /** In the ISR or the ELR. A record is committed as soon as all these replicas have it. */
+  /** Whether the replica is in the ISR or the ELR. A record is committed once all such replicas have it. */
   readonly isComplete: boolean
 }
 
 export interface History {
   readonly logs: readonly ModelLog[]
-  /** The epoch of the only unclean election; −1: none. */
+  /** The epoch of the only unclean election, or −1 if there was none. */
   readonly uncleanEpoch: number
-  /** The records that the winner of that election had. Undefined: its log was empty. */
+  /** The records that the winner of the unclean election had. Undefined if its log was empty. */
   readonly kept?: string
 }
 

@@ -29,7 +29,7 @@ interface Mode {
   readonly isGraceful: boolean
   readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
-  /** The leader that has yielded. */
+  /** The former leader, if it has resigned. */
   readonly avoided?: number
 }
 
@@ -47,7 +47,7 @@ interface Case extends Transition {
   readonly winner: Survivor | undefined
 }
 
-/** No bad disk, and then each fault of one responder's disk. The disks of the others do not affect the election. */
+/** Yields the case with no bad disk, then each disk fault of each responding replica. Other disks do not matter. */
 function* withBadDisk({ logs }: History, responding: readonly number[]): Generator<readonly Survivor[]> {
   const good = logs.map((log, at): Survivor => ({ nodeId: at + 1, disk: 'good', ...log }))
   yield good

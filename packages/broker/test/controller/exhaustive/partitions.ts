@@ -4,7 +4,7 @@ import type { PartitionImage } from '../../../src/metadata/image.ts'
 import { among, except, isSameSet, isSubset, type Property, subsets } from './properties.ts'
 
 export const REPLICAS = [1, 2, 3]
-/** Values of min.insync.replicas; null: not set. */
+/** The values of min.insync.replicas to test. Null means that it is not set. */
 export const MIN_ISRS = [null, 1, 2, 3]
 export const EPOCHS = { leaderEpoch: 5, partitionEpoch: 9 }
 
@@ -40,7 +40,7 @@ export function complete({ isr, eligible = [] }: PartitionImage): readonly numbe
   return isr.concat(eligible)
 }
 
-/** The documented minimum ISR: 2 by default from three replicas on, and never more than there are. */
+/** The documented minimum ISR: 2 by default with three or more replicas, and at most the replica count. */
 export function minIsr(setting: number | null, { replicas, adding = [] }: PartitionImage): number {
   const count = replicas.length - adding.length
   return Math.min(count, setting ?? (count >= 3 ? 2 : 1))

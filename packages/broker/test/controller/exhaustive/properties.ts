@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 
 export interface Property<Case> {
-  /** The cases that the property is about; there must be one. Default: all. */
+  /** Selects the cases that the property applies to. At least one must match. Default: all. */
   readonly when?: (each: Case) => boolean
   readonly holds: (each: Case) => boolean
 }

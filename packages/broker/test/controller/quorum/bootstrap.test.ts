@@ -25,7 +25,7 @@ test('a broker of an older release, which has no ballot, lets the first of the l
 })
 
 test('a broker that votes for itself waits for the votes of the others', () => {
-  // On each machine "localhost" is another broker.
+  // Each machine resolves "localhost" to a different broker.
   const seeds = ['localhost:1', 'b:1']
   const survey = new Map([
     ['localhost:1', newBroker('a', encodeBallot({ seeds, vote: 'a' }))],

@@ -33,7 +33,7 @@ test('the copy of a single broker keeps its cluster id and gets new directory id
     expect(own).toMatchObject({ clusterId, others: [], missing: [] })
     for (const id of idsOf()) known.add(id)
     expect(known.size).toBe(2 + 2 * round)
-    // Once without a start in between.
+    // Skips the start after round 1, so that two rounds run without a start between them.
     if (round > 1) expect(await partitionsOn(disk)).toEqual([['orders', 4]])
   }
 })

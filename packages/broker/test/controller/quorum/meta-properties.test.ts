@@ -97,13 +97,13 @@ describe('a corrupt meta.properties in a claimed directory', () => {
     disk.crash()
     const [expected, bytes] = [readMetaProperties(disk, '/a'), readWhole(disk, path)]
     for (let bit = 0; bit < bytes.length * 8; bit++) {
-      for (const damage of [
+      for (const corrupt of [
         () => disk.flipBit(path, bit >> 3, bit & 7),
         () => replaceWhole(disk, path, bytes.subarray(0, bit >> 3)),
         () => disk.unlink(path)
       ]) {
         replaceWhole(disk, path, bytes)
-        damage()
+        corrupt()
         claim(disk)
         disk.unlink(`${path}.copy`)
         expect(readMetaProperties(disk, '/a'), `bit ${bit}`).toEqual(expected)

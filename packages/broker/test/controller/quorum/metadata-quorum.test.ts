@@ -225,7 +225,7 @@ async function crashAtEveryStep(disk: MemoryDisk): Promise<void> {
   for (let at = 0; at <= trace.operations.length; at++) {
     replay.advanceTo(at)
     const promised = trace.markAt(at)?.mark ?? before
-    // A kill leaves everything, a power loss nothing that was not fsynced, or some of it.
+    // A kill keeps all writes. A power loss drops some or all of the writes that were not fsynced.
     for (const choice of crashChoices(replay.pending.length, 3, at)) {
       if (choice.kind === 'only' || choice.kind === 'without' || choice.kind === 'first') continue
       images++
@@ -272,7 +272,7 @@ describe('metadata of format 1', () => {
 
   test('planted: metadata is believed without its CRC after a clean stop', async () => {
     const { disk, positions } = former()
-    // In the value of a record: a valid map with another number.
+    // Changes a number in a record's value, so that the record still decodes.
     disk.flipBit(FORMER_SEGMENT, readWhole(disk, FORMER_SEGMENT).length - 2, 0)
     const directory = LogDirectory.open(disk, '/data')
     directory.markClean(1)
@@ -296,9 +296,9 @@ describe('metadata of format 1', () => {
       directory.markClean(1)
       directory.release()
       rotten.flipBit(FORMER_SEGMENT, at, at % 8)
-      const refused = await open(rotten).catch((error: unknown) => error)
-      expect([at, refused]).toEqual([at, expect.any(LogCorrupt)])
-      expect((refused as Error).message).toContain(`Restore ${FORMER} from a copy`)
+      const openError = await open(rotten).catch((error: unknown) => error)
+      expect([at, openError]).toEqual([at, expect.any(LogCorrupt)])
+      expect((openError as Error).message).toContain(`Restore ${FORMER} from a copy`)
     }
   })
 })

@@ -17,10 +17,10 @@ function watched() {
     mayHaveOthers: () => notified.mayHaveOthers,
     onQuorumLost: () => void cutOffMs.push(clock.monotonicMs() - beganMs)
   })
-  const pass = (ms: number, isHeard: boolean) => {
+  const pass = (ms: number, hasContact: boolean) => {
     for (let i = 0; i < ms; i += 100) {
       clock.advance(100)
-      notified.lastContactMs = isHeard ? clock.monotonicMs() : null
+      notified.lastContactMs = hasContact ? clock.monotonicMs() : null
       pauses.tick()
       watch.tick()
     }

@@ -14,7 +14,7 @@ interface QuorumShape {
   readonly left?: string
 }
 
-/** The racks, one letter per member. */
+/** Builds the quorum's membership from strings with one letter per member. */
 function membersOf({ voters, learners = '', down = '', left = '' }: QuorumShape) {
   const isIn = (ids: string) => (id: string) => !ids.includes(id)
   return {
@@ -31,7 +31,7 @@ test('the next voter is a live, registered learner', () => {
   expect(next({ voters: 'a', learners: 'b' })).toBeNull()
   expect(next({ voters: 'a', learners: 'bcd', down: 'b' })).toBe('c')
   expect(next({ voters: 'a', learners: 'bc', down: 'bc' })).toBeNull()
-  // On the way from one to three there are two for a moment.
+  // A quorum that grows from one voter to three briefly has two.
   expect(next({ voters: 'ac', learners: 'b' })).toBe('b')
   expect(next({ voters: 'a', learners: 'bc', left: 'b' })).toBeNull()
   expect(next({ voters: 'a', learners: 'b', left: 'a' })).toBe('b')

@@ -13,11 +13,11 @@ test('each heartbeat reports its round-trip time, or a missing response at the n
   })
   const beat = (to: string) =>
     traffic.sent({ from: '1-a', to, term: 1, body: { kind: 'heartbeat', commitIndex: 1, round: 0 } })
-  const hear = (from: string, body: NodeMessage['body']) =>
+  const receive = (from: string, body: NodeMessage['body']) =>
     traffic.received({ from, to: '1-a', term: 1, body } as NodeMessage)
   beat('2-b')
   clock.advance(7)
-  hear('2-b', { kind: 'heartbeat-result', round: 0 })
+  receive('2-b', { kind: 'heartbeat-result', round: 0 })
   expect(messages.splice(0)).toEqual(['heartbeat out', 'heartbeat-result in', '2 after 7'])
   beat('2-b')
   beat('2-b')
@@ -27,7 +27,7 @@ test('each heartbeat reports its round-trip time, or a missing response at the n
   beat('2-b')
   expect(messages.splice(0)).toEqual(['heartbeat out'])
   // The broker becomes a follower, and later the leader again.
-  hear('2-b', { kind: 'heartbeat', commitIndex: 1, round: 0 })
+  receive('2-b', { kind: 'heartbeat', commitIndex: 1, round: 0 })
   beat('2-b')
   expect(messages).toEqual(['heartbeat in', 'heartbeat out'])
 })

@@ -33,7 +33,7 @@ test('a snapshot transfer is reported after its last chunk, with its duration an
     }
   })
   await quorum.start({ follower: new MetadataStore(clock), decider: { onLeading() {}, onDeposed() {} } })
-  // Two snapshots: until then the log has everything.
+  // Writes enough for two snapshots, because the log keeps all entries until the second.
   const value = 'x'.repeat(50_000)
   for (let i = 0; i < 50; i++) {
     await quorum.propose([{ type: 'config', resource: 'group', name: 'g', key: `k${i % 3}`, value }])

@@ -53,18 +53,18 @@ test('no timer or memory is leaked', () => {
 test('a callback may defer another response', () => {
   const clock = new ManualClock()
   const pending = new DeferredResponses(clock, () => 1_000)
-  const said: number[] = []
+  const committedOffsets: number[] = []
   const next = (endOffset: number): void =>
     pending.push({
       endOffset,
       committed() {
-        said.push(endOffset)
+        committedOffsets.push(endOffset)
         if (endOffset < 5) next(endOffset + 1)
       },
       timedOut() {}
     })
   next(1)
   pending.advance(4)
-  expect(said).toEqual([1, 2, 3, 4])
+  expect(committedOffsets).toEqual([1, 2, 3, 4])
   expect(pending.isEmpty).toBe(false)
 })

@@ -46,12 +46,12 @@ test('each timer fires once, when its last delay is over, unless it was cancelle
 
 test('a repeatedly postponed timer is rescheduled once per delay, not once per call', () => {
   const clock = new ManualClock()
-  let asked = 0
+  let scheduleCount = 0
   const counting = {
     monotonicMs: () => clock.monotonicMs(),
     wallMs: () => clock.wallMs(),
     after(delayMs: number, run: () => void) {
-      asked++
+      scheduleCount++
       return clock.after(delayMs, run)
     }
   }
@@ -60,5 +60,5 @@ test('a repeatedly postponed timer is rescheduled once per delay, not once per c
     timers.set('session', 10_000, () => {})
     clock.advance(100)
   }
-  expect(asked).toBeLessThan(15)
+  expect(scheduleCount).toBeLessThan(15)
 })

@@ -6,7 +6,7 @@ function setup() {
   const clock = new ManualClock()
   const hold = new CommitHold(clock)
   const started: string[] = []
-  /** Returns the function that completes its markers. */
+  /** Submits a commit, and returns a function that completes its transaction markers. */
   const commit = (name: string): (() => void) => {
     const { promise, resolve } = Promise.withResolvers<void>()
     void hold.run(name, () => {

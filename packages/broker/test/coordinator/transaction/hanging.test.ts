@@ -16,18 +16,18 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     { ...OPEN, producerId: 8, firstOffset: 6 }
   ]
   let response: () => readonly OpenTransactionPartitions[] = () => []
-  const asked: (readonly number[])[] = []
+  const queriedIds: (readonly number[])[] = []
   const search = new HangingSearch({
     clock,
     suspects: () => found,
     shardCount: () => 3,
     queryCoordinators: async ids => {
-      asked.push(ids)
+      queriedIds.push(ids)
       return response()
     },
     bug: error => expect.fail(String(error))
   })
-  const look = async (): Promise<number[]> => {
+  const findHanging = async (): Promise<number[]> => {
     clock.advance(5_000)
     search.find()
     await new Promise(setImmediate)
@@ -37,16 +37,16 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     { shards: [0, 1], places: [producerPartitionKey('t', 1, 8)] },
     { shards: [2], places: [producerPartitionKey('t', 2, 7)] }
   ]
-  expect(await look()).toEqual([5])
-  expect(asked).toEqual([[7, 8]])
+  expect(await findHanging()).toEqual([5])
+  expect(queriedIds).toEqual([[7, 8]])
   // The producer's next transaction is not considered hanging.
   found = [{ ...OPEN, firstOffset: 9 }]
   expect(search.find()).toEqual([])
-  expect(await look()).toEqual([9])
+  expect(await findHanging()).toEqual([9])
   response = () => [{ shards: [0, 1], places: [] }]
-  expect(await look()).toEqual([])
+  expect(await findHanging()).toEqual([])
   response = () => {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'gone')
   }
-  expect(await look()).toEqual([])
+  expect(await findHanging()).toEqual([])
 })

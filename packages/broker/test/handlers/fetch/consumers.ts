@@ -75,7 +75,7 @@ export class SessionConsumer {
     return response
   }
 
-  /** The same positions in a full request. */
+  /** Fetches from the same positions with a full request that has no session. */
   sendSessionless(overrides: Overrides = {}): Reply<FetchResponse> {
     return this.#inject({ topics: [{ ...this.#named, partitions: this.positions }], ...overrides })
   }

@@ -46,9 +46,15 @@ test("session errors are Kafka's, and leave the session usable", async () => {
   const plane = await openWith(1)
   const consumer = new SessionConsumer(plane, [0])
   const { sessionId } = consumer.fetch()
-  const ask = (id: number, sessionEpoch: number, version = 12) =>
+  const sendRequest = (id: number, sessionEpoch: number, version = 12) =>
     new SessionConsumer(plane, [], version).fetch({ sessionId: id, sessionEpoch }).errorCode
-  expect([ask(sessionId + 1, 1), ask(0, 1), ask(sessionId, 2), ask(sessionId, -2), ask(sessionId, 1, 13)]).toEqual([
+  expect([
+    sendRequest(sessionId + 1, 1),
+    sendRequest(0, 1),
+    sendRequest(sessionId, 2),
+    sendRequest(sessionId, -2),
+    sendRequest(sessionId, 1, 13)
+  ]).toEqual([
     Errors.FETCH_SESSION_ID_NOT_FOUND.code,
     Errors.FETCH_SESSION_ID_NOT_FOUND.code,
     Errors.INVALID_FETCH_SESSION_EPOCH.code,

@@ -14,7 +14,7 @@ import { RegistryWorker } from '../../../src/http/schema-registry/worker-host.ts
 
 const probe = new Proxy({}, { get: () => () => {} }) as SchemaProbe
 
-/** With these versions of `t-value`, as on a broker that does not lead `_schemas`: the thread cannot read the topic. */
+/** Starts with these versions of `t-value`. As on a non-leader of `_schemas`, the worker cannot read the topic. */
 async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: SchemaApi; worker: RegistryWorker }> {
   const records: StoredRecord[] = []
   const topic = {

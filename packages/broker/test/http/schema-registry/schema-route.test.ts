@@ -13,55 +13,55 @@ function response(status: number, text: string): RegistryResponse {
 }
 
 /** `places` lists the leader of `_schemas` at each successive lookup. */
-function rig(places: SchemasLeader[], responses: { here?: RegistryResponse; there?: RegistryResponse | null }) {
+function setup(places: SchemasLeader[], responses: { here?: RegistryResponse; there?: RegistryResponse | null }) {
   const clock = new ManualClock()
   const asked: unknown[] = []
   const route = new SchemaRoute({
     clock,
     locateLeader: () => (places.length > 1 ? places.shift() : places[0]) as SchemasLeader,
-    sendRpc(...question) {
-      asked.push(question)
+    sendRpc(...rpcArgs) {
+      asked.push(rpcArgs)
       return Promise.resolve(responses.there ?? null)
     },
     handle: ({ query }) => Promise.resolve(responses.here ?? response(200, `here ${query.get('deleted')}`))
   })
   /** Lets the pauses between attempts pass. */
-  const settled = async (answer: Promise<RegistryResponse>): Promise<RegistryResponse> => {
+  const settled = async (pending: Promise<RegistryResponse>): Promise<RegistryResponse> => {
     let isDone = false
-    void answer.then(() => {
+    void pending.then(() => {
       isDone = true
     })
     while (!isDone) {
       await new Promise(setImmediate)
       clock.advance(50)
     }
-    return answer
+    return pending
   }
   return { route, asked, settled }
 }
 
 test('a request is handled by the leader of _schemas', async () => {
-  const { route, asked, settled } = rig([2], { there: response(200, 'there') })
+  const { route, asked, settled } = setup([2], { there: response(200, 'there') })
   expect((await settled(route.handle(request()))).text).toBe('there')
   const { query: _, ...rest } = request()
   expect(asked).toEqual([[2, 'schemaRequest', [rest, 'deleted=true']]])
   expect(await route.handleForwarded(rest, 'deleted=true')).toBeNull()
-  expect((await rig(['here'], {}).route.handleForwarded(rest, 'deleted=true'))?.text).toBe('here true')
+  expect((await setup(['here'], {}).route.handleForwarded(rest, 'deleted=true'))?.text).toBe('here true')
 })
 
 test('a request waits while the topic has no leader, and is then forwarded to the new leader', async () => {
-  const waiting = rig(['offline', 'offline', 3], { there: response(200, 'there') })
+  const waiting = setup(['offline', 'offline', 3], { there: response(200, 'there') })
   expect((await waiting.settled(waiting.route.handle(request()))).text).toBe('there')
-  const made = rig(['here', 2], { here: response(500, 'no leader'), there: response(200, 'there') })
+  const made = setup(['here', 2], { here: response(500, 'no leader'), there: response(200, 'there') })
   expect((await made.settled(made.route.handle(request('POST')))).text).toBe('there')
-  const failing = rig(['here'], { here: response(500, 'full') })
+  const failing = setup(['here'], { here: response(500, 'full') })
   expect((await failing.settled(failing.route.handle(request()))).text).toBe('full')
-  const offline = rig(['offline'], {})
+  const offline = setup(['offline'], {})
   expect((await offline.settled(offline.route.handle(request()))).status).toBe(503)
 })
 
 test('a DELETE with an unknown outcome is not retried', async () => {
-  const { route, asked, settled } = rig([2], { there: null })
+  const { route, asked, settled } = setup([2], { there: null })
   expect((await settled(route.handle(request('DELETE')))).status).toBe(503)
   expect(asked).toHaveLength(1)
 })

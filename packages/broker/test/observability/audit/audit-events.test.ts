@@ -12,7 +12,7 @@ import { ManualClock } from '../manual-clock.ts'
 
 const ALL = Object.values(apis)
 const NO_ERROR = { errorCode: 0, errorMessage: null }
-const REFUSED = { errorCode: Errors.POLICY_VIOLATION.code, errorMessage: null }
+const REJECTED = { errorCode: Errors.POLICY_VIOLATION.code, errorMessage: null }
 
 const keyOf = (name: string): number => ALL.find(api => api.name === name)?.key ?? -1
 
@@ -49,7 +49,7 @@ test('ACL changes are audited as text, including rejected and deleted ACLs', () 
     { ...rule, resourcePatternType: 4, permissionType: 2 },
     { ...rule, resourcePatternType: 3, permissionType: 3, host: '*' }
   ]
-  expect(change('CreateAcls', { creations }, { results: [NO_ERROR, REFUSED] })).toMatchObject({
+  expect(change('CreateAcls', { creations }, { results: [NO_ERROR, REJECTED] })).toMatchObject({
     event: 'change',
     outcome: 'refused',
     api: 'CreateAcls',
@@ -131,10 +131,10 @@ test('each change by a user is audited in full; rejected and anonymous repetitio
   const named = setup()
   for (let i = 0; i < 2; i++) named.change('DeleteGroups', { groupsNames }, response)
   expect(named.lines.map(({ changes }) => (changes as string[]).length)).toEqual([100, 100, 50, 100, 100, 50])
-  const refused = setup()
+  const unauthorized = setup()
   const denied = { results: [{ groupId: 'g', errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }] }
-  for (let i = 0; i < 100; i++) refused.change('DeleteGroups', { groupsNames: ['g'] }, denied)
-  expect(refused.lines).toMatchObject([{ changes: ['group g: deleted: rejected, GROUP_AUTHORIZATION_FAILED'] }])
+  for (let i = 0; i < 100; i++) unauthorized.change('DeleteGroups', { groupsNames: ['g'] }, denied)
+  expect(unauthorized.lines).toMatchObject([{ changes: ['group g: deleted: rejected, GROUP_AUTHORIZATION_FAILED'] }])
   const stranger = setup(ANONYMOUS)
   for (let i = 0; i < 100; i++) stranger.change('DeleteGroups', { groupsNames: ['g'] }, { results: [] })
   expect(stranger.lines).toHaveLength(1)
@@ -152,8 +152,8 @@ test('a client that is closed before authenticating is audited, unless it only d
   })
   const session = { listener: 'L', host: '10.0.0.9', connectionId: 3 } as Session
   const pending = { isPending: true, mechanism: null } as Authentication
-  const refused = "tls: the client's certificate is rejected: unable to get issuer certificate"
-  acceptor.closed(session, { reason: 'tls', detail: refused, request: null })
+  const tlsError = "tls: the client's certificate is rejected: unable to get issuer certificate"
+  acceptor.closed(session, { reason: 'tls', detail: tlsError, request: null })
   acceptor.closed(session, {
     reason: 'tls',
     detail: "tls: the client rejected this broker's certificate",
@@ -166,7 +166,7 @@ test('a client that is closed before authenticating is audited, unless it only d
   acceptor.closed({ ...session, authentication: pending }, { reason: 'client', detail: 'closed', request: null })
   expect(closed).toHaveLength(4)
   expect(lines).toMatchObject([
-    { event: 'authentication_failed', listener: 'L', client_host: '10.0.0.9', mechanism: 'TLS', reason: refused },
+    { event: 'authentication_failed', listener: 'L', client_host: '10.0.0.9', mechanism: 'TLS', reason: tlsError },
     { event: 'authentication_failed', mechanism: 'none', reason: 'policy: no name' }
   ])
 })

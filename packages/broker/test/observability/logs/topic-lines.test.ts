@@ -44,7 +44,7 @@ test('created, changed and deleted topics are logged; existing topics are not', 
   expect(apply(['a'], config('retention.ms', '1'))).toEqual(['topic_settings_changed a'])
   expect(lines[0]?.fields['settings']).toBe('retention.ms')
   expect(apply(['a'])).toEqual([])
-  const anew: MetadataRecord[] = [{ type: 'topic-removed', topicId: '1' }, topic('a', '2'), partition('2', 0)]
-  expect(apply(['a'], ...anew)).toEqual(['topic_deleted a', 'topic_created a'])
+  const recreated: MetadataRecord[] = [{ type: 'topic-removed', topicId: '1' }, topic('a', '2'), partition('2', 0)]
+  expect(apply(['a'], ...recreated)).toEqual(['topic_deleted a', 'topic_created a'])
   expect(apply(['a', 'old'], { type: 'topic-removed', topicId: '2' })).toEqual(['topic_deleted a'])
 })

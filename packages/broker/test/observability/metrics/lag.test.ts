@@ -135,8 +135,11 @@ test('lost records are reported by topic, also for groups without their own seri
   }
   view.groupLags = [losing('a', 9, 3), losing('b', 1, 5), losing('c', 1, 0)]
   await metrics.render()
-  const told = [...cells.consumerGroupLostRecords.children()].map(({ labels, cell }) => [labels['group'], cell.value])
-  expect(told).toEqual([
+  const reported = [...cells.consumerGroupLostRecords.children()].map(({ labels, cell }) => [
+    labels['group'],
+    cell.value
+  ])
+  expect(reported).toEqual([
     ['a', 6],
     [OVERFLOW_LABEL, 10]
   ])

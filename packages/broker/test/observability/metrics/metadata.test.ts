@@ -83,15 +83,15 @@ test('controller commands report their queue time and processing time by type', 
 
 test('the metadata log reports to both the log metrics and the Raft metrics', () => {
   const metrics = createBrokerMetrics()
-  const heard: string[] = []
+  const events: string[] = []
   const probe = bindMetadataLog(metrics, {
     ...SILENT_LOG_PROBE,
-    appended: records => void heard.push(`appended ${records}`),
-    flushed: (_ms, trigger) => void heard.push(`flushed for ${trigger}`)
+    appended: records => void events.push(`appended ${records}`),
+    flushed: (_ms, trigger) => void events.push(`flushed for ${trigger}`)
   })
   probe.appended(3, 100, 2)
   probe.flushed(5, 'append')
-  expect(heard).toEqual(['appended 3', 'flushed for append'])
+  expect(events).toEqual(['appended 3', 'flushed for append'])
   expect(metrics.cells.raftAppend.child('metadata').sum).toBeCloseTo(0.002)
   expect(metrics.cells.raftFsync.child('metadata').sum).toBeCloseTo(0.005)
 })

@@ -34,10 +34,10 @@ describe('compileErrorWalk', () => {
     (_name, api) => {
       const walk = compileErrorWalk(api.response.fields)
       fc.assert(
-        fc.property(valueOf(api.response.fields), answer => {
+        fc.property(valueOf(api.response.fields), response => {
           const [seen, expected]: [string[], string[]] = [[], []]
-          walk(answer, (code, isNested) => seen.push(`${code} ${isNested}`))
-          searched(answer, false, expected)
+          walk(response, (code, isNested) => seen.push(`${code} ${isNested}`))
+          searched(response, false, expected)
           // A missing code is not an error.
           const errors = (list: readonly string[]): string[] => list.filter(each => !each.startsWith('0 ')).toSorted()
           expect(errors(seen)).toEqual(errors(expected))

@@ -122,8 +122,8 @@ test('after a scripted load every counter is what was sent and received, to the 
   expect(cells.produceBatchBytes.sum).toBe(tally.bytes)
   expect(cells.produceBatchRecords.sum).toBe(tally.records)
   const produces = cells.requestDuration.child('Produce').count
-  const asked = ['all', '0', '1'].map(acks => cells.produceAcks.child(acks).value)
-  expect(asked.reduce((sum, count) => sum + count)).toBe(produces)
+  const countsByAcks = ['all', '0', '1'].map(acks => cells.produceAcks.child(acks).value)
+  expect(countsByAcks.reduce((sum, count) => sum + count)).toBe(produces)
   expect(sumOf(cells.topicProduceRequests)).toBe(produces)
   expect(cells.requestErrors.child('Produce', 'CORRUPT_MESSAGE', 'client').value).toBe(tally.refused)
 })

@@ -78,11 +78,11 @@ describe('a shutdown', () => {
     expect(counted()).toEqual([0, 2, 0, 0])
     expect(sink.emit([SPAN], IDS)).toBe(false)
     expect(counted()).toEqual([0, 2, 1, 0])
-    const told = lines.filter(({ fields }) => fields['event'] === 'spans_not_exported')
-    expect(told).toHaveLength(1)
-    expect(told[0]?.fields).toMatchObject({ count: 2, collector: expect.stringMatching(/^http:\/\/127/) })
+    const logged = lines.filter(({ fields }) => fields['event'] === 'spans_not_exported')
+    expect(logged).toHaveLength(1)
+    expect(logged[0]?.fields).toMatchObject({ count: 2, collector: expect.stringMatching(/^http:\/\/127/) })
     // The exporter itself would retry for ten seconds, and then report its own error.
-    expect(told[0]?.fields['reason']).toContain('within 100 ms of the shutdown')
+    expect(logged[0]?.fields['reason']).toContain('within 100 ms of the shutdown')
   })
 
   test('logs a rejected export once', async () => {
@@ -102,14 +102,16 @@ describe('a shutdown', () => {
 
 describe('a collector', () => {
   /** A collector that accepts spans at the given paths, and sends the given response. */
-  async function collector(knows: RegExp, answer = Buffer.alloc(0)) {
+  async function collector(knows: RegExp, responseBody = Buffer.alloc(0)) {
     const taken: { readonly path: string; readonly body: string }[] = []
     const url = await listening(
       http.createServer((request, response) => {
         const path = request.url ?? ''
         void request.toArray().then((chunks: Buffer[]) => {
           if (knows.test(path)) taken.push({ path, body: Buffer.concat(chunks).toString('latin1') })
-          response.writeHead(knows.test(path) ? 200 : 404, { 'Content-Type': 'application/x-protobuf' }).end(answer)
+          response
+            .writeHead(knows.test(path) ? 200 : 404, { 'Content-Type': 'application/x-protobuf' })
+            .end(responseBody)
         })
       })
     )

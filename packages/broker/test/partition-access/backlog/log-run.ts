@@ -26,7 +26,7 @@ import type { ReadPartition } from '../../../src/partition-access/backlog/unread
 
 export interface RecordStep {
   readonly key: number
-  /** Milliseconds from now on; null: the record has no timestamp. */
+  /** The timestamp in ms relative to now, or null if the record has none. */
   readonly time: number | null
 }
 
@@ -330,7 +330,7 @@ export const LOG_STEPS: fc.Arbitrary<LogStep> = fc.oneof(
   }
 )
 
-/** Small segments; either retention by time, or compaction that drops what it may at once. */
+/** Configs with small segments, and either time-based retention or compaction without delays. */
 export const LOG_CONFIGS: fc.Arbitrary<Partial<LogConfig>> = fc.record({
   segmentBytes: fc.integer({ min: 500, max: 2000 }),
   segmentMs: fc.constantFrom(1000, 1_000_000),

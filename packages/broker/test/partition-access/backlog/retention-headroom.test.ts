@@ -132,9 +132,9 @@ test('the headroom is 0 after a loss, and infinite if everything has been read',
 
 test('a segment waits for every older one, unless that lies below the log start', () => {
   const segments = [segment(0, { maxTimestampMs: 90_000 }), segment(10), segment(20)]
-  const question = { ...INPUT, segments, committedOffset: 12, unreadOffset: 12 }
-  expect(retentionHeadroomSeconds(question)).toBe(96)
-  expect(retentionHeadroomSeconds({ ...question, logStartOffset: 10 })).toBe(7)
+  const input = { ...INPUT, segments, committedOffset: 12, unreadOffset: 12 }
+  expect(retentionHeadroomSeconds(input)).toBe(96)
+  expect(retentionHeadroomSeconds({ ...input, logStartOffset: 10 })).toBe(7)
 })
 
 test('the earlier of time and size retention applies, and size retention needs writes', () => {
@@ -147,12 +147,12 @@ test('the earlier of time and size retention applies, and size retention needs w
 })
 
 test('the active segment has to roll first, and while there are writes its newest record is from that moment', () => {
-  const question = { ...INPUT, committedOffset: 22, unreadOffset: 22 }
-  expect(retentionHeadroomSeconds(question)).toBe(7)
-  expect(retentionHeadroomSeconds({ ...question, bytesPerSecond: 100 })).toBe(11)
+  const input = { ...INPUT, committedOffset: 22, unreadOffset: 22 }
+  expect(retentionHeadroomSeconds(input)).toBe(7)
+  expect(retentionHeadroomSeconds({ ...input, bytesPerSecond: 100 })).toBe(11)
   const config = { ...INPUT.config, retentionBytes: 500 }
-  expect(retentionHeadroomSeconds({ ...question, config, bytesPerSecond: 100 })).toBe(6)
-  expect(retentionHeadroomSeconds({ ...question, config, bytesPerSecond: 2000 })).toBe(0.75)
+  expect(retentionHeadroomSeconds({ ...input, config, bytesPerSecond: 100 })).toBe(6)
+  expect(retentionHeadroomSeconds({ ...input, config, bytesPerSecond: 2000 })).toBe(0.75)
 })
 
 test('a segment without timestamps is as old as its last write', () => {

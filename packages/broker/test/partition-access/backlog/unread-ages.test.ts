@@ -8,7 +8,7 @@ import { LOG_CONFIGS, LOG_STEPS, LogRun, type LogStep } from './log-run.ts'
 const GROUPS = ['billing', 'search', 'audit']
 const UNKNOWN = { appendedAfterMs: () => -Infinity, appendedBeforeMs: () => Infinity }
 
-/** A commit of one group, to an offset taken modulo the high watermark; null: all of them are paused. */
+/** One group's commit, to an offset taken modulo the high watermark. Null if no group commits. */
 const commits = fc.option(fc.record({ group: fc.constantFrom(...GROUPS), to: fc.nat(10_000) }))
 const isSampled = fc.boolean()
 
@@ -114,13 +114,14 @@ test('a paused consumer is as many seconds behind as its oldest unread record is
   const ages = new UnreadAges({ entriesMax: 10 })
   append()
   sync()
-  const ask = () => ages.secondsOf({ group: 'g', partition, committedOffset: 1, nowMs: run.nowMs, times: UNKNOWN })
+  const ageSeconds = () =>
+    ages.secondsOf({ group: 'g', partition, committedOffset: 1, nowMs: run.nowMs, times: UNKNOWN })
   run.take({ do: 'pass', ms: 60_000 })
-  expect(ask()).toBe(0)
+  expect(ageSeconds()).toBe(0)
   append()
   sync()
   for (let second = 0; second < 100; second += 10) {
-    expect(ask()).toBe(second)
+    expect(ageSeconds()).toBe(second)
     append()
     sync()
     run.take({ do: 'pass', ms: 10_000 })
@@ -132,23 +133,23 @@ test('a cached record is not looked up again after further appends', () => {
   const ages = new UnreadAges({ entriesMax: 1 })
   for (let i = 0; i < 100; i++) append()
   sync()
-  const ask = (committedOffset: number) =>
+  const ageSeconds = (committedOffset: number) =>
     ages.secondsOf({ group: 'g', partition, committedOffset, nowMs: run.nowMs, times: UNKNOWN })
   const reads = (query: () => unknown) => {
     const before = run.disk.counts.read
     query()
     return run.disk.counts.read - before
   }
-  expect(reads(() => ask(5))).toBeGreaterThan(0)
+  expect(reads(() => ageSeconds(5))).toBeGreaterThan(0)
   for (let i = 0; i < 3; i++) {
     append()
     sync()
     ages.endRound()
-    expect(reads(() => ask(5))).toBe(0)
+    expect(reads(() => ageSeconds(5))).toBe(0)
   }
-  expect(reads(() => ask(6))).toBeGreaterThan(0)
-  expect(reads(() => ask(6))).toBe(0)
-  expect(reads(() => ask(run.highWatermark))).toBe(0)
+  expect(reads(() => ageSeconds(6))).toBeGreaterThan(0)
+  expect(reads(() => ageSeconds(6))).toBe(0)
+  expect(reads(() => ageSeconds(run.highWatermark))).toBe(0)
 })
 
 test('a group that is not queried is evicted after a round', () => {
@@ -156,12 +157,12 @@ test('a group that is not queried is evicted after a round', () => {
   const ages = new UnreadAges({ entriesMax: 2 })
   append()
   sync()
-  const ask = (group: string) =>
+  const ageSeconds = (group: string) =>
     ages.secondsOf({ group, partition, committedOffset: 0, nowMs: run.nowMs, times: UNKNOWN })
-  for (const group of ['a', 'b', 'c']) expect(ask(group)).toBe(0)
+  for (const group of ['a', 'b', 'c']) expect(ageSeconds(group)).toBe(0)
   expect(ages.entryCount).toBe(2)
   ages.endRound()
-  ask('b')
+  ageSeconds('b')
   ages.endRound()
   expect(ages.entryCount).toBe(1)
   ages.endRound()
@@ -174,29 +175,29 @@ test('a group that is not queried is evicted after a round', () => {
 test('a record from the future is as old as its append, from the moment in which it became the oldest', () => {
   const { run, sync, append, partition } = runWithAppendTimestamps()
   const ages = new UnreadAges({ entriesMax: 2 })
-  const ask = () => {
+  const ageSeconds = () => {
     const times = { appendedAfterMs: () => -Infinity, appendedBeforeMs: () => Infinity }
     return ages.secondsOf({ group: 'g', partition, committedOffset: 0, nowMs: run.nowMs, times })
   }
   run.take({ do: 'transact', producerId: 1, records: [{ key: 0, time: 9_000_000 }] })
   sync()
-  expect(ask()).toBe(0)
+  expect(ageSeconds()).toBe(0)
   run.take({ do: 'pass', ms: 1000 })
   // The transaction is open and the watermark moves, so the same record is found once more.
   append()
   sync()
-  expect(ask()).toBe(1)
+  expect(ageSeconds()).toBe(1)
 })
 
 test('the age is unknown during an unfinished search and after a failed read', () => {
   const ages = new UnreadAges({ entriesMax: 2 })
-  const ask = (found: UnreadSearchResult | null) => {
+  const ageSeconds = (found: UnreadSearchResult | null) => {
     const partition = { highWatermark: 10, findUnread: () => found }
     return ages.secondsOf({ group: 'g', partition, committedOffset: 0, nowMs: 0, times: UNKNOWN })
   }
-  expect(ask({ fromOffset: 0, nextOffset: 5, untilOffset: 10, record: null })).toBeNull()
-  expect(ask({ fromOffset: 0, nextOffset: 10, untilOffset: 10, record: null })).toBe(0)
-  expect(ask(null)).toBeNull()
+  expect(ageSeconds({ fromOffset: 0, nextOffset: 5, untilOffset: 10, record: null })).toBeNull()
+  expect(ageSeconds({ fromOffset: 0, nextOffset: 10, untilOffset: 10, record: null })).toBe(0)
+  expect(ageSeconds(null)).toBeNull()
 })
 
 test('the estimate uses the cached record while it is unread, and then an upper bound', () => {
@@ -210,23 +211,23 @@ test('the estimate uses the cached record while it is unread, and then an upper 
   const ages = new UnreadAges({ entriesMax: 1 })
   const history = new EndOffsetHistory()
   const findUnread = vi.spyOn(partition, 'findUnread')
-  const question = (committedOffset: number) => {
+  const query = (committedOffset: number) => {
     return { group: 'g', partition, committedOffset, nowMs: run.nowMs, times: history }
   }
-  expect(ages.estimateOf(question(1))).toBeNull()
-  expect(ages.secondsOf(question(1))).toBe(3)
+  expect(ages.estimateOf(query(1))).toBeNull()
+  expect(ages.secondsOf(query(1))).toBe(3)
   findUnread.mockClear()
   run.take({ do: 'pass', ms: 1_000 })
-  expect(ages.estimateOf(question(1))).toBe(4)
-  expect(ages.estimateOf(question(2))).toBeNull()
-  expect(ages.estimateOf(question(0))).toBeNull()
-  expect(ages.estimateOf(question(4))).toBe(0)
+  expect(ages.estimateOf(query(1))).toBe(4)
+  expect(ages.estimateOf(query(2))).toBeNull()
+  expect(ages.estimateOf(query(0))).toBeNull()
+  expect(ages.estimateOf(query(4))).toBe(0)
   history.add(startMs + 500, { logEndOffset: 1, highWatermark: 1 })
-  expect(ages.estimateOf(question(2))).toBe(4.5)
-  expect(ages.estimateOf({ ...question(2), nowMs: startMs })).toBe(0)
+  expect(ages.estimateOf(query(2))).toBe(4.5)
+  expect(ages.estimateOf({ ...query(2), nowMs: startMs })).toBe(0)
   // An estimate also keeps the entry in the cache.
   ages.endRound()
-  ages.estimateOf(question(1))
+  ages.estimateOf(query(1))
   ages.endRound()
   expect(ages.entryCount).toBe(1)
   expect(findUnread).not.toHaveBeenCalled()
@@ -238,10 +239,10 @@ test('an unreadable disk only makes the age unknown', () => {
   sync()
   const ages = new UnreadAges({ entriesMax: 2 })
   run.disk.failNext('read', { code: 'EIO' })
-  const question = { group: 'g', partition, committedOffset: 0, nowMs: run.nowMs, times: UNKNOWN }
-  expect(ages.secondsOf(question)).toBeNull()
+  const query = { group: 'g', partition, committedOffset: 0, nowMs: run.nowMs, times: UNKNOWN }
+  expect(ages.secondsOf(query)).toBeNull()
   run.take({ do: 'pass', ms: 60_000 })
-  expect(ages.secondsOf({ ...question, nowMs: run.nowMs })).toBe(60)
+  expect(ages.secondsOf({ ...query, nowMs: run.nowMs })).toBe(60)
 })
 
 test('a timestamp is used unless it is later than the append, and an age is never negative', () => {

@@ -47,11 +47,11 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
   const probe: DiskWatchProbe = {
     syncRunning() {},
     stalled: path => events.push(`${path} stalled`),
-    stallRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'unstuck' : 'stuck'}`),
+    stallRejection: (path, reason) => events.push(`${path} ${reason === null ? 'unstuck' : 'stuck'}`),
     stallEnded: path => events.push(`${path} ended`),
     spaceLow: (path, warning) => events.push(`${path} ${warning === null ? 'roomy' : 'low'}`),
-    spaceRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'back' : 'full'}`),
-    fullRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'kept' : 'given'}`),
+    spaceRejection: (path, reason) => events.push(`${path} ${reason === null ? 'back' : 'full'}`),
+    fullRejection: (path, reason) => events.push(`${path} ${reason === null ? 'kept' : 'given'}`),
     writesFailing: (path, failing) => events.push(`${path} writes ${failing === null ? 'work' : 'fail'}`)
   }
   const watch = new DiskWatch({
@@ -176,7 +176,7 @@ describe('free space', () => {
     disk.total = disk.free = 32_000_000
     clock.advance(1_000)
     events.length = 0
-    // 304 ms would be enough to fill it at 100 MB/s.
+    // At 100 MB/s, the disk could fill up within 304 ms.
     disk.free = 4_000_000
     clock.advance(304)
     expect(events).toEqual(['/a low', '/b low'])

@@ -71,7 +71,7 @@ export class CompactedPartition {
   leaderId = 1
   replicas: readonly number[] = BROKERS
   leadership: Leadership
-  /** [log.cleaner.replica.wait.max.ms] */
+  /** The value of `log.cleaner.replica.wait.max.ms`. */
   purgeWaitMsMax = Number.POSITIVE_INFINITY
   /** Called before a follower's log is dropped. */
   onResync: NonNullable<FollowerEvents['resynced']> = () => {}
@@ -89,7 +89,7 @@ export class CompactedPartition {
     return this.#nodes[id - 1] as Node
   }
 
-  /** `producerId`: of the transaction that the record belongs to. */
+  /** With a `producerId`, the record belongs to that producer's transaction. */
   async write(key: string, value: string | null, producerId = -1): Promise<void> {
     this.append(key, value, producerId)
     await this.#commit()

@@ -1,4 +1,4 @@
-// Every replica compacts by itself. Whatever they miss of each other, they give consumers the same view.
+// Replicas compact independently, but must give consumers the same view, however far a follower has lagged.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/runner.ts'

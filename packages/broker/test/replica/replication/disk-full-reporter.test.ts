@@ -6,20 +6,20 @@ import { letRun } from '../../completed.ts'
 test('a full disk and its recovery are reported until the metadata shows them', async () => {
   const clock = new ManualClock()
   const partitions = { isOutOfSpace: false }
-  let known = false
-  let isHeard = false
+  let isReportedFull = false
+  let isDelivered = false
   const reported: boolean[] = []
   const cluster = {
-    isFull: () => known,
+    isFull: () => isReportedFull,
     async report(isFull: boolean) {
       reported.push(isFull)
-      if (isHeard) known = isFull
+      if (isDelivered) isReportedFull = isFull
     }
   }
-  const news = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
+  const reporter = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
   const tick = async (): Promise<boolean[]> => {
-    news.tick()
-    news.tick()
+    reporter.tick()
+    reporter.tick()
     await letRun()
     return reported.splice(0)
   }
@@ -28,10 +28,10 @@ test('a full disk and its recovery are reported until the metadata shows them', 
   expect(await tick()).toEqual([true])
   expect(await tick(), 'not at once again').toEqual([])
   clock.advance(1_000)
-  isHeard = true
+  isDelivered = true
   expect(await tick()).toEqual([true])
   expect(await tick()).toEqual([])
-  known = false
+  isReportedFull = false
   expect(await tick(), 'a start forgets it').toEqual([true])
   partitions.isOutOfSpace = false
   expect(await tick()).toEqual([false])

@@ -230,13 +230,13 @@ test('a duplicate batch does not wake followers', async () => {
   const result = responseIn(first)
   if (result !== undefined) following.accept(result)
   await settle()
-  let isAnswered = false
+  let hasResponded = false
   const { sessionId = 0 } = first
-  const asking = { sessionId, sessionEpoch: 1, maxWaitMs: 500 }
-  void sendFetch(sessions, [following.request(1 << 20)], asking).then(() => (isAnswered = true))
+  const fetchOptions = { sessionId, sessionEpoch: 1, maxWaitMs: 500 }
+  void sendFetch(sessions, [following.request(1 << 20)], fetchOptions).then(() => (hasResponded = true))
   expect(produce().isDuplicate).toBe(true)
   await settle()
-  expect(isAnswered).toBe(false)
+  expect(hasResponded).toBe(false)
 })
 
 test('a waiter that arrives after the leadership has ended fails at once', () => {

@@ -131,7 +131,7 @@ test('nothing is acknowledged that an ISR member lacks, even if AlterPartition r
   await fc.assert(
     fc.asyncProperty(STEPS, async steps => {
       const { clock, proposals, inSync, onFetch, membersOf } = setup()
-      // What the controller has decided, and what each broker has.
+      // The controller's partition state, and each broker's log end offset.
       let decided = rolesOf([1, 2, 3])
       const ends = new Map([
         [1, 0],
@@ -149,7 +149,7 @@ test('nothing is acknowledged that an ISR member lacks, even if AlterPartition r
           ends.set(step.broker, end)
           onFetch(step.broker, end, { logEndOffset, highWatermark })
         } else {
-          // The controller decides; its response is lost, or the metadata brings it.
+          // The controller processes the next proposal, and its response may be lost.
           const next = proposals.shift()
           if (next === undefined) continue
           const isCurrent = next.proposal.partitionEpoch === decided.partitionEpoch

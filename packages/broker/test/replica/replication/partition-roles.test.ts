@@ -112,10 +112,10 @@ test('a corrupt replica is reset, but only after it has left the ISR', async () 
 
 test('a replica that could not be opened on a full disk gets its current role on the retry', () => {
   const { disk, partitions, become, leader } = openSet()
-  const isRoomAgain = disk.failAlways('open', { code: 'ENOSPC' })
+  const clearFault = disk.failAlways('open', { code: 'ENOSPC' })
   expect([become({}), leader()]).toEqual([['offline'], 'KAFKA_STORAGE_ERROR'])
   expect(become({ leader: 2, leaderEpoch: 2 })).toEqual([])
-  isRoomAgain()
+  clearFault()
   partitions.retryOffline()
   expect([leader(), typeof partitions.followerReader('t', 0, 2)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'object'])
 })

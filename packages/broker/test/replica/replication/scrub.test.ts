@@ -6,7 +6,7 @@ const MIB = 1024 * 1024
 const TICK_MS = 250
 const PASS_MS = 600_000
 
-/** Counts the time that reads block, which a ManualClock alone cannot pass within a timer. */
+/** Adds the time spent in blocking reads, because a ManualClock cannot advance inside a timer callback. */
 class BlockedClock extends ManualClock {
   blockedMs = 0
 

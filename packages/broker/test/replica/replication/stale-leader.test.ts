@@ -80,7 +80,7 @@ describe.each(Object.entries(CONFIRMATIONS))(
     test('the same in a later slice of a wide fetch', async () => {
       const clock = new ManualClock()
       const partitions = [...Array.from({ length: 2_000 }, () => ({ ...AHEAD, fetchOffset: 1 })), AHEAD]
-      // Each reading uses up a turn of the event loop.
+      // Each clock reading exhausts the time slice, so that the handler yields.
       let nowMs = 0
       const slow = { monotonicMs: () => (nowMs += 1_000), after: (_: number, run: () => void) => queueMicrotask(run) }
       const handler = fetchHandler({ ...stale(clock), clock: slow } as never)

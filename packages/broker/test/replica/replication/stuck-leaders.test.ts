@@ -25,7 +25,7 @@ function setup({ isr, eligible, live, fetching }: Situation) {
   const isLive = (id: number): boolean => live.includes(id)
   const stuck = new StuckLeaders({ clock, isLive, isFetching: id => fetching.includes(id), onYield() {} })
   let epoch = 0
-  /** Starts a leader epoch. Returns the simulated time until the leader yields; null: it does not. */
+  /** Starts a leader epoch. Returns the simulated time until the leader resigns, or null if it never does. */
   const lead = (): number | null => {
     const leadership = new Leadership(replica, ++epoch)
     leadership.update({ ...rolesOf(isr, epoch), eligible }, host)

@@ -53,9 +53,9 @@ function oracle(rules: readonly AclRule[], question: AuthorizationRequest, allow
   const own = about.filter(
     rule => ['User:*', subject.principal].includes(rule.principal) && ['*', subject.host].includes(rule.host)
   )
-  const says = (rule: AclRule, words: string[]): boolean => [operation, 'ALL', ...words].includes(rule.operation)
-  if (own.some(rule => rule.permission === 'DENY' && says(rule, []))) return false
-  return own.some(rule => rule.permission === 'ALLOW' && says(rule, implied(operation)))
+  const covers = (rule: AclRule, words: string[]): boolean => [operation, 'ALL', ...words].includes(rule.operation)
+  if (own.some(rule => rule.permission === 'DENY' && covers(rule, []))) return false
+  return own.some(rule => rule.permission === 'ALLOW' && covers(rule, implied(operation)))
 }
 
 function* requests(): Generator<AuthorizationRequest> {

@@ -55,7 +55,7 @@ test('a client that obeys the throttle time stays within its quota', () => {
         total += amount
         nowMs += 1 + bucket.debtMs(limit, nowMs)
       }
-      // The initial burst.
+      // The bound includes an initial burst of ten seconds of quota.
       expect(total).toBeLessThanOrEqual((limit * nowMs) / 1_000 + limit * 10)
     }),
     { numRuns: 50 }

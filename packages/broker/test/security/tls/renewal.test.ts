@@ -33,8 +33,8 @@ const tenSecondsLater = (): void => {
 }
 
 /** Replaces the old file, as tools that renew certificates do. */
-function installCertificate(wish: Partial<CertificateOptions> = {}): void {
-  const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
+function installCertificate(options: Partial<CertificateOptions> = {}): void {
+  const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...options })
   replace(own.key + own.certificate)
 }
 

@@ -8,32 +8,32 @@ const config = {
   schemaRegistryListener: { host: '127.0.0.1', port: 8081, isTls: false, isPreset: false }
 }
 
-function refused(code: string, address: string, port: number): Error {
+function listenError(code: string, address: string, port: number): Error {
   return Object.assign(new Error(`listen ${code}`), { code, address, port })
 }
 
 test.each([
   [
-    refused('EADDRINUSE', '127.0.0.1', 9092),
+    listenError('EADDRINUSE', '127.0.0.1', 9092),
     'port 9092 is in use on 127.0.0.1, perhaps by another StreamBus or Apache Kafka. Stop it (`lsof -i :9092` shows ' +
       'what it is), or take another port: --listeners PLAINTEXT://127.0.0.1:19092'
   ],
   [
-    refused('EADDRINUSE', '::', 8080),
+    listenError('EADDRINUSE', '::', 8080),
     'port 8080 is in use, perhaps by another StreamBus or another web server. Stop it (`lsof -i :8080` shows what it ' +
       'is), or take another port: --admin-listener :18080'
   ],
   [
-    refused('EADDRINUSE', '127.0.0.1', 8081),
+    listenError('EADDRINUSE', '127.0.0.1', 8081),
     'port 8081 is in use on 127.0.0.1, perhaps by another StreamBus or another web server. Stop it (`lsof -i :8081` ' +
       'shows what it is), or take another port: --set schema.registry.listener=127.0.0.1:18081'
   ],
   [
-    refused('EACCES', '::1', 92),
+    listenError('EACCES', '::1', 92),
     'port 92 requires root privileges: use one above 1023, such as --listeners PLAINTEXT://[::1]:8092'
   ],
   [
-    refused('EADDRNOTAVAIL', '10.9.9.9', 9092),
+    listenError('EADDRNOTAVAIL', '10.9.9.9', 9092),
     'this machine has no address 10.9.9.9: --listeners must name one of its own, or none for all of them (:9092)'
   ],
   [new Error('log.dirs is locked'), 'log.dirs is locked']

@@ -5,7 +5,7 @@ const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const RETENTION = { retentionMs: 24 * HOUR_MS, intervalMs: MINUTE_MS, newestAgeMs: 0 }
 
-/** Takes a cut and expires the others every minute. */
+/** Every minute, adds a cut (a restore point) and removes the expired cuts. */
 function run(cuts: readonly { atMs: number }[], fromMs: number, hours: number): readonly { atMs: number }[] {
   let kept = cuts
   for (let atMs = fromMs; atMs < fromMs + hours * HOUR_MS; atMs += MINUTE_MS) {

@@ -16,7 +16,7 @@ const LOG: LogState = {
   isCompacted: false
 }
 
-/** Plans a cut and uploads what is missing, at one byte per offset. Returns the ranges. */
+/** Plans a cut (a restore point) and uploads the missing offset ranges, at one byte per offset. Returns the ranges. */
 function cut(backup: PartitionBackup, log: Partial<LogState>, packs = NO_PACKS): string {
   backup.plan({ ...LOG, ...log }, packs)
   const ranges = backup.missing.map(({ fromOffset: baseOffset, untilOffset: endOffset }) => {

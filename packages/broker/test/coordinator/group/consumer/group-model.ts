@@ -49,7 +49,7 @@ export class GroupModel {
   /** Returns null for an unknown or fenced member. `late` postpones the target assignment, as in a busy group. */
   heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): HeartbeatResponse | null {
     const seat = this.seats.get(id) ?? (epoch === 0 ? { progress: NEW, topics: [] } : undefined)
-    if (seat === undefined || !knows(seat.progress, epoch, owned)) return null
+    if (seat === undefined || !isValidEpoch(seat.progress, epoch, owned)) return null
     if (!this.seats.has(id)) this.#isDue = true
     this.seats.set(id, seat)
     const subscriptionChanged = seat.topics.join() !== topics.join()
@@ -109,7 +109,11 @@ export class GroupModel {
   }
 }
 
-function knows({ memberEpoch, previousEpoch, assigned }: MemberProgress, epoch: number, owned: TopicPartitions | null) {
+function isValidEpoch(
+  { memberEpoch, previousEpoch, assigned }: MemberProgress,
+  epoch: number,
+  owned: TopicPartitions | null
+) {
   // A join whose response was lost.
   if (epoch === 0) return true
   return epoch === memberEpoch || (epoch === previousEpoch && owned !== null && includesAll(assigned, owned))
@@ -129,7 +133,7 @@ export class ClientModel {
   request: Request | null = null
   response: HeartbeatResponse | null | undefined
   /** The assignment that the client has received but not yet applied. */
-  #goal: TopicPartitions | null = null
+  #pendingAssignment: TopicPartitions | null = null
   #isReportInFlight = false
   /** Whether the next request must send all fields, or at least the owned partitions. */
   #mustReport: 'all' | 'owned' | null = 'all'
@@ -154,7 +158,7 @@ export class ClientModel {
     this.#isReportInFlight = false
     if (response === null) return this.restart()
     this.epoch = response.epoch
-    if (response.assignment !== null) this.#goal = response.assignment
+    if (response.assignment !== null) this.#pendingAssignment = response.assignment
   }
 
   /** The request or its response did not arrive. */
@@ -163,13 +167,13 @@ export class ClientModel {
     this.response = undefined
     this.#mustReport = 'all'
     // The coordinator may have processed the request, so the next response must repeat the assignment.
-    this.#goal = null
+    this.#pendingAssignment = null
   }
 
   /** The client revokes first, and takes new partitions in a later step. */
   settle(): void {
-    if (this.#goal === null) return
-    const goal = new Set(names(this.#goal))
+    if (this.#pendingAssignment === null) return
+    const goal = new Set(names(this.#pendingAssignment))
     const rest = new Map<string, number[]>()
     for (const [topic, numbers] of this.owned) {
       const kept = numbers.filter(number => goal.has(`${topic}-${number}`))
@@ -181,8 +185,8 @@ export class ClientModel {
     }
     // The owned partitions must not change while a request that reports them is in flight.
     if (this.#isReportInFlight) return
-    this.owned = this.#goal
-    this.#goal = null
+    this.owned = this.#pendingAssignment
+    this.#pendingAssignment = null
     // The client acknowledges the assignment even if its owned partitions are unchanged.
     this.#mustReport ??= 'owned'
   }

@@ -32,11 +32,11 @@ describe('one step', () => {
   })
 
   test('a member keeps its epoch until it acknowledges the revocation', () => {
-    const asked = reconcile(at({ assigned: of(1, 2, 3) }), towards(of(1, 4)))
-    expect(asked).toEqual(at({ previousEpoch: 5, state: 'unrevoked', assigned: of(1), pendingRevocation: of(2, 3) }))
-    expect(reconcile(asked, towards(of(1, 4)))).toBe(asked)
-    expect(reconcile(asked, towards(of(1, 4), { owned: of(1, 3) }))).toBe(asked)
-    expect(reconcile(asked, towards(of(1, 4), { owned: of(1) }))).toEqual(
+    const revoking = reconcile(at({ assigned: of(1, 2, 3) }), towards(of(1, 4)))
+    expect(revoking).toEqual(at({ previousEpoch: 5, state: 'unrevoked', assigned: of(1), pendingRevocation: of(2, 3) }))
+    expect(reconcile(revoking, towards(of(1, 4)))).toBe(revoking)
+    expect(reconcile(revoking, towards(of(1, 4), { owned: of(1, 3) }))).toBe(revoking)
+    expect(reconcile(revoking, towards(of(1, 4), { owned: of(1) }))).toEqual(
       at({ memberEpoch: 6, previousEpoch: 5, assigned: of(1, 4) })
     )
   })
@@ -167,7 +167,7 @@ describe('a group', () => {
       fc.property(steps, list => {
         const churn = new Churn()
         for (const [what, who, how] of list) churn.step(what, who, how)
-        quiet(churn)
+        converge(churn)
         for (const [id, { progress }] of churn.group.seats) {
           expect(progress.state).toBe('stable')
           expect(progress.memberEpoch).toBe(churn.group.epoch)
@@ -180,8 +180,8 @@ describe('a group', () => {
     )
   })
 
-  /** Three heartbeats each would do; a lost response and a fenced member cost one more. */
-  function quiet(churn: Churn): void {
+  /** Convergence takes three heartbeats per member, and one more after a lost response or a fencing. */
+  function converge(churn: Churn): void {
     for (let round = 0; round < 8; round++) {
       for (const client of churn.clients.values()) {
         if (client.response !== undefined) client.receive()

@@ -117,7 +117,7 @@ const kind = <const Kind extends string>(name: Kind) => fc.constant(name)
 const step = fc.oneof(
   {
     weight: 8,
-    // 1 is the next write; less is a repeated or delayed one, and more is one that overtook another.
+    // `by` is the sequence increment: 1 is in order, less is a duplicate or late write, and more skips a write.
     arbitrary: fc.record({ kind: kind('write'), id, ownerId, pages, progress, by: fc.constantFrom(1, 1, 1, 0, -1, 2) })
   },
   { weight: 4, arbitrary: fc.record({ kind: kind('load'), id, ownerId, fromSlot: fc.constantFrom(0, 0, 0, 2) }) },
