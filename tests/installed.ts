@@ -6,7 +6,7 @@ import { run, runOk } from './compat/run.ts'
 const CACHE = path.join(import.meta.dirname, '../node_modules/.cache')
 const INSTALL_MS = 10 * 60_000
 
-/** One command of an installation; throws with what it said when it fails. */
+/** Runs one installation command. Throws with its output if it fails. */
 export async function step(command: string, ...args: readonly string[]): Promise<void> {
   await runOk(command, args, { timeoutMs: INSTALL_MS })
 }
@@ -16,8 +16,8 @@ export async function isOnPath(tool: string): Promise<boolean> {
 }
 
 /**
- * The directory `name` with these packages in it. `install` fills it when it is new, or when the list has changed; it
- * is complete when it has a file that says so. An absolute `name` is used as it is.
+ * Returns the cache directory `name`, which may also be an absolute path. Calls `install` first, unless a marker file
+ * shows that exactly these packages are installed there.
  */
 export async function installed(
   name: string,

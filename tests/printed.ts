@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { ExitCode, runCli, Sink } from '@streambus/cli'
 
-/** A check may fail, a command that nobody understands or no broker hears may not. */
+/** Returns stdout. Throws on a usage error or an unreachable broker, but not on other failures. */
 export async function printed(args: readonly string[], input: string | Buffer = ''): Promise<string> {
   const stdout = new PassThrough({ highWaterMark: 1 << 30 })
   const stderr = new PassThrough({ highWaterMark: 1 << 30 })
@@ -21,8 +21,7 @@ export async function printed(args: readonly string[], input: string | Buffer = 
   return String(stdout.read() ?? '')
 }
 
-/** The same with --json: one value, or one a line. */
-/** A check may fail, a command that nobody understands or no broker hears may not. */
+/** Like `printed`, with --json. Parses the output as one value, or as one value per line. */
 export async function printedJson(args: readonly string[], input: string | Buffer = ''): Promise<readonly unknown[]> {
   const text = (await printed([...args, '--json'], input)).trim()
   if (text === '') return []

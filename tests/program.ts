@@ -1,4 +1,4 @@
-// A child process of a campaign, whose output is kept and which does not outlive the campaign.
+// A child process of a long test. Its output is kept, and it does not outlive the test.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { reapOnExit } from '@streambus/testkit/reaper'
 import { until, withTimeout } from '../tools/wait.ts'

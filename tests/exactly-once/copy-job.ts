@@ -9,8 +9,8 @@ const PARTITIONS = 4
 const KEYS = 100
 
 /**
- * Record `i` has the key `i % 100`, which is always in the same partition. The client's group is called as the output
- * is.
+ * Record `i` has the key `i % 100`, and each key stays in one partition. The client's group is named after the output
+ * topic.
  */
 export function copyJob(records: number, { input, output }: Place): Job {
   const numbers = Array.from({ length: PARTITIONS }, (_, partition) =>
@@ -40,7 +40,7 @@ export function copyJob(records: number, { input, output }: Place): Job {
   }
 }
 
-/** By partition. Waits for transactions that are about to end. */
+/** The group's offsets by partition. Waits for pending transactional commits. */
 function committedOffsets(
   cluster: ClusterClient,
   groupId: string,
@@ -50,8 +50,8 @@ function committedOffsets(
     const partitionIndexes = Array.from({ length: PARTITIONS }, (_, partition) => partition)
     const groups = [{ groupId, topics: [{ name: topic, partitionIndexes }] }]
     const connection = await coordinatorOf(cluster, groupId)
-    const answer = await connection.send(offsetFetchApi, { groups, requireStable: true }, { version: 8 })
-    const partitions = answer.groups[0]?.topics[0]?.partitions ?? []
+    const response = await connection.send(offsetFetchApi, { groups, requireStable: true }, { version: 8 })
+    const partitions = response.groups[0]?.topics[0]?.partitions ?? []
     for (const result of partitions) check(`offsets of ${groupId}`, result)
     return new Map(partitions.map(({ partitionIndex, committedOffset }) => [partitionIndex, committedOffset]))
   })

@@ -1,4 +1,4 @@
-// Brings the lines of a file into a topic.
+// A job that copies the lines of a file into a topic.
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Job, Place } from './job.ts'

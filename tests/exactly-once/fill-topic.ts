@@ -9,7 +9,7 @@ export interface Pair {
   readonly value: string
 }
 
-/** `partitions`: what goes into each, in this order. */
+/** `partitions` has the records of each partition, in order. */
 export async function fillTopic(
   cluster: ClusterClient,
   topic: string,

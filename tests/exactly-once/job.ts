@@ -1,41 +1,41 @@
-// What a client has to do exactly once, and how its work is compared with what it had to be.
+// Defines a job that a client must do exactly once, and compares its output with the expected output.
 import { historyFaults } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { CommittedRecord } from './committed-reader.ts'
 
-/** Values by what keeps their order, such as a partition or a key. Each value is there once. */
+/** Unique values by lane. A lane is a unit of ordering, such as a partition or a key. */
 export type Lanes = ReadonlyMap<string, readonly string[]>
 
-/** What is free for one run of a client. */
+/** The topic names and the directory reserved for one run of a client. */
 export interface Place {
   readonly input: string
   readonly output: string
-  /** Empty, and removed afterwards. */
+  /** An empty directory that is removed after the run. */
   readonly directory: string
 }
 
 export interface Job {
-  /** Partitions by topic. */
+  /** The partition count of each topic to create. */
   readonly topics: Readonly<Record<string, number>>
-  /** Where the client writes to. */
+  /** The topic that the client writes to. */
   readonly output: string
-  /** The topic in which the client's transactions note how far it has come. */
+  /** The topic to which the client's transactions commit its input offsets. */
   readonly offsets: string
-  /** All that must be there at the end. */
+  /** The complete expected output. */
   readonly expected: Lanes
-  /** Of the client, behind the address of the broker. */
+  /** The client's command-line arguments after the bootstrap address. */
   readonly arguments: readonly string[]
-  /** Before the client starts. */
+  /** Writes the input before the client starts. */
   prepare(cluster: ClusterClient): Promise<void>
-  /** The lane and the value of what was read from `output`. */
+  /** The lane and the value of a record read from `output`. */
   placeOf(record: CommittedRecord): readonly [lane: string, value: string]
-  /** What is wrong beyond the output, once the client has stopped. */
+  /** Checks state other than the output, once the client has stopped. */
   problems(cluster: ClusterClient): Promise<readonly string[]>
 }
 
 const EXAMPLES = 5
 
-/** One line for each kind of fault in each lane; none: everything is there once and in order. */
+/** One message per lane and kind of fault. Empty if every value was read exactly once and in order. */
 export function differences(expected: Lanes, seen: Lanes): string[] {
   const lines: string[] = []
   for (const lane of new Set([...expected.keys(), ...seen.keys()])) {

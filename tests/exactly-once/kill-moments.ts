@@ -2,28 +2,28 @@
 import type { SeededPrng } from '@streambus/testkit'
 
 export interface KillMoment {
-  /** Not before this share of the work is done. */
+  /** The fraction of the job that must be done before the kill. */
   readonly share: number
-  /** Then after this time: in the middle of anything. */
+  /** A further delay, so that the kill can interrupt any operation. */
   readonly delayMs: number
 }
 
-/** The rest is for seeing that the work goes on. */
+/** The rest of the job runs without kills, to show that the client recovers. */
 const LAST_SHARE = 0.97
 const DELAY_MS_MAX = 60
-/** Of the kills that follow the one before at once, while the broker and its clients find their way again. */
-const AGAIN = 0.25
-const AGAIN_MS_MAX = 400
+/** The chance that a kill follows the previous one at once, while the broker and its clients are recovering. */
+const REPEAT_CHANCE = 0.25
+const REPEAT_DELAY_MS_MAX = 400
 
-/** One in each part of the work, parts of equal size. */
+/** Divides the job into `count` equal parts, and draws one kill for each. */
 export function killMoments(prng: SeededPrng, count: number): KillMoment[] {
   const moments: KillMoment[] = []
   for (let i = 0; i < count; i++) {
     const share = ((i + prng.below(1000) / 1000) / count) * LAST_SHARE
     const before = moments.at(-1)
-    const isAgain = before !== undefined && prng.chance(AGAIN)
-    const delayMs = prng.below(isAgain ? AGAIN_MS_MAX : DELAY_MS_MAX)
-    moments.push({ share: isAgain ? before.share : share, delayMs })
+    const isRepeat = before !== undefined && prng.chance(REPEAT_CHANCE)
+    const delayMs = prng.below(isRepeat ? REPEAT_DELAY_MS_MAX : DELAY_MS_MAX)
+    moments.push({ share: isRepeat ? before.share : share, delayMs })
   }
   return moments
 }

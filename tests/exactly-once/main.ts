@@ -58,11 +58,11 @@ console.log(`${amounts.records} records, ${amounts.kills} kills, --seed ${amount
 const cleanup = new Cleanup()
 cleanup.onSignals()
 let failures = 0
-for (const client of clients) if (names.includes(client.name) && !(await isExact(client))) failures++
+for (const client of clients) if (names.includes(client.name) && !(await checkClient(client))) failures++
 process.exit(failures === 0 ? 0 : 1)
 
-/** Also when it cannot run here. */
-async function isExact(client: Client): Promise<boolean> {
+/** Also returns true if the client is skipped. */
+async function checkClient(client: Client): Promise<boolean> {
   const canRun = client.canShare || amounts.workers === 1
   const command = canRun ? await client.command() : 'its work cannot be shared'
   const broker =

@@ -1,4 +1,4 @@
-// Three brokers of which a random one ends each time.
+// A cluster of three brokers in which each fault hits a random broker.
 import path from 'node:path'
 import { type SeededPrng, startCluster, tempDir } from '@streambus/testkit'
 import type { ENDS } from '../failover/ends.ts'
@@ -7,7 +7,7 @@ import type { Say } from './workers.ts'
 
 export type EndOf = (typeof ENDS)[string]
 
-/** `end`: what happens to it until it is back. */
+/** `end` takes the chosen broker down and brings it back. */
 export async function oneOfThree(
   prng: SeededPrng,
   end: EndOf,

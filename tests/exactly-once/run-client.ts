@@ -9,11 +9,11 @@ export interface Amounts {
   readonly records: number
   readonly kills: number
   readonly seed: number
-  /** Processes that share the work. */
+  /** The number of client processes that share the job. */
   readonly workers: number
 }
 
-/** `command`: what starts the client. */
+/** `command` starts one client process. */
 export async function runClient(
   broker: Killable,
   { name, job: plan }: Pick<Client, 'name' | 'job'>,

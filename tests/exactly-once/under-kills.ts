@@ -1,4 +1,4 @@
-// Lets a client do its job while the broker is killed again and again, and compares what has come of it.
+// Runs a client's job while the broker is killed repeatedly, and verifies the output.
 
 import { nodeClock } from '@streambus/base/node'
 import { createClient } from '@streambus/client'
@@ -8,8 +8,8 @@ import { countValues, differences, type Job, type Lanes } from './job.ts'
 import type { KillMoment } from './kill-moments.ts'
 import { type Say, Workers } from './workers.ts'
 
-/** A client that was cut off in a transaction may wait for its time-out, and for that of its group. */
-const STILL_MS_MAX = 180_000
+/** A client that is disconnected during a transaction may wait for the transaction and session timeouts. */
+const STALL_MS_MAX = 180_000
 
 export interface Killable {
   readonly bootstrap: string
@@ -17,23 +17,23 @@ export interface Killable {
 }
 
 export interface Outcome {
-  /** None: exactly once. */
+  /** Empty if the job was done exactly once. */
   readonly problems: readonly string[]
-  /** While there was something left to do. */
+  /** The number of kills before the job was complete. */
   readonly kills: number
   readonly seconds: number
-  /** Those that were committed. */
+  /** The number of committed transactions. */
   readonly transactions: number
 }
 
 export interface Work {
-  /** One for each process of the client. If there are several, one of them is killed after each kill of the broker. */
+  /** One command per client process. If there are several processes, one is killed after each broker kill. */
   readonly commands: readonly (readonly string[])[]
   readonly moments: readonly KillMoment[]
   readonly say: Say
 }
 
-/** Its topics must exist. */
+/** The job's topics must exist. */
 export async function runUnderKills(broker: Killable, job: Job, work: Work): Promise<Outcome> {
   const cluster = clusterAt(broker.bootstrap)
   await job.prepare(cluster)
@@ -41,7 +41,7 @@ export async function runUnderKills(broker: Killable, job: Job, work: Work): Pro
   const beganMs = performance.now()
   try {
     const reader = new CommittedReader(cluster, job.output, job.topics[job.output] as number)
-    const { seen, kills, trouble } = await watch({ ...work, broker, job, workers, reader })
+    const { seen, kills, trouble } = await readAndKill({ ...work, broker, job, workers, reader })
     const seconds = (performance.now() - beganMs) / 1000
     await workers.killAll()
     const problems = [...trouble, ...differences(job.expected, seen)]
@@ -54,7 +54,7 @@ export async function runUnderKills(broker: Killable, job: Job, work: Work): Pro
   }
 }
 
-/** Each has left one marker where the offsets are. */
+/** Each committed transaction has left one marker in the offsets topic. */
 async function countTransactions(cluster: ClusterClient, topic: string): Promise<number> {
   const { partitions } = await cluster.retry(() => cluster.topic(topic))
   const reader = new CommittedReader(cluster, topic, partitions.length)
@@ -69,8 +69,8 @@ interface Watched extends Work {
   readonly reader: CommittedReader
 }
 
-/** Until all is there and no transaction is open, or nothing comes any more. */
-async function watch({ broker, job, workers, reader, moments, say }: Watched): Promise<{
+/** Reads the output and kills the broker, until the output is complete with no open transaction, or stalls. */
+async function readAndKill({ broker, job, workers, reader, moments, say }: Watched): Promise<{
   readonly seen: Lanes
   readonly kills: number
   readonly trouble: readonly string[]
@@ -100,7 +100,7 @@ async function watch({ broker, job, workers, reader, moments, say }: Watched): P
     count += records.length
     if (records.length > 0) latestMs = performance.now()
     if (workers.hasOneEnded) return done([`a client has ended after ${count} of ${total} records`])
-    if (performance.now() - latestMs > STILL_MS_MAX) return done([`nothing comes after ${count} of ${total} records`])
+    if (performance.now() - latestMs > STALL_MS_MAX) return done([`nothing comes after ${count} of ${total} records`])
   }
   return done()
 }

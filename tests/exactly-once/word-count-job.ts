@@ -6,7 +6,7 @@ const PARTITIONS = 4
 const WORDS = 100
 const LINE_WORDS = 2
 
-/** `records`: words. Each count must go up by one at a time, from 1 to how often the word is there. */
+/** `records` is the number of words. Each word's count must rise in steps of 1, from 1 to its total. */
 export function wordCountJob(records: number, { input, output, directory }: Place): Job {
   const counts = new Map<string, string[]>()
   const partitions: { key: string; value: string }[][] = Array.from({ length: PARTITIONS }, () => [])

@@ -2,25 +2,25 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-const SAID_CHARACTERS_MAX = 4_000
+const OUTPUT_CHARACTERS_MAX = 4_000
 
-/** What the client and the broker go through, as it happens. */
+/** Logs an event of the client or the broker. */
 export type Say = (line: string) => void
 
 /** One process for each command. */
 export class Workers {
   readonly #workers: Worker[]
   readonly #commands: readonly (readonly string[])[]
-  readonly #say: Say
-  #turn = 0
+  readonly #log: Say
+  #killCount = 0
 
-  constructor(commands: readonly (readonly string[])[], say: Say) {
+  constructor(commands: readonly (readonly string[])[], log: Say) {
     this.#commands = commands
-    this.#say = say
-    this.#workers = commands.map(command => new Worker(command, say))
+    this.#log = log
+    this.#workers = commands.map(command => new Worker(command, log))
   }
 
-  /** The end of what each has printed since its start. */
+  /** The tail of each process's output. */
   get said(): string {
     return this.#workers.map(({ said }) => said).join('\n')
   }
@@ -29,12 +29,12 @@ export class Workers {
     return this.#workers.some(({ hasEnded }) => hasEnded)
   }
 
-  /** kill −9 for one after the other; the others take over until it is back. Does nothing to a single one. */
+  /** Kills the next process in turn with SIGKILL, and restarts it. Does nothing if there is only one process. */
   async killOne(): Promise<void> {
     if (this.#workers.length < 2) return
-    const index = this.#turn++ % this.#workers.length
+    const index = this.#killCount++ % this.#workers.length
     await this.#workers[index]?.kill()
-    this.#workers[index] = new Worker(this.#commands[index] as readonly string[], this.#say)
+    this.#workers[index] = new Worker(this.#commands[index] as readonly string[], this.#log)
   }
 
   async killAll(): Promise<void> {
@@ -47,15 +47,15 @@ class Worker {
   readonly #exited: Promise<unknown>
   said = ''
 
-  constructor([command = '', ...args]: readonly string[], say: Say) {
+  constructor([command = '', ...args]: readonly string[], log: Say) {
     this.#child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
     this.#exited = once(this.#child, 'exit')
     const end = (): void => void this.#child.kill('SIGKILL')
     process.on('exit', end)
     this.#child.once('exit', () => process.off('exit', end))
     const note = (chunk: Buffer): void => {
-      this.said = (this.said + chunk.toString()).slice(-SAID_CHARACTERS_MAX)
-      say(chunk.toString().trimEnd())
+      this.said = (this.said + chunk.toString()).slice(-OUTPUT_CHARACTERS_MAX)
+      log(chunk.toString().trimEnd())
     }
     this.#child.stdout?.on('data', note)
     this.#child.stderr?.on('data', note)

@@ -1,48 +1,48 @@
-// Writes a record to each of many partitions, and says how long that took.
+// Writes a record to each of many partitions, and measures how long that takes.
 import { Errors, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { ClusterClient } from '@streambus/wire-client'
 
 const TIMEOUT_MS = 5_000
 const PAUSE_MS = 5
-/** Of Produce, the last that names topics by their names. */
-const VERSION = 9
+/** The last Produce version that identifies topics by name. */
+const PRODUCE_VERSION = 9
 
 export interface Waited {
   readonly firstMs: number
   readonly allMs: number
 }
 
-interface Place {
+interface TopicPartition {
   readonly topic: string
   readonly index: number
 }
 
 export class AllPartitions {
   readonly #client: ClusterClient
-  readonly #places: readonly Place[]
+  readonly #partitions: readonly TopicPartition[]
 
-  /** `counts`: of partitions, by topic. */
+  /** `counts` has the partition count of each topic. */
   constructor(client: ClusterClient, counts: ReadonlyMap<string, number>) {
     this.#client = client
-    this.#places = [...counts].flatMap(([topic, count]) =>
+    this.#partitions = [...counts].flatMap(([topic, count]) =>
       Array.from({ length: count }, (_, index) => ({ topic, index }))
     )
   }
 
-  /** Resolves when each has acknowledged one. */
+  /** Resolves when every partition has acknowledged a record. */
   async write(): Promise<Waited> {
     const beganMs = performance.now()
     let firstMs = -1
-    const left = new Set(this.#places)
-    const acknowledged = (place: Place): void => {
+    const left = new Set(this.#partitions)
+    const acknowledged = (place: TopicPartition): void => {
       if (firstMs < 0) firstMs = Math.round(performance.now() - beganMs)
       left.delete(place)
     }
     while (left.size > 0) {
-      const byLeader = await this.#byLeader(left).catch(() => new Map<number, Place[]>())
+      const byLeader = await this.#byLeader(left).catch(() => new Map<number, TopicPartition[]>())
       const writes = [...byLeader].map(([leader, places]) => this.#writeTo(leader, places, acknowledged))
-      // Who does not answer now is asked again.
+      // Failed writes are retried in the next iteration.
       await Promise.allSettled(writes)
       if (left.size === 0) break
       this.#client.forget()
@@ -51,8 +51,8 @@ export class AllPartitions {
     return { firstMs, allMs: Math.round(performance.now() - beganMs) }
   }
 
-  async #byLeader(places: Iterable<Place>): Promise<Map<number, Place[]>> {
-    const byLeader = new Map<number, Place[]>()
+  async #byLeader(places: Iterable<TopicPartition>): Promise<Map<number, TopicPartition[]>> {
+    const byLeader = new Map<number, TopicPartition[]>()
     const topics = new Map<string, readonly { readonly partitionIndex: number; readonly leaderId: number }[]>()
     for (const place of places) {
       const known = topics.get(place.topic) ?? (await this.#client.topic(place.topic)).partitions
@@ -66,7 +66,11 @@ export class AllPartitions {
     return byLeader
   }
 
-  async #writeTo(leader: number, places: readonly Place[], acknowledged: (place: Place) => void): Promise<void> {
+  async #writeTo(
+    leader: number,
+    places: readonly TopicPartition[],
+    acknowledged: (place: TopicPartition) => void
+  ): Promise<void> {
     const connection = await this.#client.node(leader)
     const topics = [...Map.groupBy(places, ({ topic }) => topic)]
     const topicData = topics.map(([name, mine]) => ({
@@ -74,7 +78,7 @@ export class AllPartitions {
       partitionData: mine.map(({ index }) => ({ index, records: record() }))
     }))
     const request = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
-    const { responses } = await connection.send(produceApi, request, { version: VERSION })
+    const { responses } = await connection.send(produceApi, request, { version: PRODUCE_VERSION })
     for (const [at, { partitionResponses }] of responses.entries()) {
       for (const { index, errorCode } of partitionResponses) {
         const place = topics[at]?.[1].find(each => each.index === index)

@@ -1,11 +1,11 @@
-// Cuts one broker off from the others, or from some of them, in both directions or in one.
+// A network partition between one broker and some or all of the others, in one or both directions.
 import type { SeededPrng } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
 import type { Fault, Struck } from './fault.ts'
 import { type OneWay, OUTSIDE, TestNetwork } from './network.ts'
 
-/** From what nobody notices to what makes every connection end. */
-const CUT_MS = { least: 200, most: 12_000 }
+/** Ranges from too short to be noticed to long enough to close every connection. */
+const OUTAGE_MS = { least: 200, most: 12_000 }
 
 export async function cuts(cleanup: Cleanup, kind: 'both ways' | 'one way'): Promise<Fault> {
   const network = await TestNetwork.create(3, cleanup)
@@ -13,13 +13,13 @@ export async function cuts(cleanup: Cleanup, kind: 'both ways' | 'one way'): Pro
     own: nodeId => ({ host: network.host(nodeId), launcher: network.launcher(nodeId) }),
     beside: nodeId => network.launcher(nodeId),
     async strike({ broker, prng, say }: Struck) {
-      const others = reached(broker.nodeId, prng)
-      const there = others.map(to => ({ from: broker.nodeId, to }))
-      const back = others.map(from => ({ from, to: broker.nodeId }))
-      const isThere = kind === 'both ways' || prng.chance(0.5)
-      const isBack = kind === 'both ways' || !isThere
-      const ways: OneWay[] = [...(isThere ? there : []), ...(isBack ? back : [])]
-      const ms = CUT_MS.least + prng.below(CUT_MS.most - CUT_MS.least)
+      const others = pickUnreachable(broker.nodeId, prng)
+      const outbound = others.map(to => ({ from: broker.nodeId, to }))
+      const inbound = others.map(from => ({ from, to: broker.nodeId }))
+      const dropsOutbound = kind === 'both ways' || prng.chance(0.5)
+      const dropsInbound = kind === 'both ways' || !dropsOutbound
+      const ways: OneWay[] = [...(dropsOutbound ? outbound : []), ...(dropsInbound ? inbound : [])]
+      const ms = OUTAGE_MS.least + prng.below(OUTAGE_MS.most - OUTAGE_MS.least)
       say(`for ${ms} ms lost: ${ways.map(({ from, to }) => `${from}→${to}`).join(' ')}`)
       network.cut(ways)
       await new Promise(resolve => setTimeout(resolve, ms))
@@ -29,8 +29,8 @@ export async function cuts(cleanup: Cleanup, kind: 'both ways' | 'one way'): Pro
   }
 }
 
-/** Whom it is cut off from: all, with or without the clients outside, or one broker that the third still hears. */
-function reached(nodeId: number, prng: SeededPrng): number[] {
+/** Picks both other brokers, with or without the outside clients, or only one other broker. */
+function pickUnreachable(nodeId: number, prng: SeededPrng): number[] {
   const others = [1, 2, 3].filter(id => id !== nodeId)
   const choice = prng.below(3)
   if (choice === 0) return [OUTSIDE, ...others]

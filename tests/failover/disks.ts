@@ -8,15 +8,15 @@ import { mountTmpfs, obstacle } from '../durability/mounts.ts'
 import { Strace } from '../durability/strace.ts'
 import type { Fault, Struck } from './fault.ts'
 
-/** Each sync takes so much longer. */
+/** The delay added to each fsync. */
 const SYNC_MS = { least: 100, most: 500 }
 const STRIKE_MS = { least: 2_000, most: 12_000 }
 const DISK_BYTES = 256 << 20
 const CHUNK_BYTES = 1 << 20
 
-/** The disk answers, but late. */
+/** Delays a broker's fsyncs. */
 export function slowDisks(cleanup: Cleanup): Fault {
-  refuseUnless(obstacle(['strace'], true))
+  throwIfUnavailable(obstacle(['strace'], true))
   const notes = tempDir('slow-disks')
   cleanup.add('notes', () => notes.remove())
   const pidFile = (nodeId: number): string => path.join(notes.path, `pid-${nodeId}`)
@@ -41,9 +41,9 @@ export function slowDisks(cleanup: Cleanup): Fault {
   }
 }
 
-/** Something else takes all the room on the disk, and gives it back. */
+/** Fills a broker's disk with an unrelated file, and later deletes the file. */
 export function fullDisks(cleanup: Cleanup): Fault {
-  refuseUnless(obstacle(['mount', 'umount'], true))
+  throwIfUnavailable(obstacle(['mount', 'umount'], true))
   const disks = new Map([1, 2, 3].map(nodeId => [nodeId, mountTmpfs(DISK_BYTES, cleanup)]))
   const diskOf = (nodeId: number): string => disks.get(nodeId) as string
   return {
@@ -53,7 +53,7 @@ export function fullDisks(cleanup: Cleanup): Fault {
       say(`full for ${ms} ms`)
       const file = path.join(diskOf(broker.nodeId), 'something-else')
       const untilMs = Date.now() + ms
-      // What the broker deletes is taken as well.
+      // Keep filling, to use up any space that the broker frees.
       while (Date.now() < untilMs) {
         fill(file)
         await sleep(20)
@@ -76,6 +76,6 @@ function fill(file: string): void {
   }
 }
 
-function refuseUnless(reason: string | null): void {
+function throwIfUnavailable(reason: string | null): void {
   if (reason !== null) throw new Error(reason)
 }

@@ -1,4 +1,4 @@
-// What happens to brokers under test until they are back.
+// The ways to take brokers down and bring them back.
 import fs from 'node:fs'
 import type { ClusterBroker } from '@streambus/testkit'
 
@@ -14,7 +14,7 @@ const PAUSE_MS = 3_000
 export interface Ending {
   readonly cluster: Cluster
   readonly broker: Broker
-  /** Where the broker has its data. */
+  /** The broker's data directory. */
   readonly directory: string
 }
 
@@ -32,7 +32,7 @@ export const ENDS: Readonly<Record<string, (ending: Ending) => Promise<void>>> =
     await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
     await broker.start()
   },
-  /** Its disk is replaced by an empty one. */
+  /** Restarts the broker with an empty disk. */
   async wipe({ broker, directory }) {
     await broker.kill()
     fs.rmSync(directory, { recursive: true })

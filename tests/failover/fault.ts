@@ -1,4 +1,4 @@
-// Something that happens to a broker of a cluster under test, until it is back.
+// Defines a fault that is injected into a broker of a test cluster, and then healed.
 import type { SeededPrng, SpawnOptions } from '@streambus/testkit'
 import type { Cluster, Ending } from './ends.ts'
 
@@ -15,12 +15,12 @@ export interface ClusterFiles {
 export interface Fault {
   /** A running cluster that replaces the default of three testkit brokers. */
   readonly cluster?: Cluster
-  /** What a broker needs for it. */
+  /** The spawn options that the fault requires for a broker. */
   readonly own?: (nodeId: number) => SpawnOptions
-  /** Before the command of a client that shares the network of a broker. */
+  /** The command prefix that runs a client in a broker's network namespace. */
   readonly beside?: (nodeId: number) => readonly string[]
-  /** Resolves when the broker is back; with the time at which all was as before if that was not the same moment. */
+  /** Injects the fault and heals it. Resolves with the time of healing, or null if that is not measured. */
   readonly strike: (struck: Struck) => Promise<number | null>
-  /** After the last strike, while the clients still write. `settle` waits for full ISRs and acknowledged writes. */
+  /** Runs after the last fault, while clients still write. `settle` waits for full ISRs and acknowledged writes. */
   readonly finish?: (settle: () => Promise<void>) => Promise<void>
 }

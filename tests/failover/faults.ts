@@ -1,4 +1,4 @@
-// What can happen to the brokers of a cluster under test, by the names that `--how` takes.
+// The faults of the failover test, by their names for `--how`.
 import type { Cleanup } from '../durability/cleanup.ts'
 import { wrongClocks } from './clocks.ts'
 import { cuts } from './cuts.ts'
@@ -9,17 +9,17 @@ import { powerCuts } from './power.ts'
 import { releases } from './releases.ts'
 
 export interface Kind {
-  /** In a network of its own, where nothing can be fetched. */
+  /** Whether the test runs in an isolated network namespace, where nothing can be downloaded. */
   readonly needsNetwork?: boolean
   readonly prepare: (cleanup: Cleanup, files: ClusterFiles) => Fault | Promise<Fault>
 }
 
-function ending(end: (ending: Ending) => Promise<void>): Kind {
+function outageKind(end: (ending: Ending) => Promise<void>): Kind {
   return { prepare: () => ({ strike: struck => end(struck).then(() => null) }) }
 }
 
 export const FAULTS: Readonly<Record<string, Kind>> = {
-  ...Object.fromEntries(Object.entries(ENDS).map(([name, end]) => [name, ending(end)])),
+  ...Object.fromEntries(Object.entries(ENDS).map(([name, end]) => [name, outageKind(end)])),
   cut: { needsNetwork: true, prepare: cleanup => cuts(cleanup, 'both ways') },
   'cut-one-way': { needsNetwork: true, prepare: cleanup => cuts(cleanup, 'one way') },
   'slow-disk': { prepare: slowDisks },

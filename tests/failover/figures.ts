@@ -1,38 +1,38 @@
-// Collects how long clients had to wait, and prints how that is distributed.
+// Collects client wait times, and prints their percentiles.
 
 import { quantile } from '../../tools/quantile.ts'
 import type { Gap } from './writer.ts'
 
-/** Milliseconds, one for each time that something happened, by client. */
+/** The wait times of each client in milliseconds, one per fault. */
 export class Figures {
   readonly #title: string
-  readonly #ms = new Map<string, number[]>()
+  readonly #samplesMs = new Map<string, number[]>()
 
   constructor(title: string) {
     this.#title = title
   }
 
   note(name: string, ms: number): void {
-    const mine = this.#ms.get(name) ?? []
-    this.#ms.set(name, mine)
-    mine.push(ms)
+    const samples = this.#samplesMs.get(name) ?? []
+    this.#samplesMs.set(name, samples)
+    samples.push(ms)
   }
 
-  /** Null when nothing was noted. */
+  /** The percentiles on one line, or null if there are no samples. */
   line(): string | null {
-    const figures = [...this.#ms].map(([name, all]) => {
+    const figures = [...this.#samplesMs].map(([name, all]) => {
       return `${name} p50 ${quantile(all, 0.5)}, p99 ${quantile(all, 0.99)}, worst ${quantile(all, 1)} ms`
     })
     return figures.length === 0 ? null : `${this.#title}: ${figures.join('; ')}`
   }
 }
 
-/** The longest of those that ended later than `sinceMs`. */
+/** The duration of the longest gap that ended at or after `sinceMs`. */
 export function longestGap(gaps: readonly Gap[], sinceMs: number): number {
   return Math.max(0, ...gaps.filter(({ endedMs }) => endedMs >= sinceMs).map(({ ms }) => ms))
 }
 
-/** How long after `healedMs` somebody still waited. */
+/** The longest time that a client still waited after the fault was healed. */
 export function waitedAfter(gaps: readonly Gap[], healedMs: number): number {
   const late = gaps.filter(({ endedMs }) => endedMs >= healedMs)
   return Math.max(0, ...late.map(({ endedMs, ms }) => Math.min(ms, endedMs - healedMs)))

@@ -1,15 +1,15 @@
-// Compares what a client was told with what is in the topic afterwards.
+// Compares the acknowledged records with the final contents of the topic.
 import { readPartition } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 
 const FETCH_BYTES = 8 << 20
 
 export interface Judgement {
-  /** Acknowledged, and not there. */
+  /** Records that were acknowledged but are missing. */
   readonly lost: number
-  /** There more than once. */
+  /** Duplicate records. */
   readonly doubled: number
-  /** Behind a larger number of the same partition. */
+  /** Records that follow a higher number in the same partition. */
   readonly outOfOrder: number
 }
 

@@ -1,4 +1,4 @@
-// Brokers of a cluster end in several ways while real clients write (`npm run test:long failover`).
+// Brokers of a cluster fail in several ways while real clients write (`npm run test:long failover`).
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,13 +17,13 @@ import { WRITERS, Writer } from './writer.ts'
 
 const PARTITIONS = 3
 const RATE = 300
-/** What the clients notice is over by then; when nobody was there, they look for brokers less and less often. */
+/** Time for the clients to recover. After a full outage they need longer, because their reconnect backoff has grown. */
 const SETTLE_MS = 300
 const SETTLE_AFTER_ALL_MS = 3_000
 const AFTER_ALL: ReadonlySet<string> = new Set(['kill-all', 'power'])
 /**
- * Before the same broker ends again. librdkafka waits longer each time before it connects to a broker, up to 10 s, and
- * forgets that only after 10 s in which it did not have to: brokers that come and go more often would measure this.
+ * The minimum time between two faults of one broker. librdkafka's reconnect backoff grows up to 10 s, and resets only
+ * after 10 s without a reconnect. More frequent faults would measure that backoff.
  */
 const REST_MS = 15_000
 
@@ -89,13 +89,13 @@ async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
   if (needsNetwork === true) await inOwnNetwork(cleanup)
   const directory = tempDir('failover')
   cleanup.add('files', () => directory.remove())
-  const fault = await prepare(cleanup, { directory: directory.path, onOutput: keep })
+  const fault = await prepare(cleanup, { directory: directory.path, onOutput: appendBrokerLog })
   const cluster =
     fault.cluster ??
     (await startCluster(3, {
       dataDir: directory.path,
       config: { 'log.level': values.logs === undefined ? 'error' : 'info' },
-      own: nodeId => ({ ...fault.own?.(nodeId), onOutput: text => keep(nodeId, text) })
+      own: nodeId => ({ ...fault.own?.(nodeId), onOutput: text => appendBrokerLog(nodeId, text) })
     }))
   cleanup.add('brokers', () => Promise.all(cluster.brokers.map(broker => broker.kill())).then(() => {}))
   const client = clientOf(cluster.bootstrap)
@@ -104,7 +104,7 @@ async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
   for (const [name, command] of commands) {
     await createTopics(cluster.bootstrap, { [name]: { partitions: PARTITIONS } })
     const to = { bootstrap: cluster.bootstrap, topic: name, partitions: PARTITIONS, rate: RATE }
-    // Every other client is where a broker is: cut off with it, or from the others.
+    // Every second client runs in broker 1's network namespace, and shares its network partitions.
     const launcher = writers.size % 2 === 1 ? (fault.beside?.(1) ?? []) : []
     const writer = new Writer([...launcher, ...command], to, path.join(directory.path, name))
     await writer.begun(PARTITIONS)
@@ -112,27 +112,27 @@ async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
   }
   console.log(`${values.how} ${times} times, --seed ${seed}`)
   const run = { directory: directory.path, fault, cluster, client, writers, prng: new SeededPrng(seed) }
-  await strike(run)
-  await fault.finish?.(() => allGoOn(run))
-  return isAllThere(run)
+  await injectFaults(run)
+  await fault.finish?.(() => untilRecovered(run))
+  return verifyTopics(run)
 }
 
-async function strike(run: Run): Promise<void> {
+async function injectFaults(run: Run): Promise<void> {
   const { cluster, writers, prng } = run
   const longest = new Figures('longest gap between acknowledgements')
   const afterwards = new Figures('and of it after all was as before')
   const endedMs = new Map<number, number>()
   for (let i = 0; i < times && performance.now() < untilMs; i++) {
-    await allGoOn(run)
+    await untilRecovered(run)
     await sleep(SETTLE_MS + prng.below(SETTLE_MS))
-    const broker = await nextToEnd(run, endedMs)
+    const broker = await nextVictim(run, endedMs)
     const counted = await countedPartitions(run, broker.nodeId)
     const beganMs = Date.now()
     say(`broker ${broker.nodeId}`)
     const directory = path.join(run.directory, String(broker.nodeId))
     const healedMs = await run.fault.strike({ cluster, broker, directory, prng, say })
     endedMs.set(broker.nodeId, Date.now())
-    await allGoOn(run)
+    await untilRecovered(run)
     await sleep(AFTER_ALL.has(values.how) ? SETTLE_AFTER_ALL_MS : SETTLE_MS)
     for (const [name, writer] of writers) {
       const gaps = writer.gaps.filter(({ partition }) => counted.get(name)?.has(partition))
@@ -146,8 +146,8 @@ async function strike(run: Run): Promise<void> {
   }
 }
 
-/** Every partition has its replicas, and its client is answered. */
-async function allGoOn({ client, writers }: Run): Promise<void> {
+/** Waits until every partition has a full ISR and has acknowledged a new write. */
+async function untilRecovered({ client, writers }: Run): Promise<void> {
   const sinceMs = Date.now()
   for (const [name, writer] of writers) {
     await allInSync(client, name)
@@ -155,7 +155,7 @@ async function allGoOn({ client, writers }: Run): Promise<void> {
   }
 }
 
-/** Nobody can make a client leave a broker that is paused with its requests: only its own time limit does. */
+/** Excludes the partitions that a paused broker leads: requests to it wait for the client's own timeout. */
 async function countedPartitions({ client, writers }: Run, nodeId: number): Promise<Map<string, ReadonlySet<number>>> {
   const counted = new Map<string, ReadonlySet<number>>()
   for (const name of writers.keys()) {
@@ -166,7 +166,7 @@ async function countedPartitions({ client, writers }: Run, nodeId: number): Prom
   return counted
 }
 
-async function isAllThere({ client, writers }: Run): Promise<boolean> {
+async function verifyTopics({ client, writers }: Run): Promise<boolean> {
   let hasPassed = true
   for (const [name, writer] of writers) {
     const acknowledged = await writer.end()
@@ -180,9 +180,9 @@ async function isAllThere({ client, writers }: Run): Promise<boolean> {
   return hasPassed
 }
 
-async function nextToEnd({ cluster, prng }: Run, endedMs: ReadonlyMap<number, number>): Promise<Broker> {
+async function nextVictim({ cluster, prng }: Run, endedMs: ReadonlyMap<number, number>): Promise<Broker> {
   for (;;) {
-    // The first one has nobody to join, and would begin another cluster on an empty disk.
+    // Broker 1 has no broker to join, so it would create a new cluster on an empty disk.
     const candidates = cluster.brokers.slice(values.how === 'wipe' ? 1 : 0)
     const rested = candidates.filter(({ nodeId }) => Date.now() - (endedMs.get(nodeId) ?? 0) > REST_MS)
     if (rested.length > 0) return prng.pick(rested)
@@ -194,6 +194,6 @@ function say(what: string): void {
   if (values.verbose) console.log(`${new Date().toISOString()} ${what}`)
 }
 
-function keep(nodeId: number, text: string): void {
+function appendBrokerLog(nodeId: number, text: string): void {
   if (values.logs !== undefined) fs.appendFileSync(path.join(values.logs, `${nodeId}.log`), text)
 }

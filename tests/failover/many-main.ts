@@ -6,7 +6,7 @@ import { Cleanup } from '../durability/cleanup.ts'
 import { AllPartitions } from './all-partitions.ts'
 import { allInSync, clientOf } from './partitions.ts'
 
-/** So many are created at once. */
+/** The number of partitions that are created at once. */
 const PARTITIONS_PER_TOPIC = 500
 
 const USAGE = `usage: npm run test:long failover-many -- [options]

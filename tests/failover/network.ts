@@ -1,10 +1,10 @@
-// A network of its own for each broker, on this machine, in which any of them can be cut off from any other.
+// Gives each broker its own network namespace, so that any broker can be partitioned from any other.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { obstacle } from '../durability/mounts.ts'
 
-/** Where the test and its clients are, beside the brokers 1, 2 and so on. */
+/** The id of the namespace of the test and its clients. The others have the ids of their brokers. */
 export const OUTSIDE = 0
 
 const INSIDE = 'FAILOVER_INSIDE'
@@ -13,15 +13,15 @@ const OUTSIDE_HOST = 254
 const TABLE = 'cut'
 const LAUNCH = 'ip link set lo up && echo up && exec cat'
 
-/** What is sent on this way does not arrive. */
+/** A direction in which packets are dropped. */
 export interface OneWay {
   readonly from: number
   readonly to: number
 }
 
 /**
- * Runs this program again in a network that leads nowhere, and ends with it; returns there. Whatever has to be fetched
- * must have been before. What holds the networks ends with the process, so nothing is left behind however that ends.
+ * Reruns this program in an isolated network namespace, and exits with its code. Returns only in that child process.
+ * Any downloads must happen first. The namespaces disappear with the process, however it exits.
  */
 export async function inOwnNetwork(cleanup: Cleanup): Promise<void> {
   if (process.env[INSIDE] !== undefined) {
@@ -35,7 +35,7 @@ export async function inOwnNetwork(cleanup: Cleanup): Promise<void> {
   }
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
   const child = spawn('unshare', ['--net', ...again], { stdio: 'inherit', env: { ...process.env, [INSIDE]: '1' } })
-  // A terminal sends its signals to both.
+  // A terminal signals both the parent and the child.
   cleanup.add('test', () => void child.kill('SIGTERM'))
   const [code] = await once(child, 'exit')
   process.exit(code ?? 1)
@@ -43,17 +43,17 @@ export async function inOwnNetwork(cleanup: Cleanup): Promise<void> {
 
 export class TestNetwork {
   readonly #holders = new Map<number, ChildProcess>()
-  /** Of those to whom something does not arrive. */
-  readonly #cut = new Set<number>()
+  /** The ids of the namespaces that drop incoming packets. */
+  readonly #filteredIds = new Set<number>()
 
-  /** Only within `inOwnNetwork`. */
+  /** Call only after `inOwnNetwork`. */
   static async create(count: number, cleanup: Cleanup): Promise<TestNetwork> {
     const network = new TestNetwork()
     run('ip', 'link', 'add', 'between', 'type', 'bridge')
     run('ip', 'addr', 'add', `${network.host(OUTSIDE)}/24`, 'dev', 'between')
     run('ip', 'link', 'set', 'between', 'up')
     for (let id = 1; id <= count; id++) {
-      // It ends when its standard input does, and the network with it.
+      // This process keeps the namespace alive until its stdin closes.
       const holder = spawn('unshare', ['--net', 'sh', '-c', LAUNCH], { stdio: ['pipe', 'pipe', 'inherit'] })
       cleanup.add(`network of broker ${id}`, () => void holder.stdin.end())
       await once(holder.stdout, 'data')
@@ -71,26 +71,26 @@ export class TestNetwork {
     return `${SUBNET}.${id === OUTSIDE ? OUTSIDE_HOST : id}`
   }
 
-  /** Before a command that is to run beside this broker. */
+  /** The command prefix that runs a program in this broker's namespace. */
   launcher(id: number): readonly string[] {
     const holder = this.#holders.get(id)
     return holder === undefined ? [] : ['nsenter', '--net', '--target', String(holder.pid)]
   }
 
-  /** Nothing is refused: it is lost, as on a cable that is not there. Connections stay, and do not notice. */
+  /** Drops packets silently, like an unplugged cable. Connections stay open. */
   cut(ways: readonly OneWay[]): void {
     for (const to of new Set(ways.map(way => way.to))) {
       const from = ways.filter(way => way.to === to).map(way => this.host(way.from))
       const rule = `ip saddr { ${from.join(', ')} } drop`
       this.#run(to, 'nft', `table inet ${TABLE} { chain in { type filter hook input priority 0; ${rule}; }; }`)
-      this.#cut.add(to)
+      this.#filteredIds.add(to)
     }
   }
 
-  /** All is as before. */
+  /** Stops dropping packets. */
   heal(): void {
-    for (const id of this.#cut) this.#run(id, 'nft', 'delete', 'table', 'inet', TABLE)
-    this.#cut.clear()
+    for (const id of this.#filteredIds) this.#run(id, 'nft', 'delete', 'table', 'inet', TABLE)
+    this.#filteredIds.clear()
   }
 
   #run(id: number, ...command: readonly string[]): void {

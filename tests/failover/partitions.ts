@@ -1,10 +1,10 @@
-// What the cluster under test says of the partitions of a topic.
+// Reads the leader, ISR and replicas of a topic's partitions.
 
 import { createClient } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 
-const LOOK_MS = 20
-/** Nothing that a test does takes nearly as long to mend. */
+const POLL_MS = 20
+/** Far longer than the recovery from any fault of these tests. */
 const IN_SYNC_MS_MAX = 120_000
 
 export interface PartitionView {
@@ -40,6 +40,6 @@ export async function allInSync(client: ClusterClient, topic: string): Promise<v
         `${behind.length} of ${partitions.length} partitions of ${topic} are not in sync, such as ${example}`
       )
     }
-    await new Promise(resolve => setTimeout(resolve, LOOK_MS))
+    await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
 }

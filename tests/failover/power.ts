@@ -1,12 +1,12 @@
-// The power of all brokers fails at once: what was not synced is gone on every disk.
+// A power failure of all brokers at once: every disk loses the data that was not fsynced.
 import path from 'node:path'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { LoopDisk, obstacle } from '../durability/mounts.ts'
 import type { Fault, Struck } from './fault.ts'
 
 const DISK_BYTES = 1 << 30
-/** Between the first and the last one. */
-const APART_MS = 20
+/** The disks lose power at slightly different times. */
+const STAGGER_MS = 20
 
 export function powerCuts(cleanup: Cleanup): Fault {
   const reason = obstacle(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
@@ -15,10 +15,10 @@ export function powerCuts(cleanup: Cleanup): Fault {
   return {
     own: nodeId => ({ dataDir: path.join((disks.get(nodeId) as LoopDisk).path, 'data') }),
     async strike({ cluster, prng, say }: Struck) {
-      const inTurn = [...disks.values()].sort(() => prng.below(3) - 1)
-      for (const disk of inTurn) {
+      const shuffledDisks = [...disks.values()].sort(() => prng.below(3) - 1)
+      for (const disk of shuffledDisks) {
         disk.cut({ commitsJournal: prng.chance(0.5) })
-        await new Promise(resolve => setTimeout(resolve, prng.below(APART_MS)))
+        await new Promise(resolve => setTimeout(resolve, prng.below(STAGGER_MS)))
       }
       await Promise.all(cluster.brokers.map(broker => broker.kill()))
       for (const disk of disks.values()) disk.remount()

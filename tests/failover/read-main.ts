@@ -13,7 +13,7 @@ const TOPIC = 'numbers'
 const PARTITIONS = 3
 const RATE = 300
 const SETTLE_MS = 2_000
-/** librdkafka takes so long to forget that it could not reach a broker, which may be the next one to lead. */
+/** The time that librdkafka needs to reset its reconnect backoff for a broker, which may be the next leader. */
 const REST_MS = 10_000
 
 const USAGE = `usage: npm run test:long failover-groups -- [options]
@@ -73,8 +73,8 @@ for (const name of values.client) {
 }
 console.log(`${values.how} ${times} times, --seed ${seed}`)
 
-/** The longest gap of each time: of those whose coordinator has ended, and of the others. */
-const longest = new Map<string, number[]>()
+/** The longest gap of each fault, kept separately for groups whose coordinator failed and for the others. */
+const longestGaps = new Map<string, number[]>()
 const prng = new SeededPrng(seed)
 for (let i = 0; i < times; i++) {
   await allInSync(client, TOPIC)
@@ -86,13 +86,13 @@ for (let i = 0; i < times; i++) {
   await end({ cluster, broker, directory: path.join(directory.path, String(broker.nodeId)) })
   await allInSync(client, TOPIC)
   await sleep(SETTLE_MS)
-  note('writer', writer.gaps, beganMs)
+  recordLongestGap('writer', writer.gaps, beganMs)
   for (const [name, { gaps }] of readers)
-    note(coordinators.get(name) === broker.nodeId ? `${name} (coordinator)` : name, gaps, beganMs)
+    recordLongestGap(coordinators.get(name) === broker.nodeId ? `${name} (coordinator)` : name, gaps, beganMs)
   if (values.verbose) console.log(`${new Date(beganMs).toISOString()} broker ${broker.nodeId}`)
 }
 
-for (const [name, gaps] of longest) {
+for (const [name, gaps] of longestGaps) {
   const sorted = [...gaps].sort((a, b) => a - b)
   const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
   console.log(`${name}: ${sorted.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${sorted.at(-1)} ms`)
@@ -117,10 +117,10 @@ async function hasReadAll(): Promise<boolean> {
   return [...readers.values()].every(({ counts }) => counts.missing === 0)
 }
 
-function note(name: string, gaps: Writer['gaps'], sinceMs: number): void {
+function recordLongestGap(name: string, gaps: Writer['gaps'], sinceMs: number): void {
   const ms = Math.max(0, ...gaps.filter(({ endedMs }) => endedMs >= sinceMs).map(gap => gap.ms))
   if (values.verbose) console.log(`  ${name}: ${ms} ms`)
-  longest.set(name, [...(longest.get(name) ?? []), ms])
+  longestGaps.set(name, [...(longestGaps.get(name) ?? []), ms])
 }
 
 function coordinatorOf(groupId: string): Promise<number> {

@@ -1,4 +1,4 @@
-// A real client that reads in a group with its default settings while brokers come and go.
+// A real group consumer that reads with its default settings while brokers fail and restart.
 import { type ChildProcess } from 'node:child_process'
 import path from 'node:path'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
@@ -25,12 +25,12 @@ export const READERS: Readonly<Record<string, ReaderKind>> = {
 
 export class Reader {
   readonly gaps: Gap[] = []
-  /** How often it has lost partitions, left out records, and read some again. */
+  /** How often the consumer has had partitions revoked, skipped records, and reread records. */
   readonly counts = { revoked: 0, missing: 0, again: 0 }
   readonly groupId: string
   readonly #child: ChildProcess
   /** The last number that was read, by partition. */
-  readonly #last = new Map<number, number>()
+  readonly #lastNumbers = new Map<number, number>()
   #begunCount = 0
 
   constructor(
@@ -39,11 +39,11 @@ export class Reader {
     from: { readonly bootstrap: string; readonly topic: string; readonly partitions: number }
   ) {
     const rest = [from.bootstrap, from.topic, String(from.partitions), protocol]
-    this.#child = spawnClient([...command, ...rest], line => this.#note(line))
+    this.#child = spawnClient([...command, ...rest], line => this.#onLine(line))
     this.groupId = `${protocol}-${this.#child.pid}`
   }
 
-  /** It has read something of each partition. */
+  /** Waits until the consumer has read from every partition. */
   async begun(partitions: number): Promise<void> {
     await untilClient(
       this.#child,
@@ -57,7 +57,7 @@ export class Reader {
     const ends = new Map(acknowledged.map(number => [number % partitions, number]))
     for (const [partition, number] of ends) {
       const what = `group ${this.groupId} reads number ${number} of partition ${partition}`
-      await untilClient(this.#child, () => (this.#last.get(partition) ?? -1) >= number, what)
+      await untilClient(this.#child, () => (this.#lastNumbers.get(partition) ?? -1) >= number, what)
     }
   }
 
@@ -65,10 +65,10 @@ export class Reader {
     await endClient(this.#child)
   }
 
-  #note(line: string): void {
+  #onLine(line: string): void {
     const [kind = '', first = '', second = '', third = ''] = line.split(' ')
     if (kind === 'gap') this.gaps.push({ endedMs: Number(first), ms: Number(second), partition: Number(third) })
-    else if (kind === 'read') this.#last.set(Number(second), Number(first))
+    else if (kind === 'read') this.#lastNumbers.set(Number(second), Number(first))
     else if (kind === 'begun') this.#begunCount++
     else if (kind === 'revoked' || kind === 'missing' || kind === 'again') this.counts[kind]++
   }

@@ -1,4 +1,4 @@
-// A real client that writes with its default settings while brokers come and go.
+// A real producer that writes with its default settings while brokers fail and restart.
 import { type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { endClient, spawnClient, untilClient } from './client-process.ts'
 const SOURCES = path.join(import.meta.dirname, 'clients')
 
 export interface WriterKind {
-  /** Nothing that it writes may be there twice, or in another order. */
+  /** If true, duplicate or reordered records fail the test. */
   readonly isIdempotent: boolean
   readonly command: ClientCommand
 }
@@ -24,10 +24,10 @@ export const WRITERS: Readonly<Record<string, WriterKind>> = {
   librdkafka: { isIdempotent: false, command: () => pythonCommand(path.join(SOURCES, 'writer.py')) }
 }
 
-/** Twice what clients wait for an answer. */
-const GOES_ON_MS_MAX = 60_000
+/** Twice the clients' request timeout. */
+const RESUME_MS_MAX = 60_000
 
-/** Between two acknowledgements of one partition. */
+/** The time between two acknowledgements of one partition. */
 export interface Gap {
   readonly endedMs: number
   readonly ms: number
@@ -36,11 +36,11 @@ export interface Gap {
 
 export class Writer {
   readonly gaps: Gap[] = []
-  /** What the client gave up. */
+  /** The writes that the producer reported as failed. */
   readonly failures: string[] = []
   readonly #child: ChildProcess
   readonly #file: string
-  /** When something was last acknowledged, by partition. */
+  /** The time of the last acknowledgement, by partition. */
   readonly #lastMs = new Map<number, number>()
   #begunCount = 0
 
@@ -51,33 +51,33 @@ export class Writer {
   ) {
     this.#file = file
     const rest = [to.bootstrap, to.topic, String(to.partitions), String(to.rate), file]
-    this.#child = spawnClient([...command, ...rest], line => this.#note(line))
+    this.#child = spawnClient([...command, ...rest], line => this.#onLine(line))
   }
 
-  /** Each partition has been written to. */
+  /** Waits until the producer has written to every partition. */
   async begun(partitions: number): Promise<void> {
     await untilClient(this.#child, () => this.#begunCount >= partitions, 'the producer writes to each partition')
   }
 
-  /** Each partition has acknowledged something since; throws when that takes too long. */
+  /** Waits until every partition has acknowledged a write since `sinceMs`. Throws on a timeout. */
   async goesOnSince(sinceMs: number): Promise<void> {
     for (;;) {
       const [waiting] = [...this.#lastMs].find(([, lastMs]) => lastMs < sinceMs) ?? []
       if (waiting === undefined) return
-      if (Date.now() - sinceMs > GOES_ON_MS_MAX) {
-        throw new Error(`partition ${waiting} has acknowledged nothing for ${GOES_ON_MS_MAX / 1_000} s`)
+      if (Date.now() - sinceMs > RESUME_MS_MAX) {
+        throw new Error(`partition ${waiting} has acknowledged nothing for ${RESUME_MS_MAX / 1_000} s`)
       }
       await new Promise(resolve => setTimeout(resolve, 20))
     }
   }
 
-  /** The numbers that were acknowledged, when all that was sent has been answered. */
+  /** Stops the producer once all its writes have completed. Returns the acknowledged numbers. */
   async end(): Promise<readonly number[]> {
     await endClient(this.#child)
     return fs.readFileSync(this.#file, 'latin1').trim().split('\n').map(Number)
   }
 
-  #note(line: string): void {
+  #onLine(line: string): void {
     const [kind, first = '', second = '', third = ''] = line.split(' ')
     if (kind === 'gap') this.gaps.push({ endedMs: Number(first), ms: Number(second), partition: Number(third) })
     else if (kind === 'acknowledged') this.#lastMs.set(Number(second), Number(first))

@@ -11,7 +11,7 @@ import { look, type Seen } from './look.ts'
 
 const GOLDEN = path.join(import.meta.dirname, 'golden')
 const NEVER = '2147483647'
-/** Years after it was written, nothing in it may be too old. */
+/** Nothing in a fixture may expire, even years after it was written. */
 const SETTINGS = {
   'log.retention.ms': '-1',
   'offsets.retention.minutes': NEVER,
@@ -19,7 +19,7 @@ const SETTINGS = {
   'offsets.topic.num.partitions': '2'
 }
 
-/** Alone in the last segment of orders-0. */
+/** The base offset of the only batch in the last segment of orders-0. */
 const LAST_BATCH = 57
 
 const FIRST_WITH_SHARE_GROUPS = 6
@@ -81,19 +81,19 @@ function storeFrom(place: string | null): string {
   return pathToFileURL(directory.path).href
 }
 
-/** What the idempotent producer sent last, as it would after a lost answer. Returns the offset that it is told. */
+/** Resends the idempotent producer's last batch, as after a lost response. Returns the offset in the response. */
 async function sendAgain(bootstrap: string, partition: string): Promise<number | undefined> {
   const records = fs.readFileSync(path.join(partition, `${String(LAST_BATCH).padStart(20, '0')}.log`))
-  // As producers send it; the checksum does not cover it.
+  // Producers send a base offset of 0. The CRC does not cover this field.
   records.writeBigInt64BE(0n)
   const [address] = parseBootstrap(bootstrap)
   const connection = await Connection.open({ address: address as Address, clientId: 'formats' })
   try {
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }]
     const { responses } = await connection.send(produceApi, { acks: -1, timeoutMs: 20_000, topicData })
-    const answer = responses[0]?.partitionResponses[0]
-    if (answer?.errorCode !== 0) throw new Error(`error ${answer?.errorCode}: ${answer?.errorMessage}`)
-    return answer.baseOffset
+    const response = responses[0]?.partitionResponses[0]
+    if (response?.errorCode !== 0) throw new Error(`error ${response?.errorCode}: ${response?.errorMessage}`)
+    return response.baseOffset
   } finally {
     await connection.close()
   }

@@ -21,39 +21,39 @@ export interface Seen {
 }
 
 export async function look(bootstrap: string): Promise<Seen> {
-  const ask = async <T>(command: string): Promise<T> => {
+  const runCli = async <T>(command: string): Promise<T> => {
     const values = await printedJson([...command.split(' '), '--bootstrap', bootstrap])
     return values as T
   }
-  const [{ clusterId }] = await ask<[{ clusterId: string }]>('cluster describe')
-  const [names] = await ask<[{ name: string }[]]>('topic list')
+  const [{ clusterId }] = await runCli<[{ clusterId: string }]>('cluster describe')
+  const [names] = await runCli<[{ name: string }[]]>('topic list')
   const topics: Topic[] = []
   const settings: Record<string, readonly unknown[]> = {}
   const records: Record<string, readonly unknown[]> = {}
   for (const { name } of names) {
-    const [[topic]] = await ask<[[Topic]]>(`topic describe ${name}`)
+    const [[topic]] = await runCli<[[Topic]]>(`topic describe ${name}`)
     const partitions = topic.partitions.map(({ partition, firstOffset, nextOffset }) => {
       return { partition, firstOffset, nextOffset }
     })
     topics.push({ name, id: topic.id, partitions })
     settings[name] = await settingsOf(`topic ${name}`)
     for (const { partition } of partitions) {
-      records[`${name}-${partition}`] = await ask(`consume ${name} --partition ${partition}`)
+      records[`${name}-${partition}`] = await runCli(`consume ${name} --partition ${partition}`)
     }
   }
   settings['broker'] = await settingsOf('broker 0')
-  const groups = (await ask<{ group: string; partitions: object[] }[][]>('group lag'))
+  const groups = (await runCli<{ group: string; partitions: object[] }[][]>('group lag'))
     .flat()
-    // Their backlog depends on the time; the test consumes their jobs instead.
+    // The backlog of share groups depends on the time, so the test consumes their jobs instead.
     .filter(({ group }) => !SHARE_GROUPS.includes(group))
     .map(({ group, partitions }) => {
       return { group, partitions }
     })
   return { clusterId, topics, settings, records, groups }
 
-  /** Those that somebody has set while it ran; others are how this broker was started. */
+  /** Only the dynamic settings, because the others depend on how this broker was started. */
   async function settingsOf(resource: string): Promise<unknown[]> {
-    const [found] = await ask<[{ name: string; value: string; source: string }[]]>(`config describe ${resource}`)
+    const [found] = await runCli<[{ name: string; value: string; source: string }[]]>(`config describe ${resource}`)
     return found
       .filter(({ source }) => ['topic', 'broker'].includes(source))
       .map(({ name, value }) => ({ name, value }))

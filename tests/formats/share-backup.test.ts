@@ -29,7 +29,7 @@ test('a backup of five brokers after a leader change, restored onto three', asyn
   const root = place()
   const cluster = await startCluster(5, { memory: true, config })
   onTestFinished(() => cluster.kill())
-  // The state then has a leader epoch in which no record was written.
+  // Moving the leader gives the share state a leader epoch in which no record was written.
   const worker = await leaveJobs(cluster.bootstrap, () => cluster.faults.moveLeader('jobs', 0))
   onTestFinished(() => worker.destroy())
   await printed(['backup', '--cluster', `${root}/backup`, '--bootstrap', cluster.bootstrap])

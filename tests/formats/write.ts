@@ -16,7 +16,7 @@ import { look } from './look.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
-/** Small logs, and nothing that ages away before somebody opens them again. */
+/** Keeps the logs small, and prevents them from expiring before a later release opens them. */
 const SETTINGS = { 'log.retention.ms': '-1', 'offsets.topic.num.partitions': '2', 'default.replication.factor': '1' }
 const QUICK_STORE = { 'log.retention.check.interval.ms': '200', 'remote.backup.interval.ms': '3000' }
 
@@ -30,7 +30,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   fs.mkdirSync(store)
   const broker = await SpawnedBroker.start({ dataDir, config })
   await fill(broker)
-  await untilTieredAndCut(dataDir, store)
+  await untilTieredAndBackedUp(dataDir, store)
   const worker = await leaveJobs(broker.bootstrap)
   const seen = await look(broker.bootstrap)
   fs.writeFileSync(path.join(target, end, 'seen.json'), `${JSON.stringify(seen)}\n`)
@@ -38,19 +38,19 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   else await broker.kill()
   await worker.destroy()
   if (end === 'power-cut') loseTails(dataDir)
-  // Locks mean nothing here, and a ballast is a megabyte of nothing that each start makes anew.
+  // A fixture needs neither lock files nor the ballast, a megabyte of reserved space that each start recreates.
   for (const name of fs.readdirSync(dataDir)) if (/lock|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
 }
 
-/** Waits until records are only in the store, and then for a cut that has everything. */
-async function untilTieredAndCut(dataDir: string, store: string): Promise<void> {
+/** Waits until some records are only in the object store, and then for a backup that includes all records. */
+async function untilTieredAndBackedUp(dataDir: string, store: string): Promise<void> {
   await eventually(() => assert.ok(!fs.existsSync(`${dataDir}/history-0/${'0'.repeat(20)}.log`)), 60_000)
   const cutCount = (): number => fs.readdirSync(`${store}/cuts`).length
   const before = cutCount()
   await eventually(() => assert.ok(cutCount() >= before + 2), 60_000)
 }
 
-/** What only the page cache has had of small logs: the journal has it, too. */
+/** Simulates the loss of the page cache by emptying active segments. The journal still has their data. */
 function loseTails(dataDir: string): void {
   for (const partition of ['orders-0', 'orders-1', 'latest-0']) {
     const last = fs.readdirSync(path.join(dataDir, partition)).findLast(name => name.endsWith('.log'))
@@ -77,7 +77,7 @@ async function fill({ bootstrap }: SpawnedBroker): Promise<void> {
   await run('topic delete gone')
 }
 
-/** Batches of every codec with keys, headers and nulls; those of one idempotent producer in the first partition. */
+/** Writes batches of every codec with keys, headers and nulls. Those of the first partition are idempotent. */
 async function produce(connection: Connection): Promise<void> {
   const producer = await connection.send(initProducerIdApi, { transactionalId: null, transactionTimeoutMs: 0 })
   for (let batch = 0; batch < 20; batch++) {

@@ -1,4 +1,4 @@
-// Generates invalid record batches that the broker must refuse.
+// Generates invalid record batches that the broker must reject.
 import zlib from 'node:zlib'
 import { CODEC_NAMES, codecId, RecordBatchBuilder, recomputeCrc } from '@streambus/protocol/records'
 import type { SeededPrng } from '@streambus/testkit'
@@ -12,33 +12,35 @@ const LAST_OFFSET_DELTA_AT = 23
 const RECORD_COUNT_AT = 57
 const RECORDS_AT = 61
 
-type Break = (batch: Buffer, prng: SeededPrng) => Buffer
+type Corruption = (batch: Buffer, prng: SeededPrng) => Buffer
 
-/** Each makes a good batch one that must be refused; those that end with `sealed` have a right CRC. */
-const BREAKS: readonly Break[] = [
-  (batch, prng) => edited(batch, CRC_AT, prng.u32()),
+/** Each function makes a valid batch invalid. */
+const CORRUPTIONS: readonly Corruption[] = [
+  (batch, prng) => withField(batch, CRC_AT, prng.u32()),
   (batch, prng) => batch.subarray(0, prng.below(batch.length)),
-  (batch, prng) => edited(batch, LENGTH_AT, prng.pick([-1, 0, 48, 2 ** 31 - 1, batch.length])),
-  (batch, prng) => edited(batch, MAGIC_AT, (prng.pick([0, 1, 3, 127, 255]) << 24) >>> 0, 1),
-  (batch, prng) => sealed(edited(batch, RECORD_COUNT_AT, prng.pick([-1, 0, 4, 1000, 2 ** 31 - 1]))),
-  (batch, prng) => sealed(edited(batch, LAST_OFFSET_DELTA_AT, prng.pick([-1, 0, 7, 2 ** 31 - 1]))),
+  (batch, prng) => withField(batch, LENGTH_AT, prng.pick([-1, 0, 48, 2 ** 31 - 1, batch.length])),
+  (batch, prng) => withField(batch, MAGIC_AT, (prng.pick([0, 1, 3, 127, 255]) << 24) >>> 0, 1),
+  (batch, prng) => withValidCrc(withField(batch, RECORD_COUNT_AT, prng.pick([-1, 0, 4, 1000, 2 ** 31 - 1]))),
+  (batch, prng) => withValidCrc(withField(batch, LAST_OFFSET_DELTA_AT, prng.pick([-1, 0, 7, 2 ** 31 - 1]))),
   // An unknown codec, a transactional batch without a transaction, a control batch from a client.
-  (batch, prng) => sealed(edited(batch, ATTRIBUTES_AT, (prng.pick([5, 6, 7, 0x10, 0x20, 0x30]) << 16) >>> 0, 2)),
-  // Record lengths that lie.
-  (batch, prng) => sealed(edited(batch, RECORDS_AT, prng.pick([0xffffffff, 0xfeffff0f, 0x80808080, 0x01000000]))),
+  (batch, prng) =>
+    withValidCrc(withField(batch, ATTRIBUTES_AT, (prng.pick([5, 6, 7, 0x10, 0x20, 0x30]) << 16) >>> 0, 2)),
+  // Wrong record lengths.
+  (batch, prng) =>
+    withValidCrc(withField(batch, RECORDS_AT, prng.pick([0xffffffff, 0xfeffff0f, 0x80808080, 0x01000000]))),
   // Compressed garbage, and a bomb: a few KiB that would become 64 MiB.
   (batch, prng) => compressed(batch, prng, Buffer.from(prng.bytes(200))),
   (batch, prng) => compressed(batch, prng, zlib.gzipSync(Buffer.alloc(64 << 20)), 'gzip')
 ]
-/** The bomb costs time on both sides. */
+/** The decompression bomb is rare, because it is slow for both the test and the broker. */
 const BOMB_SHARE = 0.01
 
 /** Bytes for a `records` field that no broker may append. */
 export function brokenRecords(prng: SeededPrng): Buffer {
   if (prng.chance(0.1)) return Buffer.from(prng.bytes(prng.below(200)))
-  const count = BREAKS.length - (prng.chance(BOMB_SHARE) ? 0 : 1)
-  const broken = (BREAKS[prng.below(count)] as Break)(goodBatch(prng), prng)
-  // Several batches in one request are refused as a whole.
+  const count = CORRUPTIONS.length - (prng.chance(BOMB_SHARE) ? 0 : 1)
+  const broken = (CORRUPTIONS[prng.below(count)] as Corruption)(goodBatch(prng), prng)
+  // One invalid batch causes all batches in the field to be rejected.
   return prng.chance(0.1) ? Buffer.concat([goodBatch(prng), broken]) : broken
 }
 
@@ -50,7 +52,7 @@ function goodBatch(prng: SeededPrng): Buffer {
   return builder.build()
 }
 
-function edited(batch: Buffer, at: number, value: number, bytes = 4): Buffer {
+function withField(batch: Buffer, at: number, value: number, bytes = 4): Buffer {
   const copy = Buffer.from(batch)
   const raw = Buffer.alloc(4)
   raw.writeUInt32BE(value >>> 0)
@@ -58,7 +60,7 @@ function edited(batch: Buffer, at: number, value: number, bytes = 4): Buffer {
   return copy
 }
 
-function sealed(batch: Buffer): Buffer {
+function withValidCrc(batch: Buffer): Buffer {
   recomputeCrc(batch, 0, batch.length)
   return batch
 }
@@ -67,5 +69,5 @@ function compressed(batch: Buffer, prng: SeededPrng, content: Buffer, codec = pr
   const whole = Buffer.concat([batch.subarray(0, RECORDS_AT), content])
   whole.writeInt32BE(whole.length - 12, LENGTH_AT)
   whole.writeInt16BE(codecId(codec), ATTRIBUTES_AT)
-  return sealed(whole)
+  return withValidCrc(whole)
 }

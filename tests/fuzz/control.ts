@@ -14,15 +14,15 @@ import { Connection } from '@streambus/wire-client'
 const PARTITIONS = 2
 const RECORDS = 50
 
-/** What must be the same after the run as before. */
+/** The broker state that a run must not change. */
 export interface State {
   readonly topics: readonly string[]
   readonly endOffsets: readonly number[]
-  /** Of what a fetch of the first partition returns. */
+  /** The records of the first partition, in base64. */
   readonly records: string
 }
 
-/** A client as it should be, on a connection of its own, beside the hostile ones. */
+/** Sends only valid requests, on its own connection. */
 export class ControlClient {
   readonly topic = 'control'
   readonly #address: { readonly host: string; readonly port: number }
@@ -43,14 +43,14 @@ export class ControlClient {
   /** Creates the topic and fills it. */
   async prepare(): Promise<void> {
     const connection = await this.#connect()
-    // Its records are old, and a run may last longer than the broker waits before it looks for such.
+    // The records have old timestamps, and a run may outlast the retention check interval.
     const configs = [{ name: 'retention.ms', value: '-1' }]
     const topics = [{ name: this.topic, numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs }]
     const created = await connection.send(createTopicsApi, { topics, timeoutMs: 5000 })
-    mustBeNone(created.topics[0]?.errorCode)
-    // The first one makes 50 partitions, which is no frame's fault.
+    assertNoError(created.topics[0]?.errorCode)
+    // The first FindCoordinator creates 50 partitions. That cost must not be blamed on a fuzz frame.
     const { coordinators } = await connection.send(findCoordinatorApi, { keyType: 0, coordinatorKeys: ['control'] })
-    mustBeNone(coordinators[0]?.errorCode)
+    assertNoError(coordinators[0]?.errorCode)
     for (let index = 0; index < PARTITIONS; index++) await this.produce(index)
     const { topics: described } = await connection.send(metadataApi, { topics: [{ name: this.topic }] })
     this.topicId = described[0]?.topicId ?? ''
@@ -62,12 +62,12 @@ export class ControlClient {
       builder.append({ timestamp: 1_700_000_000_000, key: null, value: Buffer.from(`record ${record}`), headers: [] })
     }
     const partitionData = [{ index, records: builder.build() }]
-    const answer = await (await this.#connect()).send(produceApi, {
+    const response = await (await this.#connect()).send(produceApi, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [{ name: this.topic, partitionData }]
     })
-    mustBeNone(answer.responses[0]?.partitionResponses[0]?.errorCode)
+    assertNoError(response.responses[0]?.partitionResponses[0]?.errorCode)
   }
 
   async state(): Promise<State> {
@@ -79,7 +79,7 @@ export class ControlClient {
       topics: [{ name: this.topic, partitions }]
     })
     return {
-      // A well-formed FindCoordinator makes the internal ones.
+      // Ignore internal topics, because a valid FindCoordinator creates them.
       topics: topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name ?? ''])).sort(),
       endOffsets: offsets.topics[0]?.partitions.map(({ offset }) => offset) ?? [],
       records: (await this.#records()).toString('base64')
@@ -94,7 +94,7 @@ export class ControlClient {
   }
 
   async #records(): Promise<Buffer> {
-    const answer = await (await this.#connect()).send(
+    const response = await (await this.#connect()).send(
       fetchApi,
       {
         maxWaitMs: 0,
@@ -103,8 +103,8 @@ export class ControlClient {
       },
       { version: 12 }
     )
-    const partition = answer.responses[0]?.partitions[0]
-    mustBeNone(partition?.errorCode)
+    const partition = response.responses[0]?.partitions[0]
+    assertNoError(partition?.errorCode)
     return partition?.records ?? Buffer.alloc(0)
   }
 
@@ -113,6 +113,6 @@ export class ControlClient {
   }
 }
 
-function mustBeNone(code: number | undefined): void {
+function assertNoError(code: number | undefined): void {
   if (code !== Errors.NONE.code) throw new Error(`control client: error ${code ?? 'missing'}`)
 }

@@ -11,40 +11,40 @@ import {
 import type { SeededPrng } from '@streambus/testkit'
 import { type FieldRow, ValueMaker, type Vocabulary } from './values.ts'
 
-/** Bytes to send, and what they are, for the report. */
+/** The bytes to send, with a label for the report. */
 export interface FuzzFrame {
   readonly bytes: Buffer
   readonly label: string
-  /** The announced length is not the sent one: more may be awaited, so the sender ends its side afterwards. */
+  /** The length prefix is wrong, so the broker may wait for more bytes. The sender then half-closes the socket. */
   readonly isOpenEnded: boolean
 }
 
 type AnyRequest = AnyApi & { readonly request: { readonly fields: readonly FieldRow[] } }
 
 const ALL = Object.values(apis) as unknown as readonly AnyRequest[]
-const COUNT_LIES = [-(2 ** 31), -2, -1, 0, 1, 0x7f, 0xffff, 0x7fffffff, 0x00ffffff, 0x80808080 | 0]
+const WRONG_COUNTS = [-(2 ** 31), -2, -1, 0, 1, 0x7f, 0xffff, 0x7fffffff, 0x00ffffff, 0x80808080 | 0]
 
-/** Every API at every version that it takes. */
+/** Every accepted version of every API. */
 export const SHAPES: readonly { readonly api: AnyRequest; readonly version: number }[] = ALL.flatMap(api => {
   const { min, max } = api.accepted
   return Array.from({ length: max - min + 1 }, (_, index) => ({ api, version: min + index }))
 })
 
-/** What a client may ask before it has said who it is: SaslHandshake, ApiVersions, SaslAuthenticate. */
-const UNNAMED: ReadonlySet<number> = new Set([17, 18, 36])
+/** The APIs allowed before authentication: SaslHandshake, ApiVersions, SaslAuthenticate. */
+const PRE_AUTH_API_KEYS: ReadonlySet<number> = new Set([17, 18, 36])
 
-/** The same for a listener that asks for a name first: each second frame is one that it looks at. */
+/** SHAPES for a SASL listener: every second entry is an API that is allowed before authentication. */
 export const ENTRANCE_SHAPES = SHAPES.flatMap((shape, index) => {
-  const served = SHAPES.filter(({ api }) => UNNAMED.has(api.key))
+  const served = SHAPES.filter(({ api }) => PRE_AUTH_API_KEYS.has(api.key))
   return [shape, served[index % served.length] as (typeof SHAPES)[number]]
 })
 
-/** Whether a frame asks for what nobody may have without a name. */
+/** Whether the frame's API requires authentication. */
 export function needsName({ bytes }: FuzzFrame): boolean {
-  return bytes.length >= 6 && !UNNAMED.has(bytes.readInt16BE(FRAME_LENGTH_BYTES))
+  return bytes.length >= 6 && !PRE_AUTH_API_KEYS.has(bytes.readInt16BE(FRAME_LENGTH_BYTES))
 }
 
-/** A request with arbitrary values that follows its schema, and its length in front. */
+/** A length-prefixed request that follows its schema, with arbitrary values. */
 export function wellFormed(shape: (typeof SHAPES)[number], prng: SeededPrng, vocabulary: Vocabulary): Buffer {
   const { api, version } = shape
   for (let attempt = 0; attempt < 50; attempt++) {
@@ -59,7 +59,7 @@ export function wellFormed(shape: (typeof SHAPES)[number], prng: SeededPrng, voc
   throw new Error(`no value of ${api.name} v${version} could be encoded in 50 attempts`)
 }
 
-/** The frame cut at `at` bytes of its body, with a length that fits. */
+/** Truncates the frame's body to `at` bytes, and corrects the length prefix. */
 export function truncated(frame: Buffer, at: number): Buffer {
   const cut = Buffer.from(frame.subarray(0, FRAME_LENGTH_BYTES + at))
   cut.writeInt32BE(at, 0)
@@ -68,12 +68,12 @@ export function truncated(frame: Buffer, at: number): Buffer {
 
 type Mutate = (frame: Buffer, prng: SeededPrng) => Buffer
 
-/** Changes inside the frame; the length in front is set right again afterwards. */
+/** Changes to the frame's body. The length prefix is corrected afterwards. */
 const MUTATIONS: Readonly<Record<string, Mutate>> = {
   'as it is': frame => frame,
   truncated: (frame, prng) => truncated(frame, 1 + prng.below(frame.length - FRAME_LENGTH_BYTES)),
   'four bytes lie': (frame, prng) =>
-    overwritten(frame, prng, 4, (bytes, from) => bytes.writeInt32BE(prng.pick(COUNT_LIES), from)),
+    overwritten(frame, prng, 4, (bytes, from) => bytes.writeInt32BE(prng.pick(WRONG_COUNTS), from)),
   'two bytes lie': (frame, prng) =>
     overwritten(frame, prng, 2, (bytes, from) => bytes.writeInt16BE(prng.pick([-1, -2, 0x7fff, -32_768]), from)),
   'a varint lies': (frame, prng) => overwritten(frame, prng, 5, (bytes, from) => prng.pick(VARINTS).copy(bytes, from)),
@@ -111,10 +111,10 @@ function overwritten(
   bytes: number,
   write: (copy: Buffer, from: number) => void
 ): Buffer {
-  const room = frame.length - FRAME_LENGTH_BYTES - bytes
-  if (room < 0) return frame
+  const spareBytes = frame.length - FRAME_LENGTH_BYTES - bytes
+  if (spareBytes < 0) return frame
   const copy = Buffer.from(frame)
-  write(copy, FRAME_LENGTH_BYTES + prng.below(room + 1))
+  write(copy, FRAME_LENGTH_BYTES + prng.below(spareBytes + 1))
   return copy
 }
 
@@ -123,8 +123,8 @@ function spliced(frame: Buffer, prng: SeededPrng, insert: Buffer, remove: number
   return Buffer.concat([frame.subarray(0, from), insert, frame.subarray(from + remove)])
 }
 
-/** Announced lengths that are wrong: the only frames whose end the broker cannot know. */
-const LENGTH_LIES: readonly ((sent: number, prng: SeededPrng) => number)[] = [
+/** Wrong length prefixes. Only with these can the broker not know where the frame ends. */
+const WRONG_LENGTHS: readonly ((sent: number, prng: SeededPrng) => number)[] = [
   sent => sent + 1,
   (sent, prng) => sent + prng.below(100_000),
   () => 90_000_000,
@@ -161,7 +161,7 @@ export function nextFrame(
   const where = `${shape.api.name} v${shape.version}`
   if (prng.chance(0.03)) {
     const lying = Buffer.from(frame)
-    lying.writeInt32BE(prng.pick(LENGTH_LIES)(frame.length - FRAME_LENGTH_BYTES, prng), 0)
+    lying.writeInt32BE(prng.pick(WRONG_LENGTHS)(frame.length - FRAME_LENGTH_BYTES, prng), 0)
     return { bytes: lying, label: `${where}, the length lies`, isOpenEnded: true }
   }
   const name = prng.pick(MUTATION_NAMES)
@@ -182,8 +182,8 @@ function garbage(prng: SeededPrng): Buffer {
 const WAIT_MS_MAX = 300
 
 /**
- * True for a frame that a mutation turned into an honest request to wait long, or into one that changes something
- * (a fresh topic name by a flipped byte). Such a frame proves nothing and is not sent.
+ * Whether a mutation has produced a valid request that waits long or changes state, such as one with a new topic name.
+ * Such a frame proves nothing and is not sent.
  */
 export function isHonestTrouble({ bytes, isOpenEnded }: FuzzFrame): boolean {
   if (isOpenEnded) return false
@@ -194,7 +194,7 @@ export function isHonestTrouble({ bytes, isOpenEnded }: FuzzFrame): boolean {
     if (api === undefined) return false
     const body = api.request.decode(reader, apiVersion) as Readonly<Record<string, unknown>>
     if (api.name === 'Fetch') return Number(body['maxWaitMs']) > WAIT_MS_MAX
-    // A session that the broker grants: it waits for the other members, who are gone.
+    // With a valid session timeout, the join waits for other members that have disconnected.
     if (api.name === 'JoinGroup') return Number(body['sessionTimeoutMs']) >= SESSION_MS_MIN
     return CHANGING.has(api.name) && body['validateOnly'] === false
   } catch {

@@ -54,11 +54,11 @@ describe('the fuzzer itself', () => {
     const frame = wellFormed(shape, prng, vocabulary)
     const label = 'Fetch'
     expect(isHonestTrouble({ bytes: frame, label, isOpenEnded: false })).toBe(false)
-    // Replica id, then the wait, behind the client id.
-    const patient = Buffer.from(frame)
-    const clientIdBytes = Math.max(patient.readInt16BE(12), 0)
-    patient.writeInt32BE(60_000, 14 + clientIdBytes + 4)
-    expect(isHonestTrouble({ bytes: patient, label, isOpenEnded: false })).toBe(true)
+    // maxWaitMs follows the client id and the replica id.
+    const longPoll = Buffer.from(frame)
+    const clientIdBytes = Math.max(longPoll.readInt16BE(12), 0)
+    longPoll.writeInt32BE(60_000, 14 + clientIdBytes + 4)
+    expect(isHonestTrouble({ bytes: longPoll, label, isOpenEnded: false })).toBe(true)
     expect(truncated(frame, 5).length).toBe(9)
   })
 

@@ -1,4 +1,4 @@
-// Runs one fuzz test against a fresh broker, and watches its answers, its memory and its data.
+// Runs one fuzz test against a new broker, and checks its responses, its memory and its data.
 import { freePort, SeededPrng } from '@streambus/testkit'
 import { brokenRecords } from './broken-batches.ts'
 import { ControlClient, type State } from './control.ts'
@@ -17,10 +17,10 @@ import { ProbedBroker } from './system.ts'
 import type { Vocabulary } from './values.ts'
 
 const LANES = 8
-/** An answer or a close must come within this, unless a busy machine is to be allowed for. */
-const ANSWER_MS_MAX = 1000
+/** The default time in which the broker must respond or close the connection. */
+const RESPONSE_MS_MAX = 1000
 const PING_EVERY_MS = 100
-/** Frames before the first look at the heap: code is compiled and caches are filled by then. */
+/** The frames sent before the heap is first measured, so that code is compiled and caches are filled. */
 const WARM_UP_FRAMES = 1500
 
 interface Address {
@@ -31,10 +31,10 @@ interface Address {
 export interface FuzzOptions {
   readonly seed: number
   readonly frames: number
-  /** Also cuts one request of each API and version at every byte. */
+  /** Also truncates one request of each API and version at every byte. */
   readonly everyByte: boolean
   readonly answerMsMax?: number
-  /** Frames go to a listener that asks for a name first, and never get one. */
+  /** Sends the frames to a SASL listener, without authenticating. */
   readonly isBeforeLogin?: boolean
   /** Called about once a second. */
   readonly onProgress?: (sent: number) => void
@@ -52,39 +52,39 @@ export interface FuzzReport {
   readonly before: State
   readonly after: State
   readonly isAlive: boolean
-  /** What the broker itself reported as a bug of its own. */
+  /** The internal errors that the broker logged. */
   readonly bugs: readonly string[]
 }
 
 const FAULTS_SHOWN = 10
 
-/** One run against a fresh broker. The same seed sends the same frames; lanes only change their order. */
+/** The same seed sends the same frames. Only their order varies, because the connections run concurrently. */
 export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
-  // Without auto-creation, so that a topic in the list afterwards is a fault.
-  const open = await freeAddress()
-  const named = await freeAddress()
+  // Auto-creation is off, so any new topic after the run is a fault.
+  const plainAddress = await freeAddress()
+  const saslAddress = await freeAddress()
   const { isBeforeLogin = false } = options
   const system = await ProbedBroker.start({
     config: {
       'auto.create.topics.enable': 'false',
       'connection.failed.authentication.delay.ms': '0',
       'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
-      listeners: `PLAINTEXT://127.0.0.1:${open.port},SASL_PLAINTEXT://127.0.0.1:${named.port}`
+      listeners: `PLAINTEXT://127.0.0.1:${plainAddress.port},SASL_PLAINTEXT://127.0.0.1:${saslAddress.port}`
     }
   })
-  const target = isBeforeLogin ? named : open
-  const control = new ControlClient(open)
+  const target = isBeforeLogin ? saslAddress : plainAddress
+  const control = new ControlClient(plainAddress)
   try {
     await control.prepare()
     const before = await control.state()
     const tally = new Tally(isBeforeLogin)
     const source = framesOf(options, vocabularyOf(control))
-    const answerMsMax = options.answerMsMax ?? ANSWER_MS_MAX
-    await drive(system, take(source, WARM_UP_FRAMES), { target, tally, answerMsMax })
+    const answerMsMax = options.answerMsMax ?? RESPONSE_MS_MAX
+    await sendFrames(system, take(source, WARM_UP_FRAMES), { target, tally, answerMsMax })
     const warmBytes = await system.liveBytes()
     const watch = watchControl(control)
     const progress = setInterval(() => options.onProgress?.(tally.sent), 1000)
-    await drive(system, source, { target, tally, answerMsMax })
+    await sendFrames(system, source, { target, tally, answerMsMax })
     clearInterval(progress)
     const controlMsMax = await watch.stop()
     const isAlive = system.broker.isRunning
@@ -101,8 +101,10 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
       bugs: system.bugs
     }
   } catch (error) {
-    const said = system.broker.output.slice(-3000)
-    throw new Error(`seed ${options.seed}: ${(error as Error).message}; the broker printed:\n${said}`, { cause: error })
+    const outputTail = system.broker.output.slice(-3000)
+    throw new Error(`seed ${options.seed}: ${(error as Error).message}; the broker printed:\n${outputTail}`, {
+      cause: error
+    })
   } finally {
     control.close()
     await system.broker.stop()
@@ -128,10 +130,10 @@ class Tally {
     this.#isBeforeLogin = isBeforeLogin
   }
 
-  add(frame: FuzzFrame, outcome: Outcome, answerCount: number): void {
+  add(frame: FuzzFrame, outcome: Outcome, responseCount: number): void {
     this.sent++
     this.outcomes[outcome]++
-    const isServed = this.#isBeforeLogin && answerCount > 0 && needsName(frame)
+    const isServed = this.#isBeforeLogin && responseCount > 0 && needsName(frame)
     const isFault = outcome === 'hung' || outcome === 'refused' || isServed
     if (!isFault || this.faults.length >= FAULTS_SHOWN) return
     this.faults.push(
@@ -168,8 +170,8 @@ function* take<T>(source: Iterator<T>, count: number): Generator<T> {
   }
 }
 
-/** Every lane takes the next frame when it is done with its last. */
-async function drive(
+/** Sends the frames over concurrent connections, one frame at a time on each. */
+async function sendFrames(
   system: ProbedBroker,
   source: Iterator<FuzzFrame>,
   { target, tally, answerMsMax }: { readonly target: Address; readonly tally: Tally; readonly answerMsMax: number }
@@ -195,7 +197,7 @@ function watchControl(control: ControlClient): { stop(): Promise<number> } {
       await new Promise(resolve => setTimeout(resolve, PING_EVERY_MS))
     }
   })()
-  // Looked at in `stop`; until then a failure must not end the process.
+  // `stop` reports a failure. Until then it must not be an unhandled rejection.
   watching.catch(() => undefined)
   return {
     async stop() {
@@ -208,16 +210,16 @@ function watchControl(control: ControlClient): { stop(): Promise<number> } {
 
 const HEAP_GROWTH_BYTES_MAX = 16 << 20
 
-/** What a report shows that must not be; empty when all is well. */
+/** The failures in a report. Empty if the run has passed. */
 export function verdicts(report: FuzzReport): string[] {
-  const found = [...report.faults, ...report.bugs]
-  if (!report.isAlive) found.push('the broker ended')
+  const failures = [...report.faults, ...report.bugs]
+  if (!report.isAlive) failures.push('the broker ended')
   if (report.outcomes.answered === 0 || report.outcomes.closed === 0)
-    found.push('the run proves nothing: one-sided outcomes')
-  if (report.heapGrowthBytes > HEAP_GROWTH_BYTES_MAX) found.push(`the heap grew by ${report.heapGrowthBytes} bytes`)
+    failures.push('the run proves nothing: one-sided outcomes')
+  if (report.heapGrowthBytes > HEAP_GROWTH_BYTES_MAX) failures.push(`the heap grew by ${report.heapGrowthBytes} bytes`)
   if (JSON.stringify(report.before) !== JSON.stringify(report.after)) {
     const { topics, endOffsets } = report.after
-    found.push(`state changed: topics ${topics.join(' ').slice(0, 300)}, end offsets ${endOffsets.join(' ')}`)
+    failures.push(`state changed: topics ${topics.join(' ').slice(0, 300)}, end offsets ${endOffsets.join(' ')}`)
   }
-  return found.map(text => `seed ${report.seed}: ${text}`)
+  return failures.map(text => `seed ${report.seed}: ${text}`)
 }

@@ -1,4 +1,4 @@
-// Sends fuzz frames one at a time, and checks that the broker answers or closes the connection in time.
+// Sends fuzz frames one at a time, and checks that the broker responds or closes the connection in time.
 import { once } from 'node:events'
 import net from 'node:net'
 import { apiVersionsApi, encodeRequestFrame, Framer } from '@streambus/protocol'
@@ -8,12 +8,12 @@ export type Outcome = 'answered' | 'closed' | 'hung' | 'refused'
 const FRAME_BYTES_MAX = 64 << 20
 const PONG = 0x7ffffffe
 
-/** An honest request behind each frame: its answer shows that the frame before it was dealt with. */
+/** A valid request that follows each fuzz frame. Its response shows that the broker has handled that frame. */
 const PING = Buffer.concat(
   encodeRequestFrame({ api: apiVersionsApi, version: 0, correlationId: PONG, clientId: 'ping', body: {} })
 )
 
-/** Of the answers that `chunk` completes. What is no frame, such as an answer in another protocol, is no answer. */
+/** The ids of the responses that `chunk` completes. Bytes that are not a Kafka frame are ignored. */
 function correlationIds(framer: Framer, chunk: Buffer): number[] {
   try {
     return framer.push(chunk).map(frame => (frame.length >= 4 ? frame.readInt32BE(0) : Number.NaN))
@@ -22,14 +22,14 @@ function correlationIds(framer: Framer, chunk: Buffer): number[] {
   }
 }
 
-/** One connection after the other to a broker, one frame at a time. */
+/** A connection that sends one frame at a time, and reconnects after it is closed. */
 export class Lane {
   readonly #address: { readonly host: string; readonly port: number }
   readonly #waitMs: number
   #socket: net.Socket | null = null
   #framer = new Framer(FRAME_BYTES_MAX)
-  #answered: number[] = []
-  /** Called with 'answered' when the pong came, 'closed' when the peer ended the connection. */
+  #responseIds: number[] = []
+  /** Called with 'answered' on the response to PING, or 'closed' when the peer closes the connection. */
   #settle: ((outcome: Outcome) => void) | null = null
 
   constructor(address: { readonly host: string; readonly port: number }, waitMs: number) {
@@ -37,19 +37,19 @@ export class Lane {
     this.#waitMs = waitMs
   }
 
-  /** Correlation ids of the answers to the last frame, apart from the pong. */
+  /** The correlation ids of the responses to the last frame, without that of PING. */
   get answered(): readonly number[] {
-    return this.#answered
+    return this.#responseIds
   }
 
-  /** 'hung' when neither an answer nor a close comes in time; 'refused' when there is no broker to connect to. */
+  /** Returns 'hung' if the broker neither responds nor closes in time, and 'refused' if connecting fails. */
   async send(bytes: Buffer, isOpenEnded: boolean): Promise<Outcome> {
     const socket = this.#socket ?? (await this.#connect())
     if (socket === null) return 'refused'
     const { promise, resolve } = Promise.withResolvers<Outcome>()
     const timer = setTimeout(() => resolve('hung'), this.#waitMs)
     this.#settle = resolve
-    this.#answered = []
+    this.#responseIds = []
     socket.write(bytes)
     if (isOpenEnded) socket.end()
     else socket.write(PING)
@@ -77,9 +77,9 @@ export class Lane {
     this.#framer = new Framer(FRAME_BYTES_MAX)
     socket.on('error', () => undefined)
     socket.on('data', (chunk: Buffer) => {
-      const answers = correlationIds(this.#framer, chunk)
-      this.#answered.push(...answers.filter(id => id !== PONG))
-      if (answers.includes(PONG)) this.#settle?.('answered')
+      const ids = correlationIds(this.#framer, chunk)
+      this.#responseIds.push(...ids.filter(id => id !== PONG))
+      if (ids.includes(PONG)) this.#settle?.('answered')
     })
     socket.on('end', () => this.#settle?.('closed'))
     socket.on('close', () => {

@@ -2,7 +2,7 @@
 import { SpawnedBroker, type SpawnOptions } from '@streambus/testkit'
 
 const PROBE = new URL('./heap-probe.mjs', import.meta.url).href
-const ANSWER_MS_MAX = 60_000
+const HEAP_REPORT_MS_MAX = 60_000
 
 const BUGS_KEPT = 20
 const BUG_CHARACTERS_MAX = 1000
@@ -13,25 +13,25 @@ class Output {
   liveBytes = 0
   readonly bugs: string[] = []
   readonly #kinds = new Set<string>()
-  #rest = ''
+  #partialLine = ''
 
   push(text: string): void {
-    const lines = (this.#rest + text).split('\n')
-    this.#rest = lines.pop() ?? ''
-    for (const line of lines) this.#line(line)
+    const lines = (this.#partialLine + text).split('\n')
+    this.#partialLine = lines.pop() ?? ''
+    for (const line of lines) this.#onLine(line)
   }
 
-  #line(line: string): void {
+  #onLine(line: string): void {
     const report = /^heap-probe (\d+) (\d+)/.exec(line)
     if (report !== null) {
       this.liveBytes = Number(report[1]) + Number(report[2])
       this.reports++
     }
-    if (/"event":"(handler_failed|fatal)"/.test(line)) this.#bug(line)
+    if (/"event":"(handler_failed|fatal)"/.test(line)) this.#recordBug(line)
   }
 
-  /** One of each kind: the same mistake comes thousands of times in a run. */
-  #bug(line: string): void {
+  /** Keeps one line per kind of error, because the same error can occur thousands of times in a run. */
+  #recordBug(line: string): void {
     const [, api = '', message = line] = /"api":"([^"]*)".*?"message":"((?:[^"\\]|\\.)*)"/.exec(line) ?? []
     const kind = `${api}: ${message}`.replaceAll(/\d+/g, 'N')
     if (this.#kinds.has(kind) || this.bugs.length >= BUGS_KEPT) return
@@ -40,7 +40,7 @@ class Output {
   }
 }
 
-/** A broker in a process of its own whose live heap can be asked for. */
+/** A broker process that reports its live heap size on request. */
 export class ProbedBroker {
   readonly broker: SpawnedBroker
   readonly #output: Output
@@ -57,7 +57,7 @@ export class ProbedBroker {
     return new ProbedBroker(await SpawnedBroker.start({ ...options, nodeArguments, onOutput }), output)
   }
 
-  /** Log lines that tell of a bug in the broker: nothing that a client sends may cause one. */
+  /** Log lines that report a bug in the broker. No client input may cause one. */
   get bugs(): readonly string[] {
     return this.#output.bugs
   }
@@ -71,11 +71,11 @@ export class ProbedBroker {
   async liveBytes(): Promise<number> {
     const before = this.#output.reports
     process.kill(this.broker.pid, 'SIGUSR2')
-    const deadlineMs = performance.now() + ANSWER_MS_MAX
+    const deadlineMs = performance.now() + HEAP_REPORT_MS_MAX
     while (performance.now() < deadlineMs) {
       if (this.#output.reports > before) return this.#output.liveBytes
       await new Promise(resolve => setTimeout(resolve, 10))
     }
-    throw new Error(`the broker did not report its heap within ${ANSWER_MS_MAX} ms`)
+    throw new Error(`the broker did not report its heap within ${HEAP_REPORT_MS_MAX} ms`)
   }
 }

@@ -1,7 +1,7 @@
 // Generates random field values for requests, with a preference for boundary values.
 import type { SeededPrng } from '@streambus/testkit'
 
-/** A row of a message table, as far as the fuzzer reads it (the tables carry more than their public type says). */
+/** A field of a message schema. The fuzzer reads properties that the schema's public type omits. */
 export interface FieldRow {
   readonly name: string
   readonly type: { readonly kind: string; readonly fields?: readonly FieldRow[]; readonly element?: FieldRow['type'] }
@@ -11,12 +11,12 @@ export interface FieldRow {
   readonly fallback: unknown
 }
 
-/** What the values of a request may name. */
+/** The topics and records that generated requests may use. */
 export interface Vocabulary {
-  /** A topic that exists, for requests that only look. */
+  /** An existing topic, for requests that cannot change it. */
   readonly topic: string
   readonly topicId: string
-  /** Never valid as a topic's name, however one of its bytes changes: for requests that would change something. */
+  /** A topic name that stays invalid if any one byte is mutated, for requests that would change a topic. */
   readonly illegalTopic: string
   /** Record bytes that no broker may accept. */
   records(prng: SeededPrng): Buffer | null
@@ -44,12 +44,12 @@ const STRINGS = [
   '__proto__'
 ]
 const ELEMENTS_MAX = 4
-/** Without them no request would get as far as a password. */
+/** Without valid mechanism names, no request would reach the password check. */
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 const TOKENS = ['\0ann\0guess', '\0\0', 'n,,n=ann,r=abc', 'n,a=x,n=ann,r=,', 'c=biws,r=abc,p=AAAA', '\xff'.repeat(300)]
 
-/** Requests that change topics get names that cannot exist. */
-const LOOKING = new Set([
+/** The APIs that may name the existing topic. All others get an invalid topic name. */
+const REAL_TOPIC_APIS = new Set([
   'Produce',
   'Fetch',
   'ListOffsets',
@@ -60,17 +60,17 @@ const LOOKING = new Set([
   'DescribeLogDirs'
 ])
 
-/** Waits are kept short, so that a slow answer is a fault. */
+/** These fields get small values, so that a slow response is a fault. */
 const SHORT_WAITS = new Set(['maxWaitMs', 'timeoutMs'])
 
 /** Arbitrary values of a message at one version, boundary values preferred. */
 export class ValueMaker {
   readonly #prng: SeededPrng
   readonly #vocabulary: Vocabulary
-  readonly #looks: boolean
+  readonly #usesRealTopic: boolean
 
   constructor(api: string, prng: SeededPrng, vocabulary: Vocabulary) {
-    this.#looks = LOOKING.has(api)
+    this.#usesRealTopic = REAL_TOPIC_APIS.has(api)
     this.#prng = prng
     this.#vocabulary = vocabulary
   }
@@ -101,7 +101,7 @@ export class ValueMaker {
     if (integers !== undefined) return this.#integer(name, integers)
     if (type.kind === 'boolean') return prng.chance(0.5)
     if (type.kind === 'float64') return prng.pick([0, -1, Number.NaN, Number.MAX_VALUE])
-    if (type.kind === 'uuid') return this.#looks && prng.chance(0.5) ? this.#vocabulary.topicId : uuid(prng)
+    if (type.kind === 'uuid') return this.#usesRealTopic && prng.chance(0.5) ? this.#vocabulary.topicId : uuid(prng)
     if (type.kind === 'records') return this.#vocabulary.records(prng)
     if (name === 'authBytes' && prng.chance(0.6)) return Buffer.from(prng.pick(TOKENS), 'latin1')
     if (type.kind === 'bytes') return Buffer.from(prng.bytes(prng.below(40)))
@@ -109,7 +109,7 @@ export class ValueMaker {
   }
 
   #integer(name: string, integers: readonly number[]): number {
-    // Partition 0 of the topic is there; most requests should get that far.
+    // Prefer partition 0, which exists, so that most requests pass the partition lookup.
     if (/partition|index/i.test(name) && this.#prng.chance(0.6)) return 0
     return this.#prng.pick(integers)
   }
@@ -119,7 +119,7 @@ export class ValueMaker {
     const isTopic = /^(name|topic|topics|topicNames|resourceName)$/.test(name)
     if (name === 'mechanism' && prng.chance(0.6)) return prng.pick(MECHANISMS)
     if (!isTopic) return prng.pick(STRINGS)
-    if (!this.#looks) return this.#vocabulary.illegalTopic
+    if (!this.#usesRealTopic) return this.#vocabulary.illegalTopic
     return prng.chance(0.6) ? this.#vocabulary.topic : prng.pick(STRINGS)
   }
 }

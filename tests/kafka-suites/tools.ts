@@ -21,7 +21,7 @@ const FEATURES = [
 ]
 const RECORDS_PER_KILL = 1_500
 const TESTER_SLEEP_MS = 15_000
-/** Fixed in LogCompactionTester. */
+/** The poll timeout that is hard-coded in LogCompactionTester. */
 const TESTER_POLL_MS = 20_000
 
 /** An option whose value is null is a flag. */

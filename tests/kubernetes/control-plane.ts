@@ -18,10 +18,10 @@ const CONTROLLERS = 'statefulset,serviceaccount,garbagecollector,disruption,root
 
 export class ControlPlane {
   readonly folder: string
-  /** 0 until `start`. */
+  /** The API server's port, or 0 before `start`. */
   port = 0
-  readonly #authority = issue('Kubernetes CA', null)
-  readonly #agent = new https.Agent({ ca: this.#authority.certificate, keepAlive: true })
+  readonly #ca = issue('Kubernetes CA', null)
+  readonly #agent = new https.Agent({ ca: this.#ca.certificate, keepAlive: true })
   readonly #tokens = { admin: randomUUID(), controller: randomUUID() }
   readonly #children: ChildProcess[] = []
 
@@ -41,7 +41,7 @@ export class ControlPlane {
       `--initial-advertise-peer-urls=${peer}`,
       `--initial-cluster=default=${peer}`
     ])
-    const server = issue('kube-apiserver', this.#authority)
+    const server = issue('kube-apiserver', this.#ca)
     const key = this.#write('server.key', createPrivateKey(server.key).export({ type: 'sec1', format: 'pem' }))
     const { admin, controller } = this.#tokens
     const users = `${admin},admin,1,system:masters\n${controller},system:kube-controller-manager,2\n`
@@ -66,7 +66,7 @@ export class ControlPlane {
     this.#spawn('kube-controller-manager', [
       `--kubeconfig=${this.#writeKubeconfig('controller')}`,
       `--controllers=${CONTROLLERS}`,
-      `--root-ca-file=${this.#write('ca.crt', this.#authority.certificate)}`,
+      `--root-ca-file=${this.#write('ca.crt', this.#ca.certificate)}`,
       '--use-service-account-credentials',
       '--leader-elect=false',
       '--secure-port=0'
@@ -117,7 +117,7 @@ export class ControlPlane {
     await eventually(() => this.request('GET', account).then(() => {}), WAIT_MS)
   }
 
-  /** Without the caller's variables and home directory, which may point to a real cluster. */
+  /** Omits the caller's variables and home directory, which may point to a real cluster. */
   #environment(): NodeJS.ProcessEnv {
     return { PATH: process.env['PATH'], HOME: this.folder }
   }
@@ -129,7 +129,7 @@ export class ControlPlane {
   }
 
   #writeKubeconfig(user: 'admin' | 'controller'): string {
-    const ca = Buffer.from(this.#authority.certificate).toString('base64')
+    const ca = Buffer.from(this.#ca.certificate).toString('base64')
     const cluster = { server: `https://127.0.0.1:${this.port}`, 'certificate-authority-data': ca }
     const config = {
       apiVersion: 'v1',

@@ -21,7 +21,7 @@ export interface Leaks {
   readonly brokers: number
   /** Sockets, servers, timers and requests that would keep the process alive. */
   readonly handles: readonly string[]
-  /** Null: this platform does not list them. */
+  /** Leaked file descriptors, or null if this platform does not list them. */
   readonly descriptors: number | null
   /** Growth of the heap and of buffers in the second half of the cycles; the first half fills V8's code caches. */
   readonly bytesPerCycle: number

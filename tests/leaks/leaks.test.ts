@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 
-// In a process of its own, because other test files leave objects in this worker.
+// The cycles run in a child process, because other test files leave objects in this worker.
 test('stopped brokers and clusters leave no object, handle or descriptor behind', { timeout: 120_000 }, async () => {
   const args = [path.join(import.meta.dirname, 'main.ts'), '--cycles', '4']
   const output = await new Promise<string>(resolve => {

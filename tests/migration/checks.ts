@@ -11,8 +11,8 @@ export async function checkRecords(cluster: ClusterClient, { sent, profiles }: A
     for (const { value } of await recordsOf(cluster, topic)) values.push(String(value))
   }
   const found = new Set(values)
-  assert.deepEqual(absent(sent, found), [], 'records are missing')
-  assert.deepEqual(absent(found, sent), [], 'aborted or deleted records are visible')
+  assert.deepEqual(missingValues(sent, found), [], 'records are missing')
+  assert.deepEqual(missingValues(found, sent), [], 'aborted or deleted records are visible')
   const state = new Map<string, string>()
   for (const { key, value } of await recordsOf(cluster, 'profiles')) {
     if (value === null) state.delete(String(key))
@@ -25,7 +25,7 @@ export async function checkRecords(cluster: ClusterClient, { sent, profiles }: A
 /** Each group received every record, and the latest value of each key. Returns the number of rereads by group. */
 export function checkGroups({ sent, profiles, read }: Application): Record<string, number> {
   const rereads = Object.entries(read).map(([group, values]): [string, number] => {
-    const skipped = absent([...sent, ...profiles.values()], new Set(values))
+    const skipped = missingValues([...sent, ...profiles.values()], new Set(values))
     assert.deepEqual(skipped, [], `group ${group} skipped records`)
     const records = values.filter(value => value !== 'null')
     assert.ok(!records.some(value => value.startsWith('aborted:')), `group ${group} read aborted records`)
@@ -35,7 +35,7 @@ export function checkGroups({ sent, profiles, read }: Application): Record<strin
 }
 
 /** The first few values that `found` lacks. */
-function absent(values: Iterable<string>, found: ReadonlySet<string>): string[] {
+function missingValues(values: Iterable<string>, found: ReadonlySet<string>): string[] {
   return [...values].filter(value => !found.has(value)).slice(0, 10)
 }
 

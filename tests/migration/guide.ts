@@ -37,7 +37,7 @@ export class Shell {
     return blocks.map(({ text }) => text).join('\n')
   }
 
-  /** In its own process group, so that the caller can signal the script with its children. */
+  /** Starts the script in its own process group, so that the caller can also signal its children. */
   start(script: string, log: string): ChildProcess {
     const output = fs.openSync(path.join(this.#directory, log), 'w')
     const child = spawn('bash', ['-euo', 'pipefail', '-c', script], {

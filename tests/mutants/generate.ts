@@ -7,7 +7,7 @@ import { type Located, nodesOf, textOf } from './syntax.ts'
 const BOOLEAN_OPERATORS = ['===', '!==', '<', '<=', '>', '>=', 'instanceof', 'in', '&&', '||', '!']
 const BOOLEAN_METHODS = ['includes', 'has', 'some', 'every']
 const PREDICATE_METHODS = ['filter', 'find', 'findLast', 'findIndex', 'some', 'every']
-/** A fault site is not the broker's behavior, and the test for an unexpected error only passes on a bug. */
+/** Conditions that are not mutated: fault injection sites, and checks that only rethrow an unexpected error. */
 const NO_DECISION = /^(isFaultAt\('[^']+'\)|(( && )?!(isUnreadable\(error\)|\(error instanceof \w+\)))+)$/
 
 /**

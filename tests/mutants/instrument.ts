@@ -5,7 +5,7 @@ import { type Comparison, MOVED_BOUNDARY, type Mutant } from './mutant.ts'
 /** The global variable through which instrumented code reaches its MutantSwitch. */
 export const SWITCH_NAME = '__mutants'
 
-/** Among mutants of the same code, the outermost first. */
+/** The order in which mutants of the same code are nested, outermost first. */
 const NESTING = ['statement', 'expression', 'force', 'boundary']
 
 /** Wraps the code of each mutant in a call. The order of evaluation and the line numbers stay the same. */
@@ -42,7 +42,7 @@ export class MutantSwitch {
   onInfected: ((id: string) => void) | null = null
   #active: string | null = null
 
-  /** Begins a run with this mutant; null: a baseline run. */
+  /** Begins a run with this mutant, or a baseline run if `id` is null. */
   select(id: string | null): void {
     this.#active = id
     this.infected.clear()
@@ -72,7 +72,7 @@ export class MutantSwitch {
     }
   }
 
-  /** Called where the mutant makes a difference. True: it is active. */
+  /** Called where the mutant would change a value. Returns whether the mutant is active. */
   reach(id: string): boolean {
     if (this.#active !== null) return id === this.#active
     const count = this.infected.get(id) ?? 0

@@ -67,7 +67,7 @@ function select(): readonly Mutant[] {
   return found.length > 0 ? found : exitWithUsage(USAGE, `no mutant matches "${only}"; --all --list prints them`)
 }
 
-/** True: the seed kills the mutant. */
+/** Returns whether the seed kills the mutant. */
 async function replay([mutant, ...others]: readonly Mutant[], simulator: Simulator): Promise<boolean> {
   if (mutant === undefined || others.length > 0 || values.seed === undefined) {
     exitWithUsage(USAGE, '--trace needs --seed, and --only with one mutant')

@@ -21,7 +21,7 @@ export interface Mutant {
   readonly start: number
   readonly end: number
   readonly change: Change
-  /** The fault that a named mutant introduces. Undefined: the mutant is generated. */
+  /** The fault that a named mutant introduces. Undefined for a generated mutant. */
   readonly name?: string
   /** Why the mutant changes no behavior. */
   readonly equivalent?: string

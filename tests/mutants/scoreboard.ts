@@ -28,7 +28,7 @@ export class Scoreboard {
     return counts
   }
 
-  /** Such a seed kills no mutant, and fails the run. */
+  /** Records a seed that fails without a mutant. It kills no mutant, and fails the run. */
   failedBaseline(seed: number, invariant: string): void {
     this.#hasFailedSeed = true
     const replay = `npm run test:long cluster-sim -- --seed ${seed} --trace`
@@ -46,7 +46,7 @@ export class Scoreboard {
     this.#line('killed', mutant, `by ${file}, after ${this.passed(mutant).seeds} seeds passed`)
   }
 
-  /** Prints the survivors and the summary. False: the run has failed. */
+  /** Prints the survivors and the summary. Returns whether the run has passed. */
   finish(hasRunTests: boolean): boolean {
     for (const mutant of this.alive) {
       const { seeds, files } = this.passed(mutant)

@@ -1,4 +1,4 @@
-// The first stage: runs each mutant on the random seeds that infect it, until one of them fails.
+// The first stage: runs each mutant on the seeds that infect it (in which it changes a value), until one fails.
 
 import { distribute } from '../sim/kit/seed-process.ts'
 import type { Mutant } from './mutant.ts'

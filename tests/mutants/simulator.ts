@@ -3,13 +3,13 @@ import { SeedProcess } from '../sim/kit/seed-process.ts'
 
 export interface SeedRequest {
   readonly seed: number
-  /** Null: a baseline run. */
+  /** Null for a baseline run, which has no active mutant. */
   readonly mutantId: string | null
   readonly isTraced?: boolean
 }
 
 export interface SeedResult {
-  /** The violated invariant, HANG or PROCESS_EXIT; null: the seed passes. */
+  /** The violated invariant, HANG or PROCESS_EXIT. Null if the seed passes. */
   readonly failure: string | null
   /** The mutants that would have changed a value in this baseline run, and how often. */
   readonly infected: ReadonlyMap<string, number>

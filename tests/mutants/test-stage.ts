@@ -1,4 +1,4 @@
-// The second stage: runs each mutant that the seeds left alive on the test files that infect it, until one fails.
+// The second stage: runs each surviving mutant on the test files in which it changes a value, until one fails.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -30,7 +30,7 @@ interface FileResult {
 }
 
 interface TestRun {
-  /** The file that failed, or that was running when vitest crashed or hung; null: all passed. */
+  /** The file that failed, or that was running when vitest crashed or hung. Null if all passed. */
   readonly failed: string | null
   readonly results: readonly FileResult[]
   readonly log: readonly LogEntry[]

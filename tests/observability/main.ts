@@ -60,7 +60,7 @@ if (checked > 0) {
 // A KafkaJS consumer whose broker is gone may restart itself forever.
 process.exit()
 
-/** How many problems there are; null: it cannot run here. */
+/** Returns the number of problems, or null if the part cannot run on this machine. */
 async function check({ name, what, whyNot, run }: Part): Promise<number | null> {
   const reason = whyNot()
   if (reason !== null) {

@@ -19,19 +19,19 @@ export interface Sample {
 
 export interface PrometheusSettings {
   readonly jobs: readonly ScrapeConfig[]
-  /** As they stand, by their absolute paths. */
+  /** The absolute paths of rule files, which are loaded unchanged. */
   readonly ruleFiles?: readonly string[]
-  /** Whether it scrapes itself, too, as job `prometheus`. Default: false. */
+  /** Whether Prometheus also scrapes itself, as job `prometheus`. Default: false. */
   readonly scrapesItself?: boolean
   /** 'host:port' of an Alertmanager. Default: alerts go nowhere. */
   readonly alertmanager?: string
-  /** Between two scrapes, whole milliseconds. Default: 1000. */
+  /** The scrape interval, an integer. Default: 1000. */
   readonly scrapeMs?: number
-  /** Between two evaluations of the rules. Default: as often as it scrapes. */
+  /** The rule evaluation interval. Default: the scrape interval. */
   readonly evaluationMs?: number
 }
 
-/** A Prometheus of this machine, on a port of its own. */
+/** A local Prometheus process on a free port. */
 export class LivePrometheus {
   readonly url: string
   readonly #configFile: string
@@ -47,7 +47,7 @@ export class LivePrometheus {
     })
   }
 
-  /** `folder` is for its configuration and data. Resolves when it answers; throws with its output when it does not. */
+  /** `folder` receives the configuration and data. Resolves when Prometheus responds, or throws with its output. */
   static async start(folder: string, settings: PrometheusSettings): Promise<LivePrometheus> {
     const port = await freePort()
     const configFile = path.join(folder, 'prometheus.yml')
@@ -65,7 +65,7 @@ export class LivePrometheus {
     return prometheus
   }
 
-  /** The samples of an instant query, a scalar as one without labels. Throws Prometheus' own words. */
+  /** Runs an instant query. A scalar becomes one sample without labels. Throws with Prometheus' error message. */
   async query(expr: string): Promise<readonly Sample[]> {
     const response = await fetch(`${this.url}/api/v1/query?query=${encodeURIComponent(expr)}`)
     const text = await response.text()
@@ -75,7 +75,7 @@ export class LivePrometheus {
     return data.result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }))
   }
 
-  /** Asks again until `isEnough`. Throws with the last answer and its output after `waitMs`. */
+  /** Repeats the query until `isEnough`. After `waitMs`, throws with the last result and Prometheus' output. */
   async until(
     expr: string,
     isEnough: (samples: readonly Sample[]) => boolean,
@@ -89,7 +89,7 @@ export class LivePrometheus {
         if (isEnough(samples)) return samples
         last = JSON.stringify(samples)
       } catch (error) {
-        // It does not listen yet, or it has not read its data yet.
+        // Prometheus is not listening yet, or is still loading its data.
         last = String(error)
       }
       await sleep(100)
@@ -97,7 +97,7 @@ export class LivePrometheus {
     throw new Error(`${expr} gave ${last} at last; Prometheus printed:\n${this.#output}`)
   }
 
-  /** What was scraped stays. Throws Prometheus' own words, and the old configuration goes on. */
+  /** Keeps the scraped data. If Prometheus rejects the settings, this throws and the old ones stay in effect. */
   async reload(settings: PrometheusSettings): Promise<void> {
     fs.writeFileSync(this.#configFile, configOf(settings, new URL(this.url).host))
     const response = await fetch(`${this.url}/-/reload`, { method: 'POST' })

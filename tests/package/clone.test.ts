@@ -1,4 +1,4 @@
-// A clone runs its sources, and what was bundled of them for as long as none has changed.
+// A clone runs from its sources, and uses their bundle only while no source has changed.
 import { execFileSync, spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'

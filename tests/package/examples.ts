@@ -4,7 +4,7 @@ import path from 'node:path'
 
 const PAGES = ['TESTING.md', 'QUEUES.md'].map(name => path.join(import.meta.dirname, '../../docs', name))
 
-/** By name. Examples without one are parts of something. */
+/** The code of each example, by file name. Code blocks without a name are fragments, and are skipped. */
 export function examples(): ReadonlyMap<string, string> {
   const text = PAGES.map(page => fs.readFileSync(page, 'utf8')).join('\n')
   const blocks = text.matchAll(/^```[jt]s\n\/\/ ([\w.]+)\n(.*?)^```$/gms)

@@ -30,12 +30,12 @@ const CLIENTS = [
 ] as const
 const NODES = [22, 24, 26]
 
-/** What an application takes on with StreamBus. */
+/** The limits on what installing StreamBus adds to an application. */
 const PACKAGES_MAX = 20
-/** 2.6 of them are LevelDB's binaries for five platforms. */
+/** Includes 2.6 MiB of LevelDB binaries for five platforms. */
 const MEBIBYTES_MAX = 21
 
-/** What runs the examples, with the name of the file that each begins with. */
+/** The Node arguments that run each example. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   vitest: ['node_modules/vitest/vitest.mjs', 'run', 'orders.test.js'],
   'the Vitest fixture': ['node_modules/vitest/vitest.mjs', 'run', 'fixture.test.js'],
@@ -52,16 +52,16 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'a cluster that loses a broker': ['cluster.mts']
 }
 
-const { values: wish } = parseOptions(USAGE, {
+const { values: flags } = parseOptions(USAGE, {
   options: { only: { type: 'string' }, keep: { type: 'boolean' } }
 })
 const directory = tempDir('packages')
 const failed: string[] = []
 let packed = ''
 
-/** A failure is told, and the next step goes on. */
+/** Prints a failure instead of throwing, so that the next step still runs. */
 async function step(name: string, work: () => unknown): Promise<void> {
-  if (!name.includes(wish.only ?? '')) return
+  if (!name.includes(flags.only ?? '')) return
   const startedMs = Date.now()
   try {
     const result = await work()
@@ -79,17 +79,17 @@ function install(name: string, packages: readonly string[], node?: string): Proj
   return project
 }
 
-/** Of what was installed: packages, and space on the disk. */
+/** Checks the number of installed packages and their size on disk. */
 function footprint({ folder }: Project): string {
   const lock = fs.readFileSync(path.join(folder, 'node_modules/.package-lock.json'), 'utf8')
   const packages = Object.keys((JSON.parse(lock) as { readonly packages: object }).packages).length
   const files = fs.readdirSync(path.join(folder, 'node_modules'), { recursive: true, encoding: 'utf8' })
   const blocks = files.map(file => fs.lstatSync(path.join(folder, 'node_modules', file)).blocks)
   const mebibytes = (blocks.reduce((sum, count) => sum + count, 0) * 512) / 2 ** 20
-  const said = `${packages} packages, ${mebibytes.toFixed(1)} MiB on the disk`
+  const summary = `${packages} packages, ${mebibytes.toFixed(1)} MiB on the disk`
   if (packages > PACKAGES_MAX || mebibytes > MEBIBYTES_MAX)
-    throw new Error(`${said}; at most ${PACKAGES_MAX} and ${MEBIBYTES_MAX}`)
-  return said
+    throw new Error(`${summary}; at most ${PACKAGES_MAX} and ${MEBIBYTES_MAX}`)
+  return summary
 }
 
 async function checkCommand(project: Project): Promise<void> {
@@ -182,11 +182,11 @@ async function main(): Promise<void> {
 try {
   await main()
 } catch (error) {
-  // Nothing can be tried without it: the registry is out of reach, or the build has failed.
+  // No step can run if the registry is unreachable or the build has failed.
   failed.push('preparation')
   console.log((error as Error).message)
 } finally {
-  if (wish.keep) console.log(`everything is in ${directory.path}`)
+  if (flags.keep) console.log(`everything is in ${directory.path}`)
   else directory.remove()
 }
 console.log(failed.length === 0 ? 'all of it works' : `FAILED: ${failed.join(', ')}`)

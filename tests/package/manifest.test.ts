@@ -1,4 +1,4 @@
-// What the package `streambus` declares is what its parts need, in the versions that they are tested with.
+// The package `streambus` declares the dependencies of its workspaces, in the versions that they are tested with.
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -16,13 +16,13 @@ interface Manifest {
 }
 
 const ROOT = path.join(import.meta.dirname, '../..')
-// A variable, because plain JavaScript has no types to check.
+// The import path is a variable, because the JavaScript module has no type declarations.
 const build = pathToFileURL(path.join(ROOT, 'tools/package/bundle.mjs')).href
 const { CARRIED } = (await import(build)) as { readonly CARRIED: RegExp }
 const read = (file: string): Manifest => JSON.parse(fs.readFileSync(path.join(ROOT, file), 'utf8')) as Manifest
 const root = read('package.json')
 const workspaces = fs.globSync('packages/*/package.json', { cwd: ROOT }).map(read)
-/** What the command and the testkit are made of. */
+/** The CLI, the testkit, and the workspaces that they depend on. */
 const parts = new Set(workspaces.filter(({ name }) => /\/(cli|testkit)$/.test(name)))
 for (const { dependencies = {} } of parts) for (const each of workspaces) if (each.name in dependencies) parts.add(each)
 
@@ -37,7 +37,7 @@ test('it installs what its parts need, but for what only tracing needs and what 
   const forTracing = Object.keys(tracing ?? {})
   expect(forTracing).not.toEqual([])
   expect(root.optionalDependencies).toBeUndefined()
-  // Linked where package managers are strict, in whatever version the application has: a range could refuse to install.
+  // Strict package managers link only declared peers. Any version is allowed, because a range could fail an install.
   expect(root.peerDependencies).toEqual(Object.fromEntries(forTracing.map(name => [name, '*'])))
   for (const name of forTracing) expect(root.peerDependenciesMeta?.[name]?.optional).toBe(true)
 })

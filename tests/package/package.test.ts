@@ -17,7 +17,7 @@ import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, run, throughCommand } from './project.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
-/** What the examples need beside StreamBus. */
+/** The packages that the examples need besides StreamBus. */
 const TOOLS = ['kafkajs', '@platformatic/kafka', 'vitest']
 
 let directory: TempDir
@@ -33,7 +33,7 @@ beforeAll(() => {
   fs.renameSync(path.join(directory.path, 'package'), path.join(modules, 'streambus'))
   const manifest = fs.readFileSync(path.join(modules, 'streambus/package.json'), 'utf8')
   const { dependencies } = JSON.parse(manifest) as { readonly dependencies: object }
-  // Only what it declares, so that anything else that it imports is missed.
+  // Link only the declared dependencies, so that an undeclared import fails.
   for (const name of [...Object.keys(dependencies), ...TOOLS]) {
     fs.mkdirSync(path.dirname(path.join(modules, name)), { recursive: true })
     fs.symlinkSync(path.join(ROOT, 'node_modules', name), path.join(modules, name), 'junction')
@@ -133,7 +133,7 @@ test('importing streambus/queue loads no broker code', () => {
   expect(names).toEqual(['LockLostError', 'Queue', 'QueueError', 'RejectError'])
   const files = loaded?.filter(url => !/^node:|crc-?32/.test(url)) ?? []
   expect(files).toEqual([expect.stringMatching(/\/streambus\/dist\/client\/src\/queue\/index\.js$/)])
-  // A setting and a file extension that only the broker and its storage know.
+  // These strings occur only in the code of the broker and its storage.
   expect(/log\.dirs|\.txnindex/.exec(fs.readFileSync(new URL(files[0] ?? ''), 'utf8'))?.[0]).toBeUndefined()
 })
 
@@ -194,8 +194,8 @@ const REGISTER = `
   await broker.stop()`
 
 test('the schema registry has the libraries that the package carries', () => {
-  const said = run(project, [project.node, '--input-type=module', '-e', REGISTER])
-  expect(said.trim().split('\n')).toEqual(['AVRO 200', 'JSON 200', 'PROTOBUF 200'])
+  const output = run(project, [project.node, '--input-type=module', '-e', REGISTER])
+  expect(output.trim().split('\n')).toEqual(['AVRO 200', 'JSON 200', 'PROTOBUF 200'])
 })
 
 test('the types are strict, and need no others', () => {

@@ -1,4 +1,4 @@
-// An empty folder in which somebody installs StreamBus, and what runs in it.
+// Creates an empty project in which StreamBus is installed, and runs commands in it.
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -10,7 +10,7 @@ const STEP_MS_MAX = 900_000
 
 export interface Project {
   readonly folder: string
-  /** The Node that runs everything. */
+  /** The path of the Node executable. */
   readonly node: string
 }
 
@@ -20,14 +20,14 @@ export function createProject(folder: string, node: string = process.execPath): 
   return { folder, node }
 }
 
-/** `npm pack` of a folder; the path of the file that it makes in `target`. */
+/** Runs `npm pack` on a folder. Returns the path of the tarball in `target`. */
 export function pack(folder: string, target: string): string {
   const args = ['pack', '--silent', '--pack-destination', target]
-  const said = execFileSync(...npmCommand(args), { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
-  return path.join(target, said.trim().split('\n').at(-1) ?? '')
+  const output = execFileSync(...npmCommand(args), { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
+  return path.join(target, output.trim().split('\n').at(-1) ?? '')
 }
 
-/** Nothing of this clone, and no cache outside of the project's folder but npm's. */
+/** Drops this clone's variables, and keeps all caches except npm's inside the project's folder. */
 function environmentIn({ folder, node }: Project): NodeJS.ProcessEnv {
   const outside = Object.entries(process.env).filter(
     ([name]) => !/^(STREAMBUS_|npm_|VITEST|NODE_(OPTIONS|PATH|ENV)$)/.test(name)
@@ -46,7 +46,7 @@ function environmentIn({ folder, node }: Project): NodeJS.ProcessEnv {
   }
 }
 
-/** Runs a program to its end and returns what it printed. Throws with all of it when the exit code is not 0. */
+/** Runs a program and returns its stdout. Throws with all its output unless the exit code is 0. */
 export function run(project: Project, command: readonly string[], input = ''): string {
   const [file = '', ...args] = command
   const { status, signal, stdout, stderr, error } = spawnSync(file, args, {
@@ -61,7 +61,7 @@ export function run(project: Project, command: readonly string[], input = ''): s
   throw new Error(`${command.join(' ')} ended with ${status ?? signal ?? error?.message}\n${stdout}${stderr}`)
 }
 
-/** The installed command: starts a broker, sends these lines to it, returns what it gives back, and stops it. */
+/** Uses the installed CLI to start a broker, produce these lines, and consume them. Returns the consumed lines. */
 export async function throughCommand(project: Project, lines: readonly string[]): Promise<readonly string[]> {
   const command = [project.node, path.join(project.folder, 'node_modules/streambus/bin/streambus.js')]
   const data = fs.mkdtempSync(path.join(project.folder, 'data-'))
@@ -78,10 +78,10 @@ export async function throughCommand(project: Project, lines: readonly string[])
   })
   try {
     const bootstrap = await readyAt(broker)
-    const ask = (words: string, input?: string): string =>
+    const runCli = (words: string, input?: string): string =>
       run(project, [...command, ...words.split(' '), '--bootstrap', bootstrap], input)
-    ask('produce orders', lines.map(line => `${line}\n`).join(''))
-    return ask('consume orders').split('\n').slice(0, -1)
+    runCli('produce orders', lines.map(line => `${line}\n`).join(''))
+    return runCli('consume orders').split('\n').slice(0, -1)
   } finally {
     const ended = once(broker, 'exit')
     if (broker.kill('SIGTERM')) await ended
@@ -89,14 +89,14 @@ export async function throughCommand(project: Project, lines: readonly string[])
 }
 
 async function readyAt(broker: ChildProcess): Promise<string> {
-  let said = ''
+  let output = ''
   const ended = once(broker, 'exit').then(([code]) => {
     throw new Error(`the broker ended with ${code} before it was ready`)
   })
-  while (!said.includes('\n')) {
+  while (!output.includes('\n')) {
     const [chunk] = (await Promise.race([once(broker.stdout as NodeJS.ReadableStream, 'data'), ended])) as [Buffer]
-    said += chunk.toString()
+    output += chunk.toString()
   }
   ended.catch(() => {})
-  return /kafka (\S+),/.exec(said)?.[1] ?? ''
+  return /kafka (\S+),/.exec(output)?.[1] ?? ''
 }

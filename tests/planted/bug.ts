@@ -1,13 +1,13 @@
 // Defines a planted bug: the source text to replace, and the test that must notice the change.
-/** One bug as it could be written any day, and the test that has to notice it. */
+/** A realistic bug, and the test that must catch it. */
 export interface Bug {
-  /** Stays the same: runs and reports name it. */
+  /** Must not change, because `--only` and reports refer to it. */
   readonly id: string
-  /** What is wrong. Its test is called `planted: <name>`. */
+  /** Describes the bug. Its test is called `planted: <name>`. */
   readonly name: string
   /** Source file, from the root of the repository. */
   readonly file: string
-  /** Each text occurs exactly once in the file and is replaced as it is. */
+  /** Each text must occur exactly once in the file, and is replaced literally. */
   readonly edits: readonly (readonly [text: string, replacement: string])[]
   /** Test file, from the root of the repository. */
   readonly test: string
@@ -17,7 +17,7 @@ export function titleOf(bug: Bug): string {
   return `planted: ${bug.name}`
 }
 
-/** The source with the bug in it. Throws when a text is not there exactly once: the table has to follow the source. */
+/** Returns the source with the bug. Throws unless each text occurs exactly once; then update the bug's entry. */
 export function plant(bug: Bug, source: string): string {
   let planted = source
   for (const [text, replacement] of bug.edits) {

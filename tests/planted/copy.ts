@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const COPIED = ['packages', 'bench', 'tests', 'tools', 'package.json', 'tsconfig.json', 'vitest.config.ts']
 const OWN_SCOPE = '@streambus'
 
-/** A copy of the sources in which bugs can be planted; packages come from the original, our own from the copy. */
+/** Third-party packages resolve to the original tree, and workspaces to the copy. */
 export class TreeCopy {
   readonly path: string
   readonly #remove: () => void
@@ -30,7 +30,7 @@ export class TreeCopy {
     }
   }
 
-  /** The returned function takes the bug out again. */
+  /** Returns a function that removes the bug. */
   plant(bug: Bug): () => void {
     const target = path.join(this.path, bug.file)
     const text = fs.readFileSync(target, 'utf8')

@@ -14,7 +14,7 @@ const USAGE = `usage: npm run test:long planted -- [--only ID,ID… | --only TEX
 ids: ${BUGS.map(bug => bug.id).join(' ')}`
 
 /** Null when no bug matches. */
-function chosen(): readonly Bug[] | null {
+function selectedBugs(): readonly Bug[] | null {
   const { only } = parseOptions(USAGE, { options: { only: { type: 'string' } } }).values
   if (only === undefined) return BUGS
   const ids = only.split(',')
@@ -28,30 +28,30 @@ interface Verdict {
   readonly by: string
 }
 
-/** The copy is as it was when this returns. */
+/** Plants the bug, runs its test, and restores the file. */
 function tryBug(copy: TreeCopy, bug: Bug): Verdict {
-  const takeOut = copy.plant(bug)
+  const restore = copy.plant(bug)
   try {
     const status = runTests(copy.path, [bug.test], [titleOf(bug)]).get(titleOf(bug))
-    // Sources that do not load any more prove nothing.
+    // A bug that prevents the sources from loading does not count as caught.
     if (status === undefined) return { isCaught: false, by: `DID NOT RUN, or hung: ${bug.test}` }
     return { isCaught: status === 'failed', by: status === 'failed' ? bug.test : `SURVIVED ${bug.test}` }
   } finally {
-    takeOut()
+    restore()
   }
 }
 
-/** Tests that fail, or do not run, without any bug. */
-function unsound(copy: TreeCopy, bugs: readonly Bug[]): readonly Bug[] {
-  // Bugs that can no longer be planted must not cost minutes.
+/** The bugs whose tests do not pass on the unchanged sources. */
+function baselineFailures(copy: TreeCopy, bugs: readonly Bug[]): readonly Bug[] {
+  // Fail at once if a bug can no longer be planted, before minutes of tests.
   for (const bug of bugs) copy.plant(bug)()
   const clean = runTests(copy.path, [...new Set(bugs.map(bug => bug.test))], bugs.map(titleOf))
   return bugs.filter(bug => clean.get(titleOf(bug)) !== 'passed')
 }
 
-/** How many bugs were not caught. */
+/** Returns the number of bugs that were not caught. */
 function run(bugs: readonly Bug[], copy: TreeCopy): number {
-  const failing = unsound(copy, bugs)
+  const failing = baselineFailures(copy, bugs)
   for (const bug of failing) console.log(`FAIL  ${bug.id}: "${titleOf(bug)}" does not pass without the bug`)
   if (failing.length > 0) return failing.length
   let survivors = 0
@@ -68,7 +68,7 @@ function run(bugs: readonly Bug[], copy: TreeCopy): number {
   return survivors
 }
 
-const bugs = chosen()
+const bugs = selectedBugs()
 if (bugs === null) exitWithUsage(USAGE)
 const copy = new TreeCopy()
 process.once('SIGINT', () => {

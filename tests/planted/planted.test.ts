@@ -11,7 +11,7 @@ function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
 }
 
-/** Titles of the tests of a file that are there for planted bugs. */
+/** The titles of a file's `planted:` tests. */
 function titlesIn(path: string): string[] {
   return [...read(path).matchAll(/\btest\('(planted: [^']+)'/g)].map(([, title]) => title as string)
 }

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** A planted endless loop must end, too. */
+/** A planted bug may cause an endless loop. */
 const TIMEOUT_MS = 120_000
 
 export type TestStatus = 'passed' | 'failed'
@@ -18,8 +18,8 @@ interface Report {
 }
 
 /**
- * Runs the tests with exactly these titles in `files` of the tree at `root`. Returns what became of them by title: one
- * that is missing did not run, because its file cannot even be loaded, or because it hung.
+ * Runs the tests with exactly these titles in `files` of the tree at `root`. Returns their status by title. A test is
+ * missing from the result if its file failed to load or it hung.
  */
 export function runTests(root: string, files: readonly string[], titles: readonly string[]): Map<string, TestStatus> {
   const output = join(root, 'planted-report.json')

@@ -18,7 +18,7 @@ export const BROKER_SETTINGS = {
 }
 
 export const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
-/** For topics of jobs and dead letters, whatever the broker's default is. */
+/** The batch size limit of the job and dead-letter topics, independent of the broker's default. */
 export const BATCH_LIMIT = { 'max.message.bytes': '1000000' }
 
 export interface JobTopic extends TopicRef {
@@ -27,7 +27,7 @@ export interface JobTopic extends TopicRef {
 
 export interface GroupSettings {
   readonly lockMs: number
-  /** How long its workers take for an ordinary job at most. */
+  /** The longest time that a worker takes for an ordinary job. */
   readonly jobMsMax: number
   readonly isKeyOrdered: boolean
   readonly isDelayEnabled: boolean
@@ -45,7 +45,7 @@ export interface LoggedJob extends Position {
   readonly key: string | null
   readonly value: string
   readonly isAborted: boolean
-  /** The end of its delay, or 0. Null: its delay header is invalid. */
+  /** When the job's delay ends: 0 without a delay, or null if the delay header is invalid. */
   readonly dueMs: number | null
 }
 

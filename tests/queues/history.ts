@@ -16,7 +16,7 @@ export interface Exchange {
   readonly memberId: string
   readonly sequence: number
   readonly sentMs: number
-  /** Infinity: there was no response. */
+  /** When the response arrived, or Infinity if there was none. */
   readonly receivedMs: number
 }
 

@@ -28,7 +28,7 @@ function fetched(member: string, offset: number, atMs: number): QueueEvent[] {
   return [{ kind: 'received', ...exchange(member, atMs), results: {}, acquired }]
 }
 
-/** `result` null: there was no response. */
+/** `result` is null if there was no response. */
 function acknowledged(
   member: string,
   [offset, type]: [number, number],

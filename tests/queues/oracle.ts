@@ -23,7 +23,7 @@ export interface Observations {
   /** The topic and the dead-letter topic, read after the backlog has returned to zero. */
   readonly log: readonly LoggedJob[]
   readonly letters: readonly DeadLetter[]
-  /** Those of other groups are ignored. */
+  /** Events of other groups are ignored. */
   readonly events: readonly QueueEvent[]
 }
 
@@ -153,7 +153,7 @@ function firstSentMs({ acknowledgements }: JobHistory, type: number): number {
   return Math.min(...applicable.map(({ sentMs }) => sentMs))
 }
 
-/** `jobs` have one key and one partition. */
+/** All `jobs` have the same key and partition. */
 function checkKeyOrder(group: Group, jobs: readonly JobHistory[]): void {
   const lastRequestedMs = ({ deliveries }: JobHistory): number => Math.max(...deliveries.map(({ sentMs }) => sentMs))
   let [lastFinished, lastDelivered] = [jobs[0], jobs[0]] as [JobHistory, JobHistory]
@@ -201,7 +201,7 @@ function checkKeyLocks(group: Group, jobs: readonly JobHistory[], closedMs: Grou
 function liveLocksOf({ lockMs }: Group, job: JobHistory, closedMs: GroupHistory['closedMs']): LiveLock[] {
   const renewals = job.acknowledgements.filter(({ type, result }) => type === renew && result === 'confirmed')
   return [...job.deliveries, ...renewals].map(({ memberId, sequence, sentMs, receivedMs }) => {
-    // An earlier request without a response may still be on its way.
+    // An earlier request without a response may still be in flight.
     const ends = job.acknowledgements
       .filter(each => each.memberId === memberId && each.type !== renew && each.result !== 'failed')
       .filter(each => each.sequence > sequence || each.receivedMs === Infinity)

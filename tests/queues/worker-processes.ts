@@ -65,7 +65,7 @@ export class WorkerProcesses {
     }
   }
 
-  /** A line that a kill has cut short is dropped: nothing had followed from it. */
+  /** Drops a last line that a kill has truncated, because the worker had not yet acted on that event. */
   events(): QueueEvent[] {
     const lines = this.#eventFiles.flatMap(file => fs.readFileSync(file, 'utf8').split('\n').slice(0, -1))
     return lines.map(line => JSON.parse(line) as QueueEvent)

@@ -14,10 +14,10 @@ const PAIRS = path.join(import.meta.dirname, '../../packages/schema-registry/tes
 
 interface Client {
   readonly name: string
-  /** Without it there is nothing to install with. */
+  /** The program that is needed to install the client. */
   readonly tool: string
   readonly packages: readonly string[]
-  /** Below the directory that `packages` are installed in. */
+  /** Installs `packages` into the directory `home`. */
   install(home: string, packages: readonly string[]): Promise<void>
   command(home: string): readonly string[]
 }
@@ -42,7 +42,7 @@ const node = (name: string, file: string, packages: readonly string[]): Client =
     await step('npm', 'install', '--prefix', home, '--ignore-scripts', '--no-audit', '--no-fund', ...packages)
   },
   command(home) {
-    // Where it finds the packages.
+    // Copy the script next to its packages, so that its imports resolve.
     fs.copyFileSync(path.join(CLIENTS, file), path.join(home, file))
     return [process.execPath, '--no-warnings', path.join(home, file)]
   }
@@ -66,7 +66,7 @@ const go: Client = {
   }
 }
 
-/** In this order: the first writes what the others read. */
+/** The order matters: the first client writes the data that the others read. */
 const clients: readonly Client[] = [
   python,
   node('@kafkajs/confluent-schema-registry', 'kafkajs-client.mjs', [

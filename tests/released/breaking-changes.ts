@@ -47,7 +47,7 @@ class Comparison {
     return [...lost, ...added]
   }
 
-  /** Null: the two are unrelated. */
+  /** Returns null if the two variants are unrelated. */
   #variants(old: Variant, now: Variant, direction: Direction): string[] | null {
     if (typeof old === 'string' || typeof now === 'string') {
       return (direction === 'output' ? isAssignable(now, old) : isAssignable(old, now)) ? [] : null

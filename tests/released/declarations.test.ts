@@ -49,7 +49,7 @@ const RELEASED = `
   export type Level = 'info' | 'warn'
   export { Queue }`
 
-/** A text of RELEASED, its replacement, and the end of the expected message; null: the change is compatible. */
+/** A text of RELEASED, its replacement, and the end of the expected message, or null for a compatible change. */
 const CHANGES: readonly (readonly [string, string, string | null])[] = [
   ['retries?: number;', '', 'new(0).retries was removed'],
   ['ca?', 'authority?', 'new(0).tls.ca was removed'],

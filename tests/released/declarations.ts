@@ -180,7 +180,7 @@ function syntaxOf(symbol: ts.Symbol): Syntax | undefined {
   return symbol.declarations[0]?.resolve()
 }
 
-/** Without the source file. */
+/** The node and its ancestors, without the source file node. */
 function withAncestors(node: Syntax | undefined): Syntax[] {
   return node?.parent === undefined ? [] : [node, ...withAncestors(node.parent)]
 }

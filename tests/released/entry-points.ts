@@ -80,7 +80,7 @@ class Sources {
     })
   }
 
-  /** Follows re-exports. Empty for what is not a class. */
+  /** Follows re-exports. Empty if the export is not a class. */
   membersOfExport(file: string | undefined, name: string): string[] {
     return this.#statements(file).flatMap(statement => {
       const { type, source, exported, specifiers = [], declaration } = statement
@@ -94,7 +94,7 @@ class Sources {
     })
   }
 
-  /** With inherited members, so that one may move to a base class. */
+  /** Includes inherited members, so that a member may move to a base class. */
   #membersOfLocal(file: string | undefined, name: string): string[] {
     return this.#statements(file).flatMap(statement => {
       const imported = statement.specifiers?.find(({ local }) => local.name === name)?.imported
@@ -106,7 +106,7 @@ class Sources {
     })
   }
 
-  /** Undefined: not one of ours. */
+  /** The imported file, or undefined for a module outside this repository. */
   #sourceOf({ source }: Statement, file = ''): string | undefined {
     const specifier = source?.value ?? ''
     return specifier.startsWith('.') ? path.join(path.dirname(file), specifier) : this.#entries.get(specifier)

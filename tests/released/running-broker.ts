@@ -8,7 +8,7 @@ const GROUP = 'a-group'
 const QUEUE = 'a-queue'
 const TOKEN = 'a-token-of-this-test'
 
-/** Commands that print JSON; `ADMIN` and `DATA` stand for where the broker is and its data. */
+/** Commands that print JSON. `ADMIN` stands for the admin address, and `DATA` for the data directory. */
 const COMMANDS: readonly string[] = [
   `topic create other --partitions 1`,
   'topic list',
@@ -62,7 +62,7 @@ export async function runningLines(): Promise<string[]> {
     lines.push(...(await routeLines(broker)))
     await runJson(`group delete ${GROUP} --yes`)
     await deleteFirstRecord(broker)
-    // A stop writes what a running broker writes now and then only.
+    // A shutdown writes the files that a running broker writes only periodically.
     await broker.stop()
     await runJson('verify-log DATA')
     await runJson(`dump-log DATA/${TOPIC}-0 --records --values`)
@@ -73,11 +73,11 @@ export async function runningLines(): Promise<string[]> {
   }
 }
 
-/** So that the partition has a file with its start. */
+/** Makes the partition store its log start offset in a file. */
 async function deleteFirstRecord({ bootstrap }: TestBroker): Promise<void> {
   const admin = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).admin()
   await admin.connect()
-  // It finds out who leads.
+  // This call makes KafkaJS look up the partition's leader.
   await admin.fetchTopicOffsets(TOPIC)
   await admin.deleteTopicRecords({ topic: TOPIC, partitions: [{ partition: 0, offset: '1' }] })
   await admin.disconnect()
@@ -87,7 +87,7 @@ function settingNames(values: readonly unknown[]): readonly string[] {
   return (values as readonly (readonly { readonly name: string }[])[]).flat().map(({ name }) => name)
 }
 
-/** What is no JSON, is Node's own or takes a while: the route counts, its fields do not. */
+/** Routes whose fields are not recorded, because the response is not JSON, is defined by Node, or is slow. */
 const WITHOUT_FIELDS = /diagnostics|^\/(metrics|runbooks)/
 
 async function routeLines({ adminUrl }: TestBroker): Promise<string[]> {
@@ -100,21 +100,21 @@ async function routeLines({ adminUrl }: TestBroker): Promise<string[]> {
       .replace('groups/:id', `groups/${GROUP}`)
       .replace('queues/:id', `queues/${QUEUE}`)
       .replace('topics/:name', `topics/${TOPIC}`)
-    const answer = await fetch(`${adminUrl}${url}`, { headers: { authorization: `Bearer ${TOKEN}` } })
-    if (!answer.ok) throw new Error(`${method} ${url}: ${answer.status} ${await answer.text()}`)
-    lines.push(...fieldLines(`json ${method} ${path}`, await answer.json()))
+    const response = await fetch(`${adminUrl}${url}`, { headers: { authorization: `Bearer ${TOKEN}` } })
+    if (!response.ok) throw new Error(`${method} ${url}: ${response.status} ${await response.text()}`)
+    lines.push(...fieldLines(`json ${method} ${path}`, await response.json()))
   }
   return lines
 }
 
-/** Keys that are data, such as names of topics and of settings, are one line together. */
-const IS_DATA = /^\d+$|^a-|[./]|^streambus_|^process_|^nodejs_/
+/** Keys that are data, such as topic and setting names, are all recorded as `*`. */
+const DATA_KEY = /^\d+$|^a-|[./]|^streambus_|^process_|^nodejs_/
 
 function fieldLines(prefix: string, value: unknown, at = ''): string[] {
   if (Array.isArray(value)) return value.flatMap(item => fieldLines(prefix, item, `${at}[]`))
   if (typeof value !== 'object' || value === null)
     return [`${prefix} ${at || '.'} ${value === null ? 'null' : typeof value}`]
   return Object.entries(value).flatMap(([key, item]) =>
-    fieldLines(prefix, item, `${at}.${IS_DATA.test(key) ? '*' : key}`)
+    fieldLines(prefix, item, `${at}.${DATA_KEY.test(key) ? '*' : key}`)
   )
 }

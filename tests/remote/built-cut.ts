@@ -1,4 +1,4 @@
-// Builds cuts, packs and remote segments without a broker, for the tests of the restore.
+// Builds cuts (backup points), packs (their record data) and remote segments without a broker, for restore tests.
 import { crc32 } from 'node:zlib'
 import { RecordBatchBuilder, readBaseOffset, readLastOffset } from '@streambus/protocol/records'
 import {

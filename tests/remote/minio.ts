@@ -24,12 +24,12 @@ export interface Minio {
   readonly env: Readonly<Record<string, string>>
   /** A value for `remote.storage.url`. */
   url(prefix: string): string
-  /** Ends the server and deletes its data. */
+  /** Stops the server and deletes its data. */
   stop(): Promise<void>
 }
 
 export interface MinioOptions {
-  /** Default: a free one. */
+  /** Default: a free port. */
   readonly port?: number
   /** Where the data directory is created. Default: the temporary directory. */
   readonly parent?: string

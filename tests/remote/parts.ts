@@ -1,4 +1,4 @@
-// What the tests of the restore use of the inside of the broker and the CLI.
+// Re-exports the internals of the broker and the CLI that the restore tests use.
 
 export { reconcileRemoteLogs } from '../../packages/backup/src/bucket/adopt-remote-logs.ts'
 export { readExtents } from '../../packages/backup/src/bucket/extent-reader.ts'

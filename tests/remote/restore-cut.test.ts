@@ -1,4 +1,4 @@
-// `streambus restore URL` on cuts that are built by hand.
+// `streambus restore URL` on cuts (backup points) that are built without a broker.
 import fs from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { nodeClock, nodeDisk } from '@streambus/base/node'

@@ -26,7 +26,7 @@ async function start(count: number, dataDir: string, url: string) {
   return cluster
 }
 
-/** Resolves with the name of a cut that has everything that was acknowledged before the call. */
+/** Resolves with the name of a cut (backup point) that has all records acknowledged before the call. */
 async function nextCut(url: string): Promise<string> {
   const nowMs = Date.now()
   const find = async (): Promise<string | undefined> => {

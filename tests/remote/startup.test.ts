@@ -1,4 +1,4 @@
-// What real brokers and `doctor` say about the store's URL, its owner and its reachability.
+// What real brokers and `doctor` report about the store's URL, its owner and its reachability.
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { startBroker, tempDir } from '@streambus/testkit'

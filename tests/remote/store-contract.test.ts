@@ -15,7 +15,7 @@ type Open = (name: string, options?: StoreOptions) => Promise<ObjectStore>
 function below(url: string): Open {
   return (name, options) => {
     const own = url.replace(/\?|$/, `/${encodeURIComponent(name)}$&`)
-    // A cluster's claim would create it.
+    // A cluster would create this directory when it claims the store.
     if (own.startsWith('file:')) mkdirSync(new URL(own), { recursive: true })
     return openStore(own, options)
   }

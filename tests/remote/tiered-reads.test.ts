@@ -14,7 +14,7 @@ test('a read_committed consumer, a search by time and a cluster backup cover bot
   const { url } = await testStore()
   const config = {
     'remote.storage.url': url,
-    // A cut keeps its local segments until the next one.
+    // Disable backups, because each one retains its local segments until the next.
     'remote.backup.interval.ms': 0,
     'remote.log.manager.task.interval.ms': 100,
     'log.retention.check.interval.ms': 1000,

@@ -65,7 +65,7 @@ export class Admin {
     })
   }
 
-  /** Adds one partition, which makes `count`. `replicas` null: the controller places it. */
+  /** Adds one partition, for a total of `count`. If `replicas` is null, the controller places it. */
   addPartition({ name }: TopicRef, count: number, replicas: readonly number[] | null): Promise<ErrorName> {
     const topics = [{ name, count, assignments: replicas === null ? null : [{ brokerIds: [...replicas] }] }]
     return retrying(this.#session, async () => {
@@ -75,7 +75,7 @@ export class Admin {
     })
   }
 
-  /** `replicas` null cancels the reassignment in progress. */
+  /** If `replicas` is null, cancels the reassignment in progress. */
   reassign({ topic, index }: PartitionRef, replicas: readonly number[] | null): Promise<ErrorName> {
     const partitions = [{ partitionIndex: index, replicas: replicas === null ? null : [...replicas] }]
     const request = { timeoutMs: TIMEOUT_MS, topics: [{ name: topic.name, partitions }] }
@@ -103,7 +103,7 @@ export class Admin {
     })
   }
 
-  /** IncrementalAlterConfigs. `topic` null: the cluster-wide default. `value` null deletes the setting. */
+  /** IncrementalAlterConfigs. A null `topic` means the cluster-wide default. A null `value` deletes the setting. */
   setConfig(topic: TopicRef | null, name: string, value: string | null): Promise<ErrorName> {
     const configs = [{ name, configOperation: value === null ? OPERATION.delete : OPERATION.set, value }]
     const resourceType = topic === null ? RESOURCE.broker : RESOURCE.topic

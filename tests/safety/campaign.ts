@@ -21,11 +21,11 @@ import { probeLeader, verifyReplica } from './verify-replica.ts'
 
 const HEAL_MS_MAX = 60_000
 const POLL_MS = 50
-/** Then the topics are replaced, so that reading all replicas stays cheap. */
+/** The topics are replaced after this many rounds, so that reading all replicas stays cheap. */
 const ROUNDS_PER_TOPIC = 10
 const SMALL_SEGMENTS = { 'segment.bytes': '2048' }
 
-/** Every acknowledged record has two copies, so none is exempt. */
+/** Every acknowledged record is on at least two replicas, so it must survive the loss of one. */
 const TOPICS: readonly NewTopic[] = [
   { name: 'plain', assignment: rotations(3), configs: SMALL_SEGMENTS },
   { name: 'pair', assignment: rotations(2), configs: { ...SMALL_SEGMENTS, 'min.insync.replicas': '2' } },
@@ -67,7 +67,7 @@ export class Campaign {
       bootstrap: parseBootstrap(cluster.bootstrap),
       clock: nodeClock,
       open: async address => {
-        // Retries end with the campaign.
+        // Never resolve once the campaign is closed, so that retry loops stop.
         if (this.#isClosed) await new Promise(() => {})
         return Connection.open({ address, clientId: 'safety', requestTimeoutMs: 5_000 })
       }
@@ -81,7 +81,7 @@ export class Campaign {
   /** Rounds are numbered from 1. `report` gets the faults. Throws Violation. */
   async round(number: number, report: (what: string) => void): Promise<void> {
     const random = this.#random.fork(`round ${number}`)
-    if (number % ROUNDS_PER_TOPIC === 1) await this.#inTime('replacing the topics', this.#replaceTopics(number))
+    if (number % ROUNDS_PER_TOPIC === 1) await this.#withTimeout('replacing the topics', this.#replaceTopics(number))
     this.#isWriting = true
     const written = this.#write()
     await Promise.race([written, sleep(nodeClock, random.between(100, 400))])
@@ -90,11 +90,11 @@ export class Campaign {
     report(isKill ? 'kill -9' : 'SIGTERM')
     await (isKill ? this.#cluster.kill() : this.#cluster.stop())
     this.#isWriting = false
-    this.#damage(random, report)
+    this.#corruptFiles(random, report)
     await this.#cluster.restart()
-    // Consumers do not wait for the repair.
+    // Read at once, because real consumers do not wait for the repair either.
     await Promise.all([...this.#producers.keys()].map(ledger => probeLeader(this.#session, ledger)))
-    await this.#inTime('the last writes', written)
+    await this.#withTimeout('the last writes', written)
     await this.#verify()
   }
 
@@ -136,17 +136,17 @@ export class Campaign {
     return Promise.all([...writes, repeat(transact)])
   }
 
-  #damage(random: Random, report: (what: string) => void): void {
+  #corruptFiles(random: Random, report: (what: string) => void): void {
     const id = random.pick(IDS)
     const root = this.#cluster.dataDirOf(id)
     const wholeDisk = { path: root, class: 'identity', isDirectory: true, directory: null } as const
-    const damaged: Target[] = []
+    const earlierTargets: Target[] = []
     for (let left = random.pick([1, 1, 2, 4]); left > 0 && nodeDisk.exists(root); left--) {
       const targets = [...targetsIn(nodeDisk, root), wholeDisk]
       const allowed = targets.filter(target => !this.#options.spared.includes(target.class))
-      const target = drawTarget(random, allowed, damaged)
+      const target = drawTarget(random, allowed, earlierTargets)
       if (target === null) return
-      damaged.push(target)
+      earlierTargets.push(target)
       const damage = drawDamage(random, nodeDisk, target)
       report(describeDamage(damage))
       applyDamage(nodeDisk, damage)
@@ -158,14 +158,15 @@ export class Campaign {
     const untilMs = nodeClock.monotonicMs() + HEAL_MS_MAX
     for (;;) {
       this.#cluster.checkRunning()
-      const violation = (await this.#unhealthy()) ?? (await this.#replicaViolation()) ?? (await this.#unhealthy())
+      const violation =
+        (await this.#healthViolation()) ?? (await this.#replicaViolation()) ?? (await this.#healthViolation())
       if (violation === null) return
       if (nodeClock.monotonicMs() > untilMs) throw violation
       await sleep(nodeClock, POLL_MS)
     }
   }
 
-  async #unhealthy(): Promise<Violation | null> {
+  async #healthViolation(): Promise<Violation | null> {
     const problem = await healthProblem(this.#session.client)
     return problem === null ? null : new Violation('NOT_HEALED', problem)
   }
@@ -178,13 +179,13 @@ export class Campaign {
     return (await Promise.all(reads)).find(violation => violation !== null) ?? null
   }
 
-  async #inTime(what: string, work: Promise<unknown>): Promise<void> {
+  async #withTimeout(what: string, work: Promise<unknown>): Promise<void> {
     const late = Promise.withResolvers<boolean>()
     const timer = nodeClock.after(HEAL_MS_MAX, () => late.resolve(true))
     const isLate = await Promise.race([late.promise, work.then(() => false)]).finally(() => timer.cancel())
     if (!isLate) return
     this.#cluster.checkRunning()
-    throw (await this.#unhealthy()) ?? new Violation('NOT_HEALED', `${what} took more than ${HEAL_MS_MAX} ms`)
+    throw (await this.#healthViolation()) ?? new Violation('NOT_HEALED', `${what} took more than ${HEAL_MS_MAX} ms`)
   }
 }
 

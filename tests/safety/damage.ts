@@ -1,4 +1,4 @@
-// Damages the files of a stopped broker, on a real or a simulated disk.
+// Corrupts, truncates or deletes the files of a stopped broker, on a real or a simulated disk.
 import { type Disk, readWhole } from '@streambus/base'
 import type { Random } from '../sim/kit/random.ts'
 
@@ -15,7 +15,7 @@ export interface Target {
   readonly path: string
   readonly class: FileClass
   readonly isDirectory: boolean
-  /** The name of the directory in the log directory that it is or is in; null for a file at the top. */
+  /** The top-level folder of the log directory that is or contains the target. Null for a top-level file. */
   readonly directory: string | null
 }
 
@@ -77,7 +77,7 @@ export function drawDamage(random: Random, disk: Disk, { path, isDirectory: isFo
   return kind === 'truncate' ? { kind, path, sizeBytes: random.below(usedBytes) } : { kind, path }
 }
 
-/** The damage is durable. */
+/** Also fsyncs the change. */
 export function applyDamage(disk: Disk, damage: Damage): void {
   const { path } = damage
   if (damage.kind === 'delete') {

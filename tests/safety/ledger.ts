@@ -15,11 +15,11 @@ export interface Entry {
   readonly key: string
   readonly value: string | null
   readonly transaction: Transaction | null
-  /** −1 until it was acknowledged or read. */
+  /** The record's offset, or −1 until it is acknowledged or read. */
   offset: number
 }
 
-/** Keys come from a window that moves on, so that old keys keep their last value or stay deleted. */
+/** Keys come from a sliding window, so that old keys keep their last value or stay deleted. */
 const KEYS = { window: 4, recordsPerStep: 4 }
 
 export class PartitionLedger implements PartitionRef {
@@ -37,7 +37,7 @@ export class PartitionLedger implements PartitionRef {
   deletedInEpoch = 0
   /** One more than the highest offset that was acknowledged. */
   endOffset = 0
-  /** Its topic is being deleted, or its only copy was damaged: clients leave it alone, and nothing is checked. */
+  /** Set if the topic is being deleted or its only replica is corrupt. Clients and checks skip the partition. */
   isAbandoned = false
   /** An unclean election may have reused offsets. Clients continue, but nothing is checked here. */
   isUnchecked = false
@@ -48,7 +48,7 @@ export class PartitionLedger implements PartitionRef {
     this.isCompacted = isCompacted
   }
 
-  /** Makes up the next record. */
+  /** Generates the next record. */
   newEntry(random: Random, transaction: Transaction | null, valueBytes = random.between(20, 170)): Entry {
     const count = this.#entries.size
     const id = `<${this.topic.id}/${this.index}/${count}>`

@@ -92,7 +92,7 @@ export class TransactionalProducer {
     if (error !== 'NONE') this.#hasFailed = true
   }
 
-  /** `fence`: aborts as a restarted producer does, by InitProducerId. So does any transaction that has failed. */
+  /** `fence` aborts with InitProducerId, as a restarted producer does. A failed transaction always ends that way. */
   async end(how: 'commit' | 'abort' | 'fence'): Promise<void> {
     const [id, transaction] = [this.#id, this.#transaction]
     if (id === null || this.#sequences.size === 0) return
@@ -119,13 +119,13 @@ export class TransactionalProducer {
       const connection = await coordinatorOf(this.#session.client, this.#transactionalId, 'transaction')
       const response = await connection.send(addPartitionsToTxnApi, request, { version: 3 })
       const error = errorName(response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode)
-      // The batch then fails, too.
+      // These cases need no retry, because the following Produce fails too.
       const isFinal = ledger.isAbandoned || error === 'PRODUCER_FENCED' || error === 'INVALID_PRODUCER_EPOCH'
       if (error !== 'NONE' && !isFinal) throw new Error(`the partition was not added: ${error}`)
     })
   }
 
-  /** Null: the coordinator has rejected it. */
+  /** Returns the producer id and epoch to use next, or null if the coordinator rejects the request. */
   #endTxn(id: ProducerId, committed: boolean): Promise<ProducerId | null> {
     const transactionalId = this.#transactionalId
     return retrying(this.#session, async () => {

@@ -21,7 +21,7 @@ export interface ReadRecord {
 export interface ReplicaView {
   readonly records: readonly ReadRecord[]
   readonly startOffset: number
-  /** The responses have covered the offsets below. */
+  /** The first offset that the responses have not covered. */
   readonly endOffset: number
   /** Why the read ended before the high watermark; null if it did not. */
   readonly problem: string | null
@@ -30,7 +30,7 @@ export interface ReplicaView {
 export interface ReadOptions {
   /** Default: the log start. */
   readonly fromOffset?: number
-  /** Set: only the leader of this epoch responds. Default: a follower does, too. */
+  /** If set, only the leader of this epoch serves the read. By default a follower does too. */
   readonly leaderEpoch?: number
 }
 
@@ -73,7 +73,7 @@ export async function readReplica(
   }
 }
 
-/** Without the incomplete batch that may end a response. */
+/** Splits and validates the batches. Omits an incomplete batch at the end of the response. */
 function checkedBatches(bytes: Buffer, where: string): Buffer[] {
   const batches: Buffer[] = []
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {

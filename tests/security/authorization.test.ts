@@ -35,8 +35,8 @@ const schemaOf = (name: string) => ({ schema: JSON.stringify({ type: 'record', n
 describe.each([false, true])('with admin.acl.required=%s', isRequired => {
   const auditLog = `${directory.path}/audit-${isRequired}.log`
   let broker: TestBroker
-  const ask = (caller: string | null, line: string, body?: object) => http(broker.adminUrl, caller, line, body)
-  const status = async (...args: Parameters<typeof ask>): Promise<number> => (await ask(...args)).status
+  const callAdmin = (caller: string | null, line: string, body?: object) => http(broker.adminUrl, caller, line, body)
+  const status = async (...args: Parameters<typeof callAdmin>): Promise<number> => (await callAdmin(...args)).status
   const acl = (words: string): Promise<string> => cli(broker.bootstrap, `acl ${words}`)
 
   beforeAll(async () => {
@@ -52,9 +52,9 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
       'schema.registry.login.required': true
     }
     broker = await startBroker({ config, topics: ['pay', 'open', 'unruled'] })
-    await ask('root', 'POST /console/api/records', { topic: 'pay', value: 'the-record' })
+    await callAdmin('root', 'POST /console/api/records', { topic: 'pay', value: 'the-record' })
     for (const name of ['pay', 'open', 'unruled'])
-      await ask('root', `POST /subjects/${name}-value/versions`, schemaOf(name))
+      await callAdmin('root', `POST /subjects/${name}-value/versions`, schemaOf(name))
     await acl('add * all --topic pay --topic open --group billing')
     await acl('add * all --subject pay- --subject open- --prefix')
     for (const principal of ['bob', 'Token:admin'])
@@ -83,8 +83,8 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
       '/schemas'
     ]
     for (const path of lists) {
-      expect((await ask('root', `GET ${path}`)).text, path).toMatch(/pay|billing/)
-      expect(await ask(caller, `GET ${path}`), path).toEqual({
+      expect((await callAdmin('root', `GET ${path}`)).text, path).toMatch(/pay|billing/)
+      expect(await callAdmin(caller, `GET ${path}`), path).toEqual({
         status: 200,
         text: expect.not.stringMatching(/pay|billing/)
       })
@@ -93,12 +93,12 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
   })
 
   test('a DENY on a subject holds for every route to its schema', async () => {
-    await ask('bob', 'PUT /config/open-alias', { alias: 'pay-value' })
+    await callAdmin('bob', 'PUT /config/open-alias', { alias: 'pay-value' })
     const reference = { name: 'pay', subject: 'pay-value', version: 1 }
     // Resolving an alias or a reference removes the default context from the front of a name.
     const nested = ':.::.prod:pay-value'
-    await ask('root', 'POST /subjects/:.prod:pay-value/versions', schemaOf('pay'))
-    await ask('bob', 'PUT /config/open-nested', { alias: nested })
+    await callAdmin('root', 'POST /subjects/:.prod:pay-value/versions', schemaOf('pay'))
+    await callAdmin('bob', 'PUT /config/open-nested', { alias: nested })
     for (const [line, body] of [
       ['GET /subjects/pay-value/versions/1'],
       ['GET /subjects/:.:pay%2Dvalue/versions/latest/schema'],
@@ -123,10 +123,10 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
       schema: JSON.stringify({ type: 'record', name, fields: [{ name: 'field', type }] }),
       references: [{ name: type, subject: type === 'pay' ? 'pay-value' : `open-${type}`, version: 1 }]
     })
-    await ask('root', 'POST /subjects/open-inner/versions', referring('inner', 'pay'))
+    await callAdmin('root', 'POST /subjects/open-inner/versions', referring('inner', 'pay'))
     const outer = referring('outer', 'inner')
-    await ask('root', 'POST /subjects/open-outer/versions', outer)
-    const { id, guid } = JSON.parse((await ask('root', 'GET /subjects/open-outer/versions/1')).text)
+    await callAdmin('root', 'POST /subjects/open-outer/versions', outer)
+    const { id, guid } = JSON.parse((await callAdmin('root', 'GET /subjects/open-outer/versions/1')).text)
     for (const path of [
       '/subjects/open-inner/versions/1',
       '/subjects/open-outer/versions/latest/schema',
@@ -168,7 +168,7 @@ describe.each([false, true])('with admin.acl.required=%s', isRequired => {
   })
 
   test('reads of records and denials are in the audit log', async () => {
-    expect((await ask('root', 'GET /console/api/records?topic=pay&from=oldest')).text).toContain('the-record')
+    expect((await callAdmin('root', 'GET /console/api/records?topic=pay&from=oldest')).text).toContain('the-record')
     const events = readFileSync(auditLog, 'utf8')
       .trim()
       .split('\n')

@@ -7,11 +7,11 @@ export type Outcome = 'rejected' | 'ordinary' | 'super'
 
 export type Client = readonly [title: string, security: ClientSecurity, expected: Outcome]
 
-/** One listener. */
+/** The security configuration of one listener. */
 export interface Configuration {
   readonly title: string
   readonly protocol: 'SSL' | 'SASL_SSL' | 'SASL_PLAINTEXT'
-  /** Each gets the listener's prefix. */
+  /** Each setting's name gets the listener's prefix. */
   readonly settings: Readonly<Record<string, string>>
   readonly clients: readonly Client[]
 }

@@ -23,7 +23,7 @@ function listeningPorts(pid: number): number[] {
     try {
       return readlinkSync(`/proc/${pid}/fd/${fd}`)
     } catch {
-      // Closed meanwhile.
+      // The descriptor was closed in the meantime.
       return []
     }
   })

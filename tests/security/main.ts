@@ -13,7 +13,7 @@ import { encodeStore, type WriteStore } from './keystores.ts'
 import { createMatrix, type Matrix, SCRAM_USERS } from './matrix.ts'
 
 const START_MS_MAX = 300_000
-/** These JVMs run for seconds. */
+/** Tuned for JVMs that run only for seconds. */
 const JVM_OPTIONS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m']
 
 const USAGE = `usage: npm run test:long security -- [--classpath 'KAFKA_HOME/libs/*'] [--port N]
@@ -28,7 +28,7 @@ const { values } = parseOptions(USAGE, {
 })
 const classpath = values.classpath ?? (await kafkaClasspath()) ?? exitWithUsage(USAGE, NO_KAFKA)
 const java = [...JVM_OPTIONS, '-cp', classpath]
-/** Kafka's controller; its inter-broker listener and then the others follow. */
+/** The port of Kafka's controller. The inter-broker listener and the other listeners use the next ports. */
 const firstPort = Number(values.port)
 const directory = tempDir('security')
 const at = (name: string): string => path.join(directory.path, name)
@@ -73,7 +73,7 @@ function kafkaProperties({ global, configurations }: Matrix): string {
     .join('')
 }
 
-/** Resolves with a function that ends it. */
+/** Resolves with a function that stops Kafka. */
 async function startKafka(matrix: Matrix): Promise<() => void> {
   const properties = at('server.properties')
   writeFileSync(properties, kafkaProperties(matrix))

@@ -1,41 +1,41 @@
-// Defines an act of the alert tests: trouble on a broker that makes certain alerts fire, and its repair.
+// Defines an act: a test scenario that causes a fault on a broker to make certain alerts fire, and then repairs it.
 import type { SpawnedBroker, SpawnOptions } from '@streambus/testkit'
 import type { Stage as DrillStage } from '../../../tools/drill/scenario.ts'
 import type { Cleanup } from '../../durability/cleanup.ts'
 
-/** One way to make alerts fire on brokers of its own, and to make good again what made them. */
+/** A scenario that makes alerts fire and resolve, on its own brokers. */
 export interface Act {
   readonly name: string
-  /** Told as firing, then as resolved, each of them: 'Name'; 'Name/severity', 'Name/window' where there are two. */
+  /** The alerts that must fire and then resolve: 'Name', or 'Name/severity' or 'Name/window' if rules share a name. */
   readonly alerts: readonly string[]
-  /** How long each half may take, in ms. Default: three minutes. */
+  /** The timeout for firing, and again for resolving. Default: three minutes. */
   readonly limitMs?: number
-  /** Why it cannot be played on this machine; null when it can. */
+  /** Why the act cannot run on this machine, or null if it can. */
   whyNot?(): string | null
-  /** Makes trouble until `stage.signal` is aborted, then undoes it: what is left must not alert any more. */
+  /** Causes the fault until `stage.signal` is aborted, and then repairs it so that the alerts resolve. */
   perform(stage: Stage): Promise<void>
 }
 
 export interface TargetOptions {
-  /** Default: the name of the act, so that its alerts are known by it. */
+  /** The `job` label. Default: the name of the act, which identifies its alerts. */
   readonly job?: string
   readonly scrapeSeconds?: number
 }
 
-/** Where an act is played. What it starts ends with it. */
+/** The environment of an act. Everything that it starts is stopped when the act ends. */
 export interface Stage {
   readonly signal: AbortSignal
   readonly cleanup: Cleanup
   say(text: string): void
-  /** A broker that is scraped, in a cluster that has the name of the act. */
+  /** Starts a broker that Prometheus scrapes, in a cluster named after the act. */
   startBroker(options?: SpawnOptions): Promise<SpawnedBroker>
-  /** Something else to be scraped there: 'host:port'. */
+  /** Adds another scrape target, as 'host:port'. */
   scrape(address: string, options?: TargetOptions): void
-  /** Nothing at all is scraped any more, until the function that is returned is called. */
+  /** Removes all scrape targets until the returned function is called. */
   scrapeNothing(): () => void
 }
 
-/** A drill of tools/drill on a broker of the stage. */
+/** The context for running a drill of tools/drill on `broker`. */
 export function drillOn(broker: SpawnedBroker, { signal, say }: Stage, fill: string | null = null): DrillStage {
   const { bootstrap, adminUrl, pid } = broker
   return { bootstrap, adminUrl, pid, fill, signal, say }

@@ -5,7 +5,7 @@ import { whyUnprovoked } from './unprovoked.ts'
 
 const provoked = [...acts, nothingScraped].flatMap(({ alerts }) => alerts)
 
-/** As an act names an alert: by its name, or with its severity or window. */
+/** The names that an act may use for an alert: plain, or with its severity or window. */
 function namesOf({ alert, labels }: { alert: string; labels: Readonly<Record<string, string>> }): string[] {
   return [alert, `${alert}/${labels['severity']}`, `${alert}/${labels['window']}`]
 }

@@ -11,28 +11,28 @@ import { nothingHappens } from './nothing-happens.ts'
 import { Theatre } from './theatre.ts'
 import { whyUnprovoked } from './unprovoked.ts'
 
-/** Brokers and clients share the machine with Prometheus. */
-const AT_ONCE = 3
-/** What must not fire in the negative control: the metric of its rule has another name. */
+/** Kept low, because brokers and clients share the machine with Prometheus. */
+const CONCURRENT_ACTS = 3
+/** The negative control renames this metric in the rules, so this alert must not fire. */
 const RENAMED = { alert: 'HighNetworkErrors', metric: 'streambus_network_errors_total', limitMs: 20_000 }
 
 export interface AlertsOptions {
   readonly say: (line: string) => void
-  /** For configurations and data. */
+  /** The directory for configuration files and data. */
   readonly folder: string
-  /** Only acts whose name has one of these words. Default: all, with the negative controls. */
+  /** Runs only the acts whose name contains one of these words. Default: all acts and the negative controls. */
   readonly words?: readonly string[]
 }
 
-/** Why this cannot run here, in a sentence; null when it can. */
+/** Why the alert tests cannot run on this machine, or null if they can. */
 export function whyNotAlerts(): string | null {
   if (!hasProgram('prometheus')) return 'prometheus is not installed'
   return hasAlertmanager ? null : 'prometheus-alertmanager is not installed'
 }
 
 /**
- * Every alert that can be provoked, on brokers to which it happens: it must be told to a webhook behind Alertmanager as
- * firing, and when what made it is undone, as resolved. Problems, one a line.
+ * Provokes each alert on real brokers. Alertmanager must report it to a webhook as firing, and as resolved after the
+ * repair. Returns one message per problem.
  */
 export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): Promise<string[]> {
   const cleanup = new Cleanup()
@@ -51,7 +51,7 @@ export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): P
     }
     if (words.length === 0) problems.push(...(await nothingHappens(theatre, { cleanup, say })))
     const left = acts.filter(isWanted)
-    const turns = Array.from({ length: AT_ONCE }, async () => {
+    const turns = Array.from({ length: CONCURRENT_ACTS }, async () => {
       for (let act = left.shift(); act !== undefined; act = left.shift()) await play(act)
     })
     await Promise.all(turns)
@@ -73,7 +73,7 @@ function unprovoked(): { alert: string; why: string }[] {
   return [...whys].flatMap(([alert, why]) => (why === null ? [] : [{ alert, why }]))
 }
 
-/** The same act before rules that read a metric nobody has: its alert must stay away, and that must be noticed. */
+/** Negative control: with rules that read a nonexistent metric, the test must notice that the alert does not fire. */
 async function renamedControl(folder: string, cleanup: Cleanup): Promise<string[]> {
   const { alert, metric, limitMs } = RENAMED
   const act = acts.find(({ alerts }) => alerts.includes(alert))

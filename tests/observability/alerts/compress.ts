@@ -2,7 +2,7 @@
 import { parse, stringify } from 'yaml'
 import { mapDurations, parseDuration } from '../../../tools/promql/index.ts'
 
-/** All that is a time in the shipped files is divided by this: a minute is a second. */
+/** Every duration in the shipped files is divided by this factor, so a minute becomes a second. */
 const COMPRESSION = 60
 
 interface RuleFile {
@@ -29,7 +29,7 @@ function compressRule<R extends { readonly expr: string; readonly for?: string }
   return { ...rule, ...shorter, expr: compressExpression(rule.expr) }
 }
 
-/** Only durations change; everything else is kept to the letter. */
+/** Changes only the durations in the expression. */
 export function compressExpression(expr: string): string {
   return mapDurations(expr, compressDuration)
 }
@@ -51,8 +51,8 @@ interface AlertmanagerFile {
 }
 
 /**
- * Routes and inhibitions of a configuration of Alertmanager, their waits 60 times as short. Every receiver becomes a
- * webhook at `${webhookUrl}/<name of the receiver>` that is told of ends, too.
+ * Keeps the routes and inhibitions of an Alertmanager configuration, with their waits divided by 60. Every receiver
+ * becomes a webhook at `${webhookUrl}/<receiver name>` that also receives resolved alerts.
  */
 export function compressAlertmanager(text: string, webhookUrl: string): string {
   const { route, receivers, inhibit_rules } = parse(text) as AlertmanagerFile

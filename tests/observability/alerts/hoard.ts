@@ -6,10 +6,10 @@ import { connect } from '../connect.ts'
 
 const TOPIC = 'hoard'
 const PARTITIONS = 100
-/** The most that the broker keeps with an offset. */
+/** The largest metadata that the broker accepts with an offset. */
 const METADATA = 'x'.repeat(4096)
 
-/** Commits of groups that nobody needs, each with 400 KiB of metadata, which the broker keeps in memory. */
+/** Commits offsets for dummy groups, each with 400 KiB of metadata that the broker keeps in memory. */
 export class Hoard {
   readonly #connection: Connection
   #groups = 0
@@ -21,7 +21,7 @@ export class Hoard {
   static async open(bootstrap: string): Promise<Hoard> {
     await mustRun(bootstrap, ['topic', 'create', TOPIC, '--partitions', String(PARTITIONS)])
     const connection = await connect(bootstrap)
-    // Whoever asks for a coordinator first makes the topic of the offsets.
+    // The first FindCoordinator request creates `__consumer_offsets`.
     await connection.send(findCoordinatorApi, { key: 'hoard', keyType: 0 }, { version: 3 })
     return new Hoard(connection)
   }
@@ -32,12 +32,12 @@ export class Hoard {
       committedOffset: 0,
       committedMetadata: METADATA
     }))
-    const answer = await this.#connection.send(
+    const response = await this.#connection.send(
       offsetCommitApi,
       { groupId: `hoard-${this.#groups++}`, memberId: '', topics: [{ name: TOPIC, partitions }] },
       { version: 8 }
     )
-    const { errorCode = 0 } = answer.topics[0]?.partitions[0] ?? {}
+    const { errorCode = 0 } = response.topics[0]?.partitions[0] ?? {}
     if (errorCode !== 0) throw new Error(`a commit is answered with ${errorByCode(errorCode).name}`)
   }
 

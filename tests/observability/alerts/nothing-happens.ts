@@ -4,12 +4,12 @@ import type { Cleanup } from '../../durability/cleanup.ts'
 import type { Act } from './act.ts'
 import type { Theatre } from './theatre.ts'
 
-/** Longer than most rules want to have seen a broker. */
+/** Longer than most rules need to observe a broker before they fire. */
 const QUIET_MS = 20_000
-/** A broker's disk is the machine's, which others fill while we look. */
-const OF_THE_MACHINE = /^DiskFullIn|^HighStorageUsage$|^StorageCritical$/
+/** These alerts are ignored, because other processes may fill the host's disk during the test. */
+const HOST_DISK_ALERTS = /^DiskFullIn|^HighStorageUsage$|^StorageCritical$/
 
-/** A broker that is left alone must not alert. Problems, one a line. */
+/** Returns one message per problem. */
 export async function nothingHappens(
   theatre: Theatre,
   options: { readonly cleanup: Cleanup; say(text: string): void }
@@ -23,6 +23,6 @@ export async function nothingHappens(
     }
   }
   const problems = await theatre.play(act, options)
-  const told = theatre.toldOf(act.name).filter(name => !OF_THE_MACHINE.test(name))
-  return [...problems, ...told.map(name => `${act.name}: ${name} fires`)]
+  const firedAlerts = theatre.toldOf(act.name).filter(name => !HOST_DISK_ALERTS.test(name))
+  return [...problems, ...firedAlerts.map(name => `${act.name}: ${name} fires`)]
 }

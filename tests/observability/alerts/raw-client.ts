@@ -8,9 +8,9 @@ export interface RawBatch {
   readonly topic: string
   readonly partition?: number
   readonly records?: number
-  /** Of every record. Default: none. */
+  /** The key of every record. Default: none. */
   readonly key?: string
-  /** Of each value. */
+  /** The size of each value. */
   readonly bytes?: number
   /** In ms since 1970. Default: now. */
   readonly timestamp?: number
@@ -19,7 +19,7 @@ export interface RawBatch {
   readonly baseSequence?: number
 }
 
-/** Sends what it is told, right or wrong, and never again. */
+/** A client that neither validates nor retries its requests. */
 export class RawClient {
   readonly #connection: Connection
 
@@ -31,13 +31,13 @@ export class RawClient {
     return new RawClient(await connect(bootstrap))
   }
 
-  /** The same; throws when it is refused. */
+  /** Like `send`, but throws if the batch is rejected. */
   async mustSend(batch: RawBatch): Promise<void> {
     const error = await this.send(batch)
     if (error !== 'NONE') throw new Error(`a batch for ${batch.topic} is answered with ${error}`)
   }
 
-  /** Acks=all. Returns the name of the error, 'NONE' without one. */
+  /** Produces with acks=all. Returns the error name, or 'NONE'. */
   async send(batch: RawBatch): Promise<string> {
     const { topic, partition = 0, records: count = 1, bytes = 100, timestamp = Date.now() } = batch
     const builder = new RecordBatchBuilder()
@@ -46,24 +46,24 @@ export class RawClient {
     for (let index = 0; index < count; index++) builder.append({ timestamp, key, value, headers: [] })
     const { producerId = -1, producerEpoch = -1, baseSequence = -1 } = batch
     const records = builder.build({ codec: 'none', producerId, producerEpoch, baseSequence })
-    const answer = await this.#connection.send(produceApi, {
+    const response = await this.#connection.send(produceApi, {
       acks: -1,
       timeoutMs: 20_000,
       topicData: [{ name: topic, partitionData: [{ index: partition, records }] }]
     })
-    return errorByCode(answer.responses[0]?.partitionResponses[0]?.errorCode ?? -1).name
+    return errorByCode(response.responses[0]?.partitionResponses[0]?.errorCode ?? -1).name
   }
 
-  /** Asks for a topic's first records. Returns the name of the error, 'NONE' without one. */
+  /** Fetches a topic's first records. Returns the error name, or 'NONE'. */
   async fetch(topic: string): Promise<string> {
     const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1024 }]
     const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1024 }
-    const answer = await this.#connection.send(
+    const response = await this.#connection.send(
       fetchApi,
       { ...limits, topics: [{ topic, partitions }] },
       { version: 12 }
     )
-    return errorByCode(answer.responses[0]?.partitions[0]?.errorCode ?? -1).name
+    return errorByCode(response.responses[0]?.partitions[0]?.errorCode ?? -1).name
   }
 
   close(): void {

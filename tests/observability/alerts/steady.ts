@@ -1,7 +1,7 @@
-// Repeats an operation at a steady rate until it is told to stop.
+// Repeats an operation at a steady rate.
 import { pause } from '../../../tools/drill/scenario.ts'
 
-/** Does something about `perSecond` times a second until the signal is aborted; one after the other, never at once. */
+/** Calls `work` about `perSecond` times a second until the signal is aborted. The calls never overlap. */
 export async function steadily(signal: AbortSignal, perSecond: number, work: () => Promise<unknown>): Promise<void> {
   while (!signal.aborted) {
     const beganMs = performance.now()

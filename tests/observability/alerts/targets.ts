@@ -4,7 +4,7 @@ import fs from 'node:fs'
 export interface TargetLabels {
   readonly cluster?: string
   readonly job?: string
-  /** Interval and time limit of its own. */
+  /** Overrides the scrape interval and timeout for this target. */
   readonly scrapeSeconds?: number | undefined
 }
 
@@ -13,7 +13,7 @@ interface Target {
   readonly labels: Readonly<Record<string, string>>
 }
 
-/** What Prometheus scrapes, in a file that it watches. */
+/** The scrape targets, kept in a file that Prometheus watches. */
 export class Targets {
   readonly file: string
   readonly #targets = new Set<Target>()
@@ -24,7 +24,7 @@ export class Targets {
     this.#write()
   }
 
-  /** Returns how to remove it. */
+  /** Returns a function that removes the target. */
   add(address: string, { scrapeSeconds, ...labels }: TargetLabels = {}): () => void {
     const pace =
       scrapeSeconds === undefined
@@ -39,7 +39,7 @@ export class Targets {
     }
   }
 
-  /** None is scraped until the function that is returned is called. */
+  /** Hides all targets until the returned function is called. */
   hide(): () => void {
     this.#isHidden = true
     this.#write()
@@ -50,7 +50,7 @@ export class Targets {
   }
 
   #write(): void {
-    // Renamed into its place: a half-written file would be no targets.
+    // Replace the file atomically, so that Prometheus never reads a partial list.
     fs.writeFileSync(`${this.file}.new`, JSON.stringify(this.#isHidden ? [] : [...this.#targets]))
     fs.renameSync(`${this.file}.new`, this.file)
   }

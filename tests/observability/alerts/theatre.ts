@@ -12,18 +12,16 @@ import { Targets } from './targets.ts'
 import { Webhook } from './webhook.ts'
 
 const LIMIT_MS = 180_000
-const LOOK_MS = 200
+const POLL_MS = 200
 const RULES = ['streambus-recording.yml', 'streambus-alerts.yml']
 
-/** 'HighConsumerLag', 'EventLoopBlocked/critical', 'ErrorBudgetBurnFast/1h' → what it is among what was told. */
+/** `wanted` is a name such as 'HighConsumerLag', 'EventLoopBlocked/critical' or 'ErrorBudgetBurnFast/1h'. */
 function matches(wanted: string, labels: AlertLabels): boolean {
   const [name, which] = wanted.split('/')
   return labels['alertname'] === name && [undefined, labels['severity'], labels['window']].includes(which)
 }
 
-/**
- * The shipped rules in a Prometheus, the shipped routes in an Alertmanager and a webhook behind them, 60 times as fast.
- */
+/** Prometheus and Alertmanager with the shipped rules and routes, sped up 60 times, and a webhook receiver. */
 export class Theatre {
   readonly prometheus: LivePrometheus
   readonly #webhook: Webhook
@@ -35,7 +33,7 @@ export class Theatre {
     this.#targets = targets
   }
 
-  /** `alertsFolder` holds the shipped rules and routes; `folder` is for what is made of them. Ends with `cleanup`. */
+  /** `alertsFolder` has the shipped rules and routes. `folder` receives their sped-up copies. */
   static async open(alertsFolder: string, folder: string, cleanup: Cleanup): Promise<Theatre> {
     fs.mkdirSync(folder, { recursive: true })
     const webhook = await Webhook.start()
@@ -62,23 +60,23 @@ export class Theatre {
     return new Theatre(prometheus, webhook, targets)
   }
 
-  /** Plays an act to its end. Returns what did not come as it must, in sentences. */
+  /** Runs an act to its end. Returns one message per problem. */
   async play(act: Act, options: { readonly cleanup: Cleanup; say(text: string): void }): Promise<readonly string[]> {
     const cleanup = new Cleanup()
     const undo = options.cleanup.add(act.name, () => cleanup.run())
     const end = new AbortController()
     const stage = this.#stage(act, { ...options, cleanup, signal: end.signal })
     const problems: string[] = []
-    const fromTold = this.#webhook.told.length
+    const firstIndex = this.#webhook.told.length
     try {
       const performing = act.perform(stage)
       const early = performing.then(() => {
         if (!end.signal.aborted) throw new Error('it ended by itself')
       })
-      problems.push(...((await Promise.race([this.#missing('firing', act, fromTold), early])) ?? []))
+      problems.push(...((await Promise.race([this.#awaitAlerts('firing', act, firstIndex), early])) ?? []))
       end.abort()
       await performing
-      if (problems.length === 0) problems.push(...(await this.#missing('resolved', act, fromTold)))
+      if (problems.length === 0) problems.push(...(await this.#awaitAlerts('resolved', act, firstIndex)))
     } catch (error) {
       problems.push((error as Error).message)
     } finally {
@@ -88,12 +86,12 @@ export class Theatre {
     return problems.map(problem => `${act.name}: ${problem}`)
   }
 
-  /** Every name that was told as firing since the theatre was opened. */
+  /** The names of all alerts that have fired so far. */
   get told(): ReadonlySet<string> {
     return new Set(this.#webhook.told.map(({ labels }) => labels['alertname'] ?? ''))
   }
 
-  /** The same, of one cluster. */
+  /** The names of the alerts that have fired for one cluster. */
   toldOf(cluster: string): readonly string[] {
     const own = this.#webhook.told.filter(({ labels }) => labels['cluster'] === cluster)
     return [...new Set(own.map(({ labels }) => labels['alertname'] ?? ''))]
@@ -127,26 +125,26 @@ export class Theatre {
     }
   }
 
-  /** Returns what is missing after the act's limit. */
-  async #missing(status: 'firing' | 'resolved', act: Act, fromTold: number): Promise<readonly string[]> {
+  /** Returns the alerts that have not reached `status` within the act's timeout. */
+  async #awaitAlerts(status: 'firing' | 'resolved', act: Act, firstIndex: number): Promise<readonly string[]> {
     const untilMs = performance.now() + (act.limitMs ?? LIMIT_MS)
     let missing: readonly string[] = act.alerts
     while (performance.now() < untilMs) {
-      const told = this.#webhook.told.slice(fromTold).filter(({ labels }) => isOf(act, labels))
+      const reports = this.#webhook.told.slice(firstIndex).filter(({ labels }) => belongsTo(act, labels))
       missing = act.alerts.filter(wanted => {
         const last = new Map<string, string>()
-        for (const one of told) if (matches(wanted, one.labels)) last.set(JSON.stringify(one.labels), one.status)
+        for (const one of reports) if (matches(wanted, one.labels)) last.set(JSON.stringify(one.labels), one.status)
         const statuses = [...last.values()]
         return status === 'firing' ? statuses.length === 0 : !statuses.every(each => each === 'resolved')
       })
       if (missing.length === 0) return []
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     }
     return missing.map(wanted => `${wanted} was not told as ${status}`)
   }
 }
 
-/** Alerts of the monitoring as a whole have no cluster. */
-function isOf(act: Act, labels: AlertLabels): boolean {
+/** Alerts about the monitoring system itself have no cluster label. */
+function belongsTo(act: Act, labels: AlertLabels): boolean {
   return labels['cluster'] === undefined || labels['cluster'] === act.name
 }

@@ -29,7 +29,7 @@ const REASONS: Readonly<Record<string, string>> = {
   Watchdog: 'fires always'
 }
 
-/** Why an alert is not provoked; null: it must be. */
+/** Why no act provokes this alert, or null if one must. */
 export function whyUnprovoked({ alert }: AlertRule): string | null {
   return REASONS[alert] ?? null
 }

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import type { AlertLabels } from '../../alerts/live-alertmanager.ts'
 
-/** What Alertmanager has told of one alert. */
+/** One alert in a notification from Alertmanager. */
 export interface Told {
   readonly labels: AlertLabels
   readonly annotations: Readonly<Record<string, string>>
@@ -21,15 +21,15 @@ interface Notification {
 /** Receives what Alertmanager sends, as a chat or a pager would. */
 export class Webhook {
   readonly #server = http.createServer()
-  readonly #told: Told[] = []
+  readonly #alerts: Told[] = []
 
   private constructor() {
-    this.#server.on('request', (request, response) => void this.#take(request, response))
+    this.#server.on('request', (request, response) => void this.#onRequest(request, response))
   }
 
-  async #take(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+  async #onRequest(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const { receiver, alerts } = (await json(request)) as Notification
-    for (const alert of alerts) this.#told.push({ ...alert, receiver })
+    for (const alert of alerts) this.#alerts.push({ ...alert, receiver })
     response.end()
   }
 
@@ -44,9 +44,9 @@ export class Webhook {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  /** Everything that was told, in its order; what goes on is told again and again. */
+  /** All reported alerts, in order. An alert that keeps firing appears repeatedly. */
   get told(): readonly Told[] {
-    return this.#told
+    return this.#alerts
   }
 
   stop(): void {

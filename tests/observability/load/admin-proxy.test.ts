@@ -5,13 +5,13 @@ import { expect, test } from 'vitest'
 import { AdminProxy } from './admin-proxy.ts'
 
 test('one request at a time is passed on, and known to the next; who is held gets the last page again', async () => {
-  const asked: string[] = []
-  let underWay = 0
+  const seenRequests: string[] = []
+  let inFlight = 0
   const server = http.createServer((request, response) => {
-    asked.push(request.url ?? '')
-    const [count, page] = [++underWay, String(asked.length)]
+    seenRequests.push(request.url ?? '')
+    const [count, page] = [++inFlight, String(seenRequests.length)]
     setImmediate(() => {
-      underWay--
+      inFlight--
       response.writeHead(count === 1 ? 200 : 503, { 'content-type': 'text/plain' }).end(page)
     })
   })

@@ -1,4 +1,4 @@
-// A proxy before the broker's admin port that counts requests and can freeze the metrics page.
+// A proxy in front of the broker's admin port that counts requests and can freeze the metrics page.
 import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -11,19 +11,18 @@ interface Page {
 }
 
 /**
- * Stands between a broker's admin port and whoever asks it, passes one request at a time, and counts them. Nobody else
- * may ask the broker. While it holds, it answers all with the last page: so a number that changes with each scrape
- * stands still long enough to be compared.
+ * Forwards one request at a time. All admin requests must go through this proxy. After `hold`, it serves the last page
+ * again, so that metrics which change with every scrape can be compared.
  */
 export class AdminProxy {
-  /** By method, path and status: those that were answered before the last page was asked for. */
+  /** The requests completed before the last forwarded one, by method, path and status. */
   readonly requests = new Counts()
   readonly url: string
   readonly #target: string
   readonly #server: http.Server
-  #turn: Promise<void> = Promise.resolve()
+  #queueTail: Promise<void> = Promise.resolve()
   #previous: readonly string[] | null = null
-  #last: Page | null = null
+  #lastPage: Page | null = null
   #isHolding = false
 
   private constructor(target: string, server: http.Server) {
@@ -31,7 +30,7 @@ export class AdminProxy {
     this.#server = server
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     server.on('request', (request, response) => {
-      this.#turn = this.#turn.then(() => this.#pass(request, response))
+      this.#queueTail = this.#queueTail.then(() => this.#serve(request, response))
     })
   }
 
@@ -43,10 +42,10 @@ export class AdminProxy {
     return new AdminProxy(target, server)
   }
 
-  /** Resolves when nothing is under way to the broker any more, and nothing will be until `release`. */
+  /** Stops forwarding until `release`. Resolves when no request to the broker is in flight. */
   async hold(): Promise<void> {
     this.#isHolding = true
-    await this.#turn
+    await this.#queueTail
   }
 
   release(): void {
@@ -60,10 +59,10 @@ export class AdminProxy {
     await closed
   }
 
-  /** Never rejects: who is not answered by the broker is told so. */
-  async #pass(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+  /** Never rejects. If forwarding fails, the client gets status 502. */
+  async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     try {
-      const page = this.#isHolding && this.#last !== null ? this.#last : await this.#forward(request)
+      const page = this.#isHolding && this.#lastPage !== null ? this.#lastPage : await this.#forward(request)
       response.writeHead(page.status, { 'content-type': page.headers['content-type'], ...encodingOf(page) })
       response.end(page.body)
     } catch (error) {
@@ -74,9 +73,9 @@ export class AdminProxy {
   async #forward({ method = '', url = '', headers }: http.IncomingMessage): Promise<Page> {
     if (this.#previous !== null) this.requests.add(1, ...this.#previous)
     this.#previous = null
-    const page = await ask(`${this.#target}${url}`, method, headers)
+    const page = await fetchRaw(`${this.#target}${url}`, method, headers)
     this.#previous = [method, url, String(page.status)]
-    this.#last = page
+    this.#lastPage = page
     return page
   }
 }
@@ -86,8 +85,8 @@ function encodingOf({ headers }: Page): http.OutgoingHttpHeaders {
   return encoding === undefined ? {} : { 'content-encoding': encoding }
 }
 
-/** As it comes: what is compressed stays it. */
-async function ask(url: string, method: string, headers: http.IncomingHttpHeaders): Promise<Page> {
+/** Does not decompress the body. */
+async function fetchRaw(url: string, method: string, headers: http.IncomingHttpHeaders): Promise<Page> {
   const request = http.request(url, { method, headers })
   request.end()
   const [response] = (await once(request, 'response')) as [http.IncomingMessage]

@@ -12,22 +12,22 @@ import type { LoadStage } from './load-stage.ts'
 const TIMEOUT_MS = 30_000
 const EMPTY = Buffer.alloc(0)
 
-/** One group of each protocol, by requests without a client: a member comes, causes a second rebalance, and leaves. */
+/** In each group, a member joins, causes a second rebalance, and leaves. */
 export async function withBareGroups(stage: LoadStage, topic: string): Promise<void> {
   const [address] = parseBootstrap(stage.bootstrap)
   if (address === undefined) throw new Error(`no address in ${stage.bootstrap}`)
   const connection = await Connection.open({ address, clientId: 'bare' })
   try {
-    await ofClassicProtocol(connection, stage.name('bare-classic'), topic)
-    await ofConsumerProtocol(connection, stage.name('bare-consumer'), topic)
+    await runClassicGroup(connection, stage.name('bare-classic'), topic)
+    await runConsumerGroup(connection, stage.name('bare-consumer'), topic)
   } finally {
     await connection.close()
   }
 }
 
-async function ofClassicProtocol(connection: Connection, groupId: string, topic: string): Promise<void> {
+async function runClassicGroup(connection: Connection, groupId: string, topic: string): Promise<void> {
   let [memberId, generationId] = ['', -1]
-  // The leader that joins again wants a new generation.
+  // A rejoin of the group leader starts a new generation.
   for (let turn = 0; turn < 2; turn++) {
     const join = {
       groupId,
@@ -51,7 +51,7 @@ async function ofClassicProtocol(connection: Connection, groupId: string, topic:
   await connection.send(leaveGroupApi, { groupId, memberId }, { version: 2 })
 }
 
-async function ofConsumerProtocol(connection: Connection, groupId: string, topic: string): Promise<void> {
+async function runConsumerGroup(connection: Connection, groupId: string, topic: string): Promise<void> {
   const beat = { groupId, rebalanceTimeoutMs: TIMEOUT_MS, topicPartitions: [] }
   const join = { ...beat, memberId: '', memberEpoch: 0, subscribedTopicNames: [topic] }
   const joined = await connection.send(consumerGroupHeartbeatApi, join, { version: 0 })

@@ -7,36 +7,35 @@ import { describe, differences, exprOf, type LabelledValue, type Labels } from '
 import { expectations } from './expectations.ts'
 import type { StageOptions } from './load-stage.ts'
 
-/** The broker hands out lags for this long after it has computed them. */
-const YOUNG_MS = 1_000
+/** How long the broker caches consumer lag. */
+const LAG_CACHE_MS = 1_000
 const SCRAPE_MS_MAX = 30_000
 
 export interface CheckedLoad extends Omit<StageOptions, 'seed'> {
   readonly prometheus: { query(expr: string): Promise<readonly LabelledValue[]> }
-  /** Through which the broker's metrics are asked for, and by nobody else. */
+  /** The proxy through which every scrape must go. */
   readonly admin: AdminProxy
-  /** How many syncs of data files the disk has counted. Default: it does not. */
+  /** Returns the number of segment fsyncs. Without it, that number is not compared. */
   readonly syncs?: () => number
-  /** Single out the broker, where Prometheus has several. */
+  /** Labels that select the broker if Prometheus scrapes several. */
   readonly labels?: Labels
   readonly seed?: number
-  /** Default: true. */
+  /** Whether to run the full load with all clients. Default: true. */
   readonly isFull?: boolean
 }
 
 /**
- * Drives the whole load and holds what Prometheus has scraped since against the tallies. The proxy must have seen all
- * that the broker has served since its start, and nothing else may reach the broker meanwhile. Returns what is wrong,
- * a line each.
+ * Runs the load, and compares the scraped metrics with the test's own counts. All traffic since the broker's start must
+ * have gone through the proxy. Returns one message per problem.
  */
 export async function checkLoad(options: CheckedLoad): Promise<readonly string[]> {
   const { say, prometheus, admin, labels = {}, seed = 1, isFull = true } = options
   const stage = await driveLoad({ ...options, seed, isFull })
   for (const reason of stage.skipped) say(`SKIPPED ${reason}`)
-  await scraped(prometheus, labels, YOUNG_MS)
+  await untilScraped(prometheus, labels, LAG_CACHE_MS)
   await admin.hold()
-  // What Prometheus has may be an earlier page than the last one.
-  await scraped(prometheus, labels, 0)
+  // Prometheus may still have an older page than the frozen one.
+  await untilScraped(prometheus, labels, 0)
   const { proxy, disk } = stage
   const tally = { wire: proxy.tally, disk, admin: admin.requests, syncs: options.syncs?.() ?? null }
   const expected = expectations(tally)
@@ -46,8 +45,8 @@ export async function checkLoad(options: CheckedLoad): Promise<readonly string[]
   return [...clientProblems(stage), ...proxy.tally.problems, ...different.map(describe)]
 }
 
-/** Resolves when there was a scrape that saw the broker as it is in `waitMs`, with all that it took on disk. */
-async function scraped(prometheus: CheckedLoad['prometheus'], labels: Labels, waitMs: number): Promise<void> {
+/** Waits for a scrape that is at least `waitMs` from now and shows no unflushed records. */
+async function untilScraped(prometheus: CheckedLoad['prometheus'], labels: Labels, waitMs: number): Promise<void> {
   const sinceMs = Date.now() + waitMs
   const unflushed = exprOf({ name: 'streambus_log_unflushed_messages', labels: {}, of: 'one' }, labels)
   await eventually(async () => {

@@ -1,10 +1,7 @@
-// Wraps a disk and counts how often what a log has written became durable.
+// Wraps a disk and counts the fsyncs of logs.
 import type { Disk, DiskFile } from '@streambus/base'
 
-/**
- * A disk that counts the syncs of data files which have ended well, and for one of a journal the logs that have written
- * there. Nothing else of it changes.
- */
+/** Counts each successful fsync of a segment. A journal fsync counts once per log that has written to the journal. */
 export class CountingDisk {
   syncs = 0
   readonly disk: Disk
@@ -51,7 +48,7 @@ export class CountingDisk {
   }
 }
 
-/** How many logs have a part in a frame of the journal. Room that is taken in advance has none. */
+/** The number of logs with records in a journal frame. Preallocated space has none. */
 function logsIn(frame: Buffer): number {
   let count = 0
   const end = frame.readUInt32BE(8)

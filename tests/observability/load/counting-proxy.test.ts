@@ -9,7 +9,7 @@ const body = { groupId: 'g', generationId: 1, memberId: 'm' }
 const REQUEST = Buffer.concat(
   encodeRequestFrame({ api: heartbeatApi, version: 3, correlationId: 1, clientId: 'c', body })
 )
-const ANSWER = Buffer.concat(
+const RESPONSE = Buffer.concat(
   encodeResponseFrame({ api: heartbeatApi, version: 3, correlationId: 1, body: { errorCode: 0 } })
 )
 
@@ -46,10 +46,10 @@ test('passes bytes on in both directions, and counts them', async () => {
   const { client, broker } = await connect()
   client.write(REQUEST)
   expect(await once(broker, 'data')).toEqual([REQUEST])
-  broker.write(ANSWER)
-  expect(await once(client, 'data')).toEqual([ANSWER])
+  broker.write(RESPONSE)
+  expect(await once(client, 'data')).toEqual([RESPONSE])
   const { tally } = proxy
-  expect([tally.bytesIn, tally.bytesOut]).toEqual([REQUEST.length, ANSWER.length])
+  expect([tally.bytesIn, tally.bytesOut]).toEqual([REQUEST.length, RESPONSE.length])
   expect([tally.requests.of('Heartbeat', '3'), tally.responses.of('Heartbeat')]).toEqual([1, 1])
 })
 
@@ -60,9 +60,9 @@ test('an answer is counted when its client is gone', async () => {
   const ended = once(broker, 'end')
   client.destroy()
   await ended
-  broker.end(ANSWER)
+  broker.end(RESPONSE)
   await until(() => proxy.openCount === 0, 'the connection is closed')
-  expect(proxy.tally.bytesOut).toBe(ANSWER.length)
+  expect(proxy.tally.bytesOut).toBe(RESPONSE.length)
   expect(proxy.tally.connectionsEnded.of('client')).toBe(1)
 })
 
@@ -79,7 +79,7 @@ test('a reset is passed on when everything was answered, else as an end', async 
   const settled = await connect()
   settled.client.write(REQUEST)
   await once(settled.broker, 'data')
-  settled.broker.write(ANSWER)
+  settled.broker.write(RESPONSE)
   await once(settled.client, 'data')
   const reset = once(settled.broker, 'error')
   settled.client.resetAndDestroy()
@@ -90,11 +90,11 @@ test('a reset is passed on when everything was answered, else as an end', async 
   const ended = once(owed.broker, 'end')
   owed.client.resetAndDestroy()
   await ended
-  owed.broker.end(ANSWER)
+  owed.broker.end(RESPONSE)
   await until(() => proxy.openCount === 0, 'both connections are closed')
   const { connectionsEnded } = proxy.tally
   expect([connectionsEnded.total, connectionsEnded.of('client'), connectionsEnded.of('reset')]).toEqual([2, 1, 1])
-  expect(proxy.tally.bytesOut).toBe(2 * ANSWER.length)
+  expect(proxy.tally.bytesOut).toBe(2 * RESPONSE.length)
 })
 
 test('a client that is gone before the broker is reached is counted like others', async () => {

@@ -4,19 +4,17 @@ import net from 'node:net'
 import { type EndedBy, WireConnection } from './wire-connection.ts'
 import { WireTally } from './wire-tally.ts'
 
-/** `socket.request.max.bytes` as shipped. */
+/** The default of `socket.request.max.bytes`. */
 const FRAME_BYTES_MAX = 100 * 1024 * 1024
 
-/** Where a broker listens. */
 export interface BrokerAddress {
   readonly host: string
   readonly port: number
 }
 
 /**
- * Stands between clients and a broker that advertises this port, and counts what passes. Whoever counts must have seen
- * everything: an end is passed on as an end, and the other direction stays open until it ends by itself, so that an
- * answer reaches the tally also when its client is gone.
+ * The broker must advertise this proxy's port. Each direction of a connection is closed separately, so that a response
+ * is counted even if its client has disconnected.
  */
 export class CountingProxy {
   readonly tally = new WireTally()
@@ -31,7 +29,7 @@ export class CountingProxy {
     server.on('connection', client => this.#connect(client))
   }
 
-  /** Listens on a free port of the loopback interface. Until it knows its broker it closes what connects. */
+  /** Listens on a free loopback port. Closes all connections until `lead` has set the broker. */
   static async start(): Promise<CountingProxy> {
     const server = net.createServer({ allowHalfOpen: true, noDelay: true })
     server.listen(0, '127.0.0.1')
@@ -39,12 +37,12 @@ export class CountingProxy {
     return new CountingProxy(server)
   }
 
-  /** For clients, and for the broker's `advertised.listeners`. */
+  /** The proxy's address as 'host:port'. */
   get bootstrap(): string {
     return `127.0.0.1:${this.port}`
   }
 
-  /** For a broker's `advertised.listeners`. */
+  /** The value for the broker's `advertised.listeners`. */
   get advertised(): string {
     return `PLAINTEXT://${this.bootstrap}`
   }
@@ -53,7 +51,7 @@ export class CountingProxy {
     return this.#links.size
   }
 
-  /** 'host:port', as a broker prints its own address. */
+  /** Sets the broker to forward to, as 'host:port'. */
   lead(bootstrap: string): void {
     const colon = bootstrap.lastIndexOf(':')
     this.#broker = { host: bootstrap.slice(0, colon), port: Number(bootstrap.slice(colon + 1)) }
@@ -77,7 +75,7 @@ export class CountingProxy {
   }
 }
 
-/** One client's connection and the one to the broker that belongs to it. */
+/** A client connection and its upstream connection to the broker. */
 class Link {
   readonly #client: net.Socket
   readonly #broker: net.Socket
@@ -96,7 +94,7 @@ class Link {
     this.#broker.once('connect', () => this.#begin())
     this.#broker.on('error', () => undefined)
     this.#broker.on('close', () => this.#brokerClosed())
-    // It may be gone before the broker is reached.
+    // The client may disconnect before the upstream connection is open.
     client.on('end', () => this.#clientEnded())
     client.on('close', () => this.#clientEnded())
     client.on('error', error => this.#clientFailed((error as NodeJS.ErrnoException).code))
@@ -112,12 +110,12 @@ class Link {
     this.#wire = wire
     this.#client.on('data', chunk => {
       wire.clientSent(chunk)
-      pass(chunk, this.#client, this.#broker)
+      forward(chunk, this.#client, this.#broker)
     })
     this.#broker.on('data', chunk => {
       wire.brokerSent(chunk)
-      // What the client does not want any more is counted all the same.
-      if (!this.#client.destroyed && this.#client.writable) pass(chunk, this.#broker, this.#client)
+      // Responses to a disconnected client are counted, but not forwarded.
+      if (!this.#client.destroyed && this.#client.writable) forward(chunk, this.#broker, this.#client)
     })
     this.#broker.on('end', () => this.#brokerEnded())
     if (!this.#hasClientEnded) this.#client.resume()
@@ -128,11 +126,11 @@ class Link {
     this.#hasClientEnded = true
     this.#endedBy ??= 'client'
     if (this.#endedBy !== 'reset') this.#broker.end()
-    // Nobody drains what was waiting for the client.
+    // The client will never drain, so stop applying backpressure.
     this.#broker.resume()
   }
 
-  /** Passed on only where nothing that was counted can get lost by it. */
+  /** Forwards a reset only if no request is in flight, so that no counted bytes are lost. */
   #clientFailed(code: string | undefined): void {
     if (code !== 'ECONNRESET' || this.#hasClientEnded || this.#wire?.isSettled !== true) return
     this.#endedBy = 'reset'
@@ -152,7 +150,7 @@ class Link {
   }
 }
 
-function pass(chunk: Buffer, from: net.Socket, to: net.Socket): void {
+function forward(chunk: Buffer, from: net.Socket, to: net.Socket): void {
   if (to.write(chunk)) return
   from.pause()
   to.once('drain', () => from.resume())

@@ -1,7 +1,7 @@
 // A set of counters that are identified by their labels.
 const SEPARATOR = '\u0000'
 
-/** Numbers by one or more labels; what was never added to is 0. */
+/** Every counter starts at 0. */
 export class Counts {
   readonly #values = new Map<string, number>()
 
@@ -20,12 +20,12 @@ export class Counts {
     return total
   }
 
-  /** In the order in which they were first added to. */
+  /** Yields the counters in the order of their creation. */
   *entries(): IterableIterator<readonly [labels: readonly string[], value: number]> {
     for (const [key, value] of this.#values) yield [key.split(SEPARATOR), value]
   }
 
-  /** Added up by the first label. */
+  /** The sums grouped by the first label. */
   byFirst(): Counts {
     const sums = new Counts()
     for (const [[first = ''], value] of this.entries()) sums.add(value, first)

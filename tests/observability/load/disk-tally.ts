@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { readBatches } from './record-batches.ts'
 
-/** The log of the metadata is no partition of a topic. */
+/** The metadata log, which is not a topic partition. */
 export const METADATA_TOPIC = '__cluster_metadata'
 
 /** One partition directory. */
@@ -11,17 +11,17 @@ export interface PartitionOnDisk {
   readonly topic: string
   readonly partition: number
   readonly segments: number
-  /** Of data files. */
+  /** The total size of the segment files. */
   readonly bytes: number
-  /** Of the indexes beside them. */
+  /** The total size of the index files. */
   readonly indexBytes: number
   readonly batches: number
   readonly records: number
 }
 
-/** The files of a broker with one log directory, from its start on. */
+/** Measures a broker with one log directory, including the topics deleted since its start. */
 export class DiskTally {
-  /** What the files of deleted topics held before they went. */
+  /** The last measurements of deleted partitions. */
   readonly gone: PartitionOnDisk[] = []
   readonly #directory: string
 
@@ -29,7 +29,7 @@ export class DiskTally {
     this.#directory = directory
   }
 
-  /** The partitions that there are, as their files tell. */
+  /** Measures the existing partitions and the metadata log. */
   read(): readonly PartitionOnDisk[] {
     const partitions: PartitionOnDisk[] = []
     for (const entry of fs.readdirSync(this.#directory, { withFileTypes: true })) {
@@ -42,7 +42,7 @@ export class DiskTally {
     return [...partitions, { topic: METADATA_TOPIC, partition: 0, ...readPartition(metadata) }]
   }
 
-  /** To be told before a topic is deleted, when nothing is written to it any more. */
+  /** Saves a topic's measurements. Call it after the last write, before deleting the topic. */
   keep(topic: string): void {
     this.gone.push(...this.read().filter(each => each.topic === topic))
   }

@@ -7,12 +7,12 @@ import { withHostileConnections } from './hostile.ts'
 import { LoadStage, type StageOptions } from './load-stage.ts'
 import { withRefusals } from './refusals.ts'
 
-/** Nobody waits for so long. */
+/** A latency threshold that no request reaches. */
 const NEVER_MS = '3600000'
 
 /**
- * For the broker that is to be loaded: what takes seconds otherwise, so that groups come together, is short, and
- * nothing is too slow, so that it does not depend on the machine what is good. Other numbers would be the same without.
+ * Broker settings for the load. Groups form quickly, and no request counts as slow, so that the SLO counters do not
+ * depend on the machine. No other compared metric is affected.
  */
 export const LOAD_CONFIG: Readonly<Record<string, string>> = {
   'group.initial.rebalance.delay.ms': '0',
@@ -23,13 +23,13 @@ export const LOAD_CONFIG: Readonly<Record<string, string>> = {
 }
 
 export interface LoadOptions extends StageOptions {
-  /** With the clients that a machine may lack, and groups of the consumer protocol; otherwise a few seconds' worth. */
+  /** Adds the clients that may not be installed, and real consumer groups. Otherwise the load takes seconds. */
   readonly isFull: boolean
 }
 
 /**
- * The same load each time, from real clients through the proxy: every codec and acks, groups, refusals, connections
- * that break, and at the end a topic that is deleted. Resolves when every connection is closed.
+ * Sends the load through the proxy: every codec and acks setting, groups, rejected requests, broken connections, and
+ * finally a topic deletion. Resolves when every connection is closed.
  */
 export async function driveLoad(options: LoadOptions): Promise<LoadStage> {
   const stage = new LoadStage(options)
@@ -42,7 +42,7 @@ export async function driveLoad(options: LoadOptions): Promise<LoadStage> {
   return stage
 }
 
-/** The totals of the broker must not fall with it; a group that has read it is left with nothing. */
+/** Deleting a topic must not lower the broker's totals. It also removes a group's offsets for the topic. */
 async function deleteTopic(stage: LoadStage): Promise<void> {
   const topic = stage.name('gone')
   stage.say(`${topic} comes and goes`)
@@ -65,17 +65,17 @@ async function deleteTopic(stage: LoadStage): Promise<void> {
   }
 }
 
-/** Where what clients have counted themselves is not what went over the wire. */
+/** The differences between the clients' own counts and the proxy's. */
 export function clientProblems({ counted, proxy }: LoadStage): readonly string[] {
   const { produced, fetched } = proxy.tally
   const problems: string[] = []
   const topics = new Set([...counted.acknowledged.entries()].map(([[topic = '']]) => topic))
   for (const topic of topics) {
     const sent = counted.acknowledged.of(topic) + counted.sent.of(topic)
-    const taken = produced.records.of(topic)
-    if (sent !== taken) problems.push(`${topic}: clients sent ${sent} records, ${taken} were taken on the wire`)
-    const [received, answered] = [counted.received.of(topic), fetched.records.of(topic)]
-    if (received !== answered) problems.push(`${topic}: clients got ${received} records, ${answered} were on the wire`)
+    const accepted = produced.records.of(topic)
+    if (sent !== accepted) problems.push(`${topic}: clients sent ${sent} records, ${accepted} were taken on the wire`)
+    const [received, onWire] = [counted.received.of(topic), fetched.records.of(topic)]
+    if (received !== onWire) problems.push(`${topic}: clients got ${received} records, ${onWire} were on the wire`)
   }
   return problems
 }

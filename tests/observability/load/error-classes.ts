@@ -1,7 +1,7 @@
 // Classifies Kafka errors as server, client or retriable, independently of the broker's own table.
 /**
- * Whose fault errors are, as a reader of Kafka's table of errors would say it: written apart from the broker's classes
- * on purpose, because a tally that shared them would share their mistakes. Only what this load can provoke.
+ * These lists follow Kafka's error table, and cover only the errors that this load can cause. They do not reuse the
+ * broker's classification, because the test would then share its mistakes.
  */
 const SERVER = new Set([
   'UNKNOWN_SERVER_ERROR',
@@ -12,7 +12,7 @@ const SERVER = new Set([
   'COORDINATOR_NOT_AVAILABLE',
   'BROKER_NOT_AVAILABLE'
 ])
-/** "Retriable" in Kafka's table, and the two by which members of groups are asked to join again. */
+/** The errors that Kafka marks as retriable, and the two that make group members rejoin. */
 const RETRIABLE = new Set([
   'UNKNOWN_TOPIC_OR_PARTITION',
   'UNKNOWN_TOPIC_ID',
@@ -41,7 +41,7 @@ const CLIENT = new Set([
   'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
 ])
 
-/** Null: an error that is not in these lists, about which nothing is expected. */
+/** Returns null for an unlisted error, whose class is not checked. */
 export function errorClassOf(error: string): 'server' | 'client' | 'retriable' | null {
   if (SERVER.has(error)) return 'server'
   if (RETRIABLE.has(error)) return 'retriable'

@@ -9,7 +9,7 @@ import { openPlatformatic } from '../../compat/platformatic-client.ts'
 import { openJava, openPython } from '../../compat/runtimes.ts'
 import type { LoadStage } from './load-stage.ts'
 
-/** Those that come with the repository, and those that may be missing on a machine. */
+/** These clients are installed with the repository. OTHER_CLIENTS may be missing. */
 export const NODE_CLIENTS: Readonly<Record<string, OpenClient>> = {
   platformatic: openPlatformatic,
   kafkajs: openKafkaJs
@@ -22,11 +22,11 @@ export const OTHER_CLIENTS: Readonly<Record<string, OpenClient>> = {
 
 const LINES_PER_SEND = 40
 const PARTITIONS = 2
-/** Small, so that segments end. */
+/** Small enough that segments roll. */
 const SEGMENT_BYTES = 8192
 const ACKS: readonly Acks[] = ['all', '1', '0']
 
-/** Each client that there is sends in every codec that it has, with every acks; what it sent is read to the end. */
+/** Each available client produces with all its codecs and acks settings. All records are then read back. */
 export async function withEveryClient(stage: LoadStage, clients: Readonly<Record<string, OpenClient>>): Promise<void> {
   const reader = await openPlatformatic(stage.bootstrap)
   if (typeof reader === 'string') throw new Error(reader)
@@ -50,7 +50,7 @@ export async function withEveryClient(stage: LoadStage, clients: Readonly<Record
 
 interface Turn {
   readonly client: CompatClient
-  /** Reads for a client that cannot, and creates topics for one that does not. */
+  /** Creates the topic, and consumes if `client` cannot. */
   readonly reader: CompatClient
   readonly topic: string
 }
@@ -76,7 +76,7 @@ async function sendAndRead(stage: LoadStage, { client, reader, topic }: Turn): P
     folder.remove()
   }
   counts[0] = (counts[0] ?? 0) + (await sendKeys(stage, client, topic))
-  await lookAround(client, topic)
+  await runAdminCalls(client, topic)
   await readAll(stage, client.consume === undefined ? reader : client, { topic, counts })
 }
 
@@ -102,7 +102,7 @@ async function sendLines(
   return lines.length
 }
 
-/** Keys and headers; to the first partition. */
+/** Sends records with keys and headers to partition 0. */
 async function sendKeys(stage: LoadStage, client: CompatClient, topic: string): Promise<number> {
   const records = Array.from({ length: 3 }, (_, at) => ({
     key: Buffer.from(`key-${at}`),
@@ -115,8 +115,8 @@ async function sendKeys(stage: LoadStage, client: CompatClient, topic: string): 
   return records.length
 }
 
-/** What people ask about topics, and change, as far as the client does it. */
-async function lookAround(client: CompatClient, topic: string): Promise<void> {
+/** Describes and alters the topic, with the admin operations that the client supports. */
+async function runAdminCalls(client: CompatClient, topic: string): Promise<void> {
   await client.listTopics?.()
   await client.describeTopic?.(topic)
   await client.offset?.({ topic, partition: 0 }, 'latest')

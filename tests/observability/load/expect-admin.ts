@@ -2,7 +2,7 @@
 import type { Counts } from './counts.ts'
 import type { Expectations } from './expectation.ts'
 
-/** Requests to the admin port, where nobody asks for paths with variables. */
+/** No requested path has parameters, so each path equals its route label. */
 export function expectAdmin(expected: Expectations, requests: Counts): void {
   expected
     .from('requests to the admin port that were answered before the last scrape')

@@ -5,15 +5,19 @@ import type { WireTally } from './wire-tally.ts'
 
 const OFFSETS_TOPIC = '__consumer_offsets'
 
-interface Found {
+interface DiskState {
   readonly partitions: readonly PartitionOnDisk[]
   readonly gone: readonly PartitionOnDisk[]
-  /** Syncs of data files, where the disk counts them. */
+  /** The number of segment fsyncs, or null if they were not counted. */
   readonly syncs: number | null
 }
 
-/** What is on disk. Nothing may have been deleted or compacted, but for whole topics. */
-export function expectDisk(expected: Expectations, wire: WireTally, { partitions: disk, gone, syncs }: Found): void {
+/** Assumes that no records were deleted or compacted, except by deleting whole topics. */
+export function expectDisk(
+  expected: Expectations,
+  wire: WireTally,
+  { partitions: disk, gone, syncs }: DiskState
+): void {
   const partitions = disk.filter(({ topic }) => topic !== METADATA_TOPIC)
   const everything = [...disk, ...gone]
   const topics = new Set(partitions.map(({ topic }) => topic)).size
@@ -23,7 +27,10 @@ export function expectDisk(expected: Expectations, wire: WireTally, { partitions
     .is('streambus_bytes_stored_total', sum(everything, 'bytes'))
     .is('streambus_log_append_seconds_count', sum(everything, 'batches'))
     .from('batches that were taken, and those of __consumer_offsets on disk')
-    .is('streambus_commit_latency_seconds_count', wire.produced.taken.length + sum(of(disk, OFFSETS_TOPIC), 'batches'))
+    .is(
+      'streambus_commit_latency_seconds_count',
+      wire.produced.taken.length + sum(partitionsOf(disk, OFFSETS_TOPIC), 'batches')
+    )
     .from('every sync has ended')
     .is('streambus_log_unflushed_messages', 0)
     .from('directories of partitions; one replica each')
@@ -52,8 +59,8 @@ export function expectDisk(expected: Expectations, wire: WireTally, { partitions
       .sum('streambus_log_flushes_total', syncs)
       .is('streambus_log_flush_seconds_count', syncs)
   }
-  const metadata = of(disk, METADATA_TOPIC)
-  // Entry 1 is the state that a cluster begins with, 2 the first of a leader, and then come commands.
+  const metadata = partitionsOf(disk, METADATA_TOPIC)
+  // Entry 1 is the cluster's initial state, entry 2 is the leader's first entry, and the rest are commands.
   const lastIndex = sum(metadata, 'records')
   const commands = sum(metadata, 'batches') - 2
   expected
@@ -71,7 +78,7 @@ export function expectDisk(expected: Expectations, wire: WireTally, { partitions
     .is('streambus_raft_proposals_total', 0, { result: 'failed' })
 }
 
-function of(partitions: readonly PartitionOnDisk[], name: string): readonly PartitionOnDisk[] {
+function partitionsOf(partitions: readonly PartitionOnDisk[], name: string): readonly PartitionOnDisk[] {
   return partitions.filter(({ topic }) => topic === name)
 }
 

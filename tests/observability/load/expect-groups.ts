@@ -3,7 +3,6 @@ import type { Expectations } from './expectation.ts'
 import { type CommittedPlace, rebalancesOf, type TalliedGroup } from './group-tally.ts'
 import type { WireTally } from './wire-tally.ts'
 
-/** Groups, their members, what they have committed and how far behind that is. */
 export function expectGroups(expected: Expectations, { groups, produced, topics }: WireTally): void {
   const endOf = ({ topic, partition }: CommittedPlace): number => produced.ends.of(topic, String(partition))
   let [members, offsets, lag, rebalances] = [0, 0, 0, groups.rebalancesGone]
@@ -45,7 +44,7 @@ export function expectGroups(expected: Expectations, { groups, produced, topics 
   }
 }
 
-/** Returns its lag. */
+/** Returns the group's lag. */
 function expectGroup(
   expected: Expectations,
   {

@@ -4,7 +4,6 @@ import { errorClassOf, isServersFault } from './error-classes.ts'
 import type { Expectations } from './expectation.ts'
 import type { WireTally } from './wire-tally.ts'
 
-/** Requests and answers by API. */
 export function expectRequests(expected: Expectations, wire: WireTally): void {
   const requests = wire.requests.byFirst()
   expected
@@ -34,7 +33,7 @@ export function expectRequests(expected: Expectations, wire: WireTally): void {
   expectServiceLevels(expected, wire, requests)
 }
 
-/** What an API is called in labels: followers fetch, too. */
+/** The `api` label, which distinguishes consumer fetches from follower fetches. */
 function labelOf(api: string): string {
   return api === 'Fetch' ? 'FetchConsumer' : api
 }
@@ -53,10 +52,10 @@ function expectApi(
     .is('streambus_response_size_bytes_sum', wire.responseBytes.of(name), { api })
 }
 
-/** Every request has the phases up to its answer, every answer those behind. */
+/** The phases before the response are counted per request, and the later ones per response. */
 function expectPhases(expected: Expectations, wire: WireTally, requests: Counts): void {
   expected.from('requests and answers of this API, or of all that have no phases of their own')
-  // Who joins or asks for his share waits for other members, not for the disk.
+  // JoinGroup and SyncGroup wait for other members, not for a commit to disk.
   const others = { requests: requests.total, answers: wire.responses.total, commits: requests.total }
   for (const api of ['JoinGroup', 'SyncGroup']) others.commits -= requests.of(api)
   for (const api of ['Produce', 'Fetch', 'OffsetCommit']) {
@@ -100,7 +99,7 @@ function expectErrors(expected: Expectations, wire: WireTally): void {
   }
 }
 
-/** Good and bad parts of answers, those to who wanted none included. */
+/** Counts good and bad partition results of Produce, including requests with acks=0. */
 function producedParts({ verdicts, produced }: WireTally): { readonly good: number; readonly bad: number } {
   let bad = verdicts.parts.of('Produce', 'bad')
   for (const [[error = ''], count] of produced.unanswered.entries()) if (isServersFault(error)) bad += count

@@ -3,7 +3,7 @@ import type { PartitionOnDisk } from './disk-tally.ts'
 import type { Expectations } from './expectation.ts'
 import type { WireTally } from './wire-tally.ts'
 
-/** Errors about what is in a batch, and the name that they have in streambus_invalid_records_total. */
+/** Batch validation errors, with their labels in streambus_invalid_records_total. */
 const INVALID: Readonly<Record<string, string>> = {
   CORRUPT_MESSAGE: 'corrupt',
   MESSAGE_TOO_LARGE: 'too_large',
@@ -11,7 +11,6 @@ const INVALID: Readonly<Record<string, string>> = {
   INVALID_PRODUCER_EPOCH: 'producer_epoch'
 }
 
-/** Topics one by one: what came, what went, what is there. */
 export function expectTopics(expected: Expectations, wire: WireTally, disk: readonly PartitionOnDisk[]): void {
   const { produced, fetched, topics } = wire
   for (const topic of topics.partitions.keys()) expectTopic(expected, wire, topic)
@@ -23,7 +22,7 @@ export function expectTopics(expected: Expectations, wire: WireTally, disk: read
   let producers = 0
   for (const topic of topics.partitions.keys()) producers += produced.producersOf(topic)
   expected.from('producer ids in batches, by partition').is('streambus_producer_ids', producers)
-  expectRefused(expected, wire)
+  expectRejected(expected, wire)
   expectErrors(expected, wire)
   expected
     .from('the topics add up to the broker, deleted ones, too')
@@ -53,7 +52,7 @@ function expectTopic(expected: Expectations, { produced, fetched, topics }: Wire
     .from('what clients asked for when they created the topic')
     .is('streambus_topic_partitions', topics.partitions.get(topic) ?? 0, { topic })
     .is('streambus_topic_replication_factor', 1, { topic })
-  // The counters of a topic begin with the first request about it.
+  // A topic's counters exist only after the first request for it.
   if (produced.partitions.of(topic) + fetched.partitions.of(topic) === 0) return
   expected
     .from('batches of this topic in produce requests that were taken')
@@ -85,7 +84,7 @@ function expectPartition(
     .is('streambus_partition_segments', segments, labels)
 }
 
-function expectRefused(expected: Expectations, { produced, topics }: WireTally): void {
+function expectRejected(expected: Expectations, { produced, topics }: WireTally): void {
   expected.from('batches that were refused for what is in them')
   for (const [[error = ''], count] of produced.refusals.entries()) {
     const reason = INVALID[error]

@@ -3,10 +3,9 @@ import type { Expectations } from './expectation.ts'
 import type { Batch } from './record-batches.ts'
 import type { WireTally } from './wire-tally.ts'
 
-/** Reasons that the broker counts as errors of the network; the others are orderly ends. */
+/** The close reasons that the broker counts as network errors. */
 const ERRORS = new Set(['frame_size', 'malformed', 'unsupported', 'reset'])
 
-/** Connections, bytes, what producers sent and consumers got. */
 export function expectTraffic(expected: Expectations, wire: WireTally): void {
   expectNetwork(expected, wire)
   expectProduced(expected, wire)
@@ -74,7 +73,7 @@ function expectProduced(expected: Expectations, { produced }: WireTally): void {
   }
 }
 
-/** How many batches fall below each bound. */
+/** The buckets of the batch size histograms. */
 function expectSizes(expected: Expectations, batches: readonly Batch[]): void {
   expected.from('sizes of the batches that were taken')
   for (const bound of [256, 1024, 4096]) {
@@ -88,15 +87,15 @@ function expectSizes(expected: Expectations, batches: readonly Batch[]): void {
 }
 
 function expectFetched(expected: Expectations, { fetched }: WireTally): void {
-  const answers = fetched.answersWithRecords + fetched.answersWithout
+  const responseCount = fetched.answersWithRecords + fetched.answersWithout
   expected
     .from('batches in fetch answers')
     .is('streambus_messages_consumed_total', fetched.records.total)
     .is('streambus_bytes_consumed_total', fetched.bytes.total)
     .is('streambus_log_read_bytes_total', fetched.bytes.total)
     .from('fetch answers')
-    .is('streambus_consume_latency_seconds_count', answers)
-    .sum('streambus_fetches_total', answers)
+    .is('streambus_consume_latency_seconds_count', responseCount)
+    .sum('streambus_fetches_total', responseCount)
     .is('streambus_fetches_total', fetched.answersWithout, { kind: 'empty' })
     .from('partitions with records in fetch answers')
     .is('streambus_end_to_end_latency_seconds_count', fetched.partitionsWithRecords)

@@ -1,9 +1,9 @@
 // The expected values of the metrics that the test load must leave unchanged.
 import type { Expectations } from './expectation.ts'
 
-/** What the load does not do, to one broker that runs by itself. */
+/** Assumes a single broker. */
 export function expectUntouched(expected: Expectations): void {
-  expectAlone(expected)
+  expectSingleBroker(expected)
   expected
     .from('one broker runs, and is its own controller')
     .is('streambus_broker_status', 2)
@@ -62,7 +62,7 @@ export function expectUntouched(expected: Expectations): void {
     .total('streambus_otel_export_errors_total', 0)
 }
 
-function expectAlone(expected: Expectations): void {
+function expectSingleBroker(expected: Expectations): void {
   expected
     .from('there is no other broker')
     .sum('streambus_leader_elections_total', 0)

@@ -18,10 +18,10 @@ test('what is equal makes no line; each difference makes one', async () => {
     .is('gone', null)
     .is('not_gone', null)
     .is('several', 1)
-  const answers: Readonly<Record<string, readonly number[]>> = { same: [3], not_gone: [1], several: [1, 1] }
-  const ask = async (expr: string) =>
-    (answers[expr] ?? (expr.startsWith('other') ? [4] : [])).map(value => ({ labels: {}, value }))
-  expect((await differences(all, ask)).map(describe)).toEqual([
+  const results: Readonly<Record<string, readonly number[]>> = { same: [3], not_gone: [1], several: [1, 1] }
+  const runQuery = async (expr: string) =>
+    (results[expr] ?? (expr.startsWith('other') ? [4] : [])).map(value => ({ labels: {}, value }))
+  expect((await differences(all, runQuery)).map(describe)).toEqual([
     'other{kind="x"} is 4, expected 3: the page',
     'missing is no series, expected 0: the page',
     'not_gone is 1, expected no series: the page',
@@ -40,8 +40,8 @@ test('a page of metrics answers as Prometheus does', async () => {
     .is('d', 1500)
     .is('e', null)
     .total('e', 0)
-  const asked = new MetricsPage(page)
-  expect(await differences(all, expr => asked.query(expr))).toEqual([])
+  const metrics = new MetricsPage(page)
+  expect(await differences(all, expr => metrics.query(expr))).toEqual([])
   const { all: wrong } = new Expectations().from('the page').sum('e', 0).is('a_total', 2, { b: 'x' }).total('d', 1)
-  expect(await differences(wrong, expr => asked.query(expr))).toHaveLength(3)
+  expect(await differences(wrong, expr => metrics.query(expr))).toHaveLength(3)
 })

@@ -1,30 +1,30 @@
-// Defines an expected metric value, and compares such values with the answers of Prometheus.
+// Defines an expected metric value, and compares such values with query results.
 export type Labels = Readonly<Record<string, string>>
 
-/** What Prometheus is to be asked, simple enough to be read off a page of metrics as well. */
+/** A Prometheus query, simple enough to be evaluated on a metrics page too. */
 export interface Query {
   readonly name: string
   readonly labels: Labels
   /**
-   * `one`: there must be exactly one series with these labels. `sum`: over all that have them, and there must be some.
-   * `total`: the same, and none adds up to 0, for series that begin with what they count.
+   * `one` requires exactly one series with these labels. `sum` adds all matching series, and requires at least one.
+   * `total` is like `sum` but gives 0 without any, for series that are created on first use.
    */
   readonly of: 'one' | 'sum' | 'total'
 }
 
-/** A number that a tally knows exactly. */
+/** A metric value that the test knows exactly from its own counts. */
 export interface Expectation {
   readonly query: Query
-  /** Null: there must be no such series. */
+  /** Null if the series must not exist. */
   readonly expected: number | null
   /** Where the number comes from, as a sentence. */
   readonly source: string
 }
 
 export interface Difference extends Expectation {
-  /** As it was asked. */
+  /** The PromQL expression that was sent. */
   readonly expr: string
-  /** Null: no series. */
+  /** The actual value: null if there is no series, NaN if there are several. */
   readonly got: number | null
 }
 
@@ -34,9 +34,11 @@ export interface LabelledValue {
   readonly value: number
 }
 
-/** `more`: labels that single out one broker where Prometheus has several. */
-export function exprOf({ name, labels, of }: Query, more: Labels = {}): string {
-  const matchers = Object.entries({ ...labels, ...more }).map(([label, value]) => `${label}=${JSON.stringify(value)}`)
+/** `brokerLabels` select one broker if Prometheus scrapes several. */
+export function exprOf({ name, labels, of }: Query, brokerLabels: Labels = {}): string {
+  const matchers = Object.entries({ ...labels, ...brokerLabels }).map(
+    ([label, value]) => `${label}=${JSON.stringify(value)}`
+  )
   const selector = matchers.length === 0 ? name : `${name}{${matchers.join(',')}}`
   if (of === 'one') return selector
   return of === 'sum' ? `sum(${selector})` : `sum(${selector}) or vector(0)`
@@ -52,7 +54,7 @@ export class Expectations {
     return this
   }
 
-  /** One series with exactly these of its labels, whatever its others are. */
+  /** Expects exactly one series with these labels. It may have other labels too. */
   is(name: string, expected: number | null, labels: Labels = {}): this {
     return this.#add({ name, labels, of: 'one' }, expected)
   }
@@ -71,16 +73,16 @@ export class Expectations {
   }
 }
 
-/** Compares with what `ask` answers. Exactly: what is counted is counted. */
+/** Returns the expectations that the query results do not match exactly. */
 export async function differences(
   expectations: readonly Expectation[],
-  ask: (expr: string) => Promise<readonly LabelledValue[]> | readonly LabelledValue[],
-  more: Labels = {}
+  runQuery: (expr: string) => Promise<readonly LabelledValue[]> | readonly LabelledValue[],
+  brokerLabels: Labels = {}
 ): Promise<readonly Difference[]> {
   const different: Difference[] = []
   for (const expectation of expectations) {
-    const expr = exprOf(expectation.query, more)
-    const samples = await ask(expr)
+    const expr = exprOf(expectation.query, brokerLabels)
+    const samples = await runQuery(expr)
     const got = samples.length === 1 ? (samples[0]?.value ?? null) : samples.length === 0 ? null : Number.NaN
     if (got !== expectation.expected) different.push({ ...expectation, expr, got })
   }

@@ -11,17 +11,16 @@ import { expectUntouched } from './expect-untouched.ts'
 import { type Expectation, Expectations } from './expectation.ts'
 import type { WireTally } from './wire-tally.ts'
 
-/** What is known of a broker from outside, from its first byte on; asked for when every connection is closed. */
+/** The counts taken outside the broker since its start. Read them only when every connection is closed. */
 export interface Tally {
   readonly wire: WireTally
   readonly disk: DiskTally
-  /** Requests to the admin port by method, path and status, before the page of metrics that is looked at. */
+  /** The admin requests before the compared scrape, by method, path and status. */
   readonly admin: Counts
-  /** Syncs of data files, where the disk counts them. Default: null, not compared. */
+  /** The number of segment fsyncs. By default it is not compared. */
   readonly syncs?: number | null
 }
 
-/** All that these tallies know exactly of a broker's metrics. */
 export function expectations({ wire, disk, admin, syncs = null }: Tally): readonly Expectation[] {
   const expected = new Expectations()
   const partitions = disk.read()

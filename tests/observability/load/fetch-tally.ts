@@ -4,21 +4,19 @@ import { Counts } from './counts.ts'
 import { readBatches, sumOf } from './record-batches.ts'
 import type { TopicTally } from './topic-tally.ts'
 
-/** Partitions that were looked at before they were refused. */
+/** A partition with this error exists, so it still counts as fetched. */
 const OFFSET_OUT_OF_RANGE = 1
 
-/** What consumers were answered. */
 export class FetchTally {
-  /** By topic. Whole batches, as they were sent: a consumer may have asked for less. */
+  /** Records by topic. Whole batches count, even if the consumer requested only a part. */
   readonly records = new Counts()
   readonly bytes = new Counts()
-  /** Partitions in answers. */
+  /** The number of partition entries in all responses. */
   answered = 0
-  /** Those of partitions that are there, by topic. */
+  /** The entries of existing partitions, by topic. */
   readonly partitions = new Counts()
-  /** Of these, those that were refused, by topic. */
+  /** The entries with OFFSET_OUT_OF_RANGE, by topic. */
   readonly outOfRange = new Counts()
-  /** Partitions that brought records. */
   partitionsWithRecords = 0
   answersWithRecords = 0
   answersWithout = 0

@@ -1,4 +1,4 @@
-// Tracks the members, rebalances and committed offsets of consumer groups from their requests and answers.
+// Tracks the members, rebalances and committed offsets of consumer groups from their requests and responses.
 import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
@@ -18,13 +18,13 @@ import type { TopicTally } from './topic-tally.ts'
 export interface TalliedGroup {
   type: 'classic' | 'consumer'
   readonly members: Set<string>
-  /** The last one that a join was answered with. */
+  /** The latest generation in a JoinGroup response. */
   generation: number
-  /** Members of the consumer protocol that came, left, or wanted other topics: each is an epoch of its own. */
+  /** In the consumer protocol, each join, leave or subscription change starts a new epoch. */
   epochs: number
-  /** By member. */
+  /** The subscribed topics, by member id. */
   readonly subscriptions: Map<string, string>
-  /** By topic and partition, 'topic 0'. */
+  /** Keyed by topic and partition, as 'topic 0'. */
   readonly offsets: Map<string, CommittedPlace>
 }
 
@@ -35,15 +35,15 @@ export interface CommittedPlace {
 }
 
 /**
- * What a group has been through, from its first member on. Each rebalance of a classic group ends with a generation;
- * the one that follows its last member's leave is told to nobody.
+ * The number of rebalances since the first member joined. Each classic rebalance creates a generation, but no response
+ * reports the generation after the last member has left.
  */
 export function rebalancesOf({ type, members, generation, epochs }: TalliedGroup): number {
   if (type === 'consumer') return epochs
   return generation > 0 && members.size === 0 ? generation + 1 : generation
 }
 
-/** Groups as those see them who join, commit, leave and delete. Who vanishes without a word is not noticed. */
+/** Sees only requests and responses, so it misses a member whose session times out. */
 export class GroupTally {
   readonly groups = new Map<string, TalliedGroup>()
   /** Offsets committed, by group. */
@@ -62,13 +62,13 @@ export class GroupTally {
     const group = this.groups.get(request.groupId)
     if (errorCode !== 0 || group === undefined) return
     if (request.memberId !== '') group.members.delete(request.memberId)
-    for (const { memberId, errorCode: refused } of members) if (refused === 0) group.members.delete(memberId)
+    for (const { memberId, errorCode: memberError } of members) if (memberError === 0) group.members.delete(memberId)
   }
 
-  heartbeat(request: ConsumerGroupHeartbeatRequest, answer: ConsumerGroupHeartbeatResponse): void {
-    if (answer.errorCode !== 0) return
+  heartbeat(request: ConsumerGroupHeartbeatRequest, response: ConsumerGroupHeartbeatResponse): void {
+    if (response.errorCode !== 0) return
     const group = this.#group(request.groupId, 'consumer')
-    const memberId = answer.memberId ?? request.memberId
+    const memberId = response.memberId ?? request.memberId
     if (request.memberEpoch < 0) {
       group.members.delete(memberId)
       group.subscriptions.delete(memberId)
@@ -76,20 +76,21 @@ export class GroupTally {
       return
     }
     group.members.add(memberId)
-    // Null: as it was.
-    const wanted = request.subscribedTopicNames?.toSorted().join(' ') ?? group.subscriptions.get(memberId) ?? ''
-    if (group.subscriptions.get(memberId) === wanted) return
-    group.subscriptions.set(memberId, wanted)
+    // A null subscription means that it is unchanged.
+    const subscription = request.subscribedTopicNames?.toSorted().join(' ') ?? group.subscriptions.get(memberId) ?? ''
+    if (group.subscriptions.get(memberId) === subscription) return
+    group.subscriptions.set(memberId, subscription)
     group.epochs++
   }
 
   committed(request: OffsetCommitRequest, { topics }: OffsetCommitResponse, names: TopicTally): void {
     for (const [at, { partitions }] of topics.entries()) {
-      const asked = request.topics[at]
-      if (asked === undefined) continue
-      const topic = names.nameOf(asked.name, asked.topicId)
+      const requestTopic = request.topics[at]
+      if (requestTopic === undefined) continue
+      const topic = names.nameOf(requestTopic.name, requestTopic.topicId)
       for (const { partitionIndex, errorCode } of partitions) {
-        const { committedOffset: offset } = asked.partitions.find(each => each.partitionIndex === partitionIndex) ?? {}
+        const { committedOffset: offset } =
+          requestTopic.partitions.find(each => each.partitionIndex === partitionIndex) ?? {}
         if (errorCode !== 0 || offset === undefined) continue
         this.commits.add(1, request.groupId)
         const { offsets } = this.groups.get(request.groupId) ?? this.#group(request.groupId, 'classic')
@@ -101,13 +102,13 @@ export class GroupTally {
   offsetsDeleted({ groupId }: OffsetDeleteRequest, { errorCode, topics }: OffsetDeleteResponse): void {
     if (errorCode !== 0) return
     for (const { name, partitions } of topics) {
-      for (const { partitionIndex, errorCode: refused } of partitions) {
-        if (refused === 0) this.groups.get(groupId)?.offsets.delete(`${name} ${partitionIndex}`)
+      for (const { partitionIndex, errorCode: partitionError } of partitions) {
+        if (partitionError === 0) this.groups.get(groupId)?.offsets.delete(`${name} ${partitionIndex}`)
       }
     }
   }
 
-  /** With a topic go the offsets for its partitions, of every group. */
+  /** Deleting a topic deletes every group's offsets for it. */
   topicDeleted(topic: string): void {
     for (const { offsets } of this.groups.values()) {
       for (const [key, place] of offsets) if (place.topic === topic) offsets.delete(key)

@@ -12,16 +12,15 @@ const PARTITIONS = 2
 const RECORDS = 30
 const LATE_RECORDS = 7
 
-/** Of both protocols, in processes of their own. */
+/** One client per group protocol, each in its own process. */
 const CLIENTS: Readonly<Record<string, FindGroupClient>> = {
   classic: findKafkaJs,
   consumer: findPlatformatic('consumer')
 }
 
 /**
- * Groups of one topic: one that only has offsets, one that is deleted, one of each protocol without a client, and with
- * `isFull` one for each client, which reads all, commits, gets a second member and is left by both. All are behind when
- * more comes.
+ * Creates groups on one topic: one with only offsets, one that is deleted, one per protocol from raw requests, and with
+ * `isFull` one per real client. More records then make all of them lag.
  */
 export async function withGroups(stage: LoadStage, isFull: boolean): Promise<void> {
   const topic = stage.name('followed')
@@ -41,7 +40,7 @@ export async function withGroups(stage: LoadStage, isFull: boolean): Promise<voi
     for (const [name, find] of Object.entries(isFull ? CLIENTS : {})) {
       const client = await find()
       if (typeof client === 'string') stage.skipped.push(`${name} group: ${client}`)
-      else await follow(stage, client, { topic, group: stage.name(name) })
+      else await runGroup(stage, client, { topic, group: stage.name(name) })
     }
     await withoutMembers(stage, topic)
     await withBareGroups(stage, topic)
@@ -52,7 +51,7 @@ export async function withGroups(stage: LoadStage, isFull: boolean): Promise<voi
 }
 
 /** Joins, reads all, commits; a second member joins; both leave. */
-async function follow(
+async function runGroup(
   stage: LoadStage,
   client: GroupClient,
   { topic, group }: { readonly topic: string; readonly group: string }
@@ -82,12 +81,12 @@ async function follow(
   } finally {
     await host.close()
   }
-  // A fetch that a member left behind would be answered with what comes next.
+  // A departed member's pending fetch would otherwise receive the next records.
   await until(() => stage.proxy.openCount <= openBefore, `the connections of ${client.name} are closed`)
   stage.counted.received.add(received, topic)
 }
 
-/** One group that only has offsets, of which some are deleted again; one that is deleted. */
+/** Creates two groups with only offsets. Deletes one offset of the first group, and the whole second group. */
 async function withoutMembers(stage: LoadStage, topic: string): Promise<void> {
   const admin = await openPlatformaticAdmin(stage.bootstrap)
   const other = await openKafkaJsAdmin(stage.bootstrap)

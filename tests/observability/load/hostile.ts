@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import net from 'node:net'
 import type { LoadStage } from './load-stage.ts'
 
-/** Bytes that are no requests, or none that is served: the connection is closed for them, and counted by the reason. */
-const CLOSED_FOR: Readonly<Record<string, Buffer>> = {
+/** Malformed or unsupported requests. The broker closes the connection, and counts it by reason. */
+const INVALID_REQUESTS: Readonly<Record<string, Buffer>> = {
   'an API that nobody knows': Buffer.from('0000000a7fff000000000001ffff', 'hex'),
   'a version of Produce that is refused': Buffer.from('0000000a0000000200000001ffff', 'hex'),
   'a header that breaks off': Buffer.from('000000060003000c0000', 'hex'),
@@ -17,10 +17,9 @@ const CLOSED_FOR: Readonly<Record<string, Buffer>> = {
 const NEWER_CLIENT = Buffer.from('0000000b0012006300000007000000', 'hex')
 const API_VERSIONS = Buffer.from('0000000a0012000000000001ffff', 'hex')
 
-/** Connections that no client would make. */
 export async function withHostileConnections(stage: LoadStage): Promise<void> {
   stage.say('connections that speak something else, or vanish')
-  for (const [what, bytes] of Object.entries(CLOSED_FOR)) {
+  for (const [what, bytes] of Object.entries(INVALID_REQUESTS)) {
     const socket = await connect(stage)
     const closed = once(socket, 'close')
     socket.resume().write(bytes)
@@ -28,8 +27,8 @@ export async function withHostileConnections(stage: LoadStage): Promise<void> {
     await closed
     clearTimeout(late)
   }
-  await ask(stage, NEWER_CLIENT, socket => socket.end())
-  await ask(stage, API_VERSIONS, socket => socket.resetAndDestroy())
+  await sendAndClose(stage, NEWER_CLIENT, socket => socket.end())
+  await sendAndClose(stage, API_VERSIONS, socket => socket.resetAndDestroy())
   const silent = await connect(stage)
   silent.end()
   await once(silent.resume(), 'close')
@@ -41,8 +40,8 @@ async function connect({ proxy }: LoadStage): Promise<net.Socket> {
   return socket
 }
 
-/** Waits for the answer, then leaves as `leave` does. */
-async function ask(stage: LoadStage, request: Buffer, leave: (socket: net.Socket) => void): Promise<void> {
+/** Waits for the response, and then closes the socket with `leave`. */
+async function sendAndClose(stage: LoadStage, request: Buffer, leave: (socket: net.Socket) => void): Promise<void> {
   const socket = await connect(stage)
   socket.write(request)
   await once(socket, 'data')

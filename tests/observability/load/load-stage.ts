@@ -9,7 +9,7 @@ export interface StageOptions {
   readonly proxy: CountingProxy
   readonly disk: DiskTally
   readonly say: (line: string) => void
-  /** Begins the names of topics and groups: a broker may be loaded several times. */
+  /** The prefix of topic and group names, so that the load can run several times on one broker. */
   readonly name: string
   readonly seed: number
 }
@@ -22,7 +22,6 @@ export interface ClientTally {
   readonly received: Counts
 }
 
-/** What the parts of the load have in common. */
 export class LoadStage {
   readonly proxy: CountingProxy
   readonly disk: DiskTally
@@ -40,7 +39,7 @@ export class LoadStage {
     this.prng = new SeededPrng(options.seed)
   }
 
-  /** For all clients: the proxy. */
+  /** All clients connect through the proxy. */
   get bootstrap(): string {
     return this.proxy.bootstrap
   }
@@ -49,7 +48,7 @@ export class LoadStage {
     return `${this.#options.name}-${of}`
   }
 
-  /** Printable, and as compressible as text is. */
+  /** A random printable line that compresses like ordinary text. */
   line(charactersMax: number): string {
     const length = 1 + this.prng.below(charactersMax)
     let line = ''

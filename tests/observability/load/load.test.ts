@@ -17,8 +17,8 @@ import { PARTLY_TALLIED, UNTALLIED } from './untallied.ts'
 const NOT_COMPARED = ['streambus_broker_uptime_seconds', 'streambus_storage_available_bytes', 'streambus_raft_term']
 const FEW_PARTITIONS = { 'offsets.topic.num.partitions': '3' }
 
-/** Whether anything in the broker counts for it today. */
-function isFed(owner: keyof typeof owners): boolean {
+/** Whether the broker updates the metrics of this subsystem. */
+function isImplemented(owner: keyof typeof owners): boolean {
   return owners[owner].awaits === null
 }
 
@@ -26,7 +26,7 @@ function linesOf(name: string): RegExp {
   return new RegExp(`^(${name}(?:\\{.*\\})?) (\\S+)$`, 'gm')
 }
 
-/** The lines of a metric as often as it has counted something, each time with another series doubled. */
+/** For each nonzero series of the metric, yields the metric's lines with that series doubled. */
 function* eachDoubled(page: string, name: string): IterableIterator<readonly [series: string, text: string]> {
   const lines = [...page.matchAll(linesOf(name))]
   for (const [changed, series = '', value] of lines) {
@@ -56,7 +56,7 @@ test('a short load: what the broker counts is what passed on the wire and lies o
     let [page, scraped] = ['', new MetricsPage('')]
     const prometheus = {
       async query(expr: string) {
-        // Whoever asks when it was scraped wants a new one.
+        // The caller queries the timestamp when it waits for a new scrape.
         if (expr.startsWith('timestamp(')) {
           const nowMs = Date.now()
           page = await (await fetch(`${admin.url}/metrics`)).text()
@@ -76,7 +76,7 @@ test('a short load: what the broker counts is what passed on the wire and lies o
     const compared = new Set(expected.map(({ query }) => query.name.replace(/_(count|sum|bucket)$/, '')))
     const core = Object.values(catalogue).filter(({ stability }) => stability === 'seed')
     expect(core.map(({ name }) => name).filter(name => !compared.has(name))).toEqual(NOT_COMPARED)
-    const counters = Object.values(catalogue).filter(({ type, owner }) => type === 'counter' && isFed(owner))
+    const counters = Object.values(catalogue).filter(({ type, owner }) => type === 'counter' && isImplemented(owner))
     const uncovered = counters.map(({ name }) => name).filter(name => !compared.has(name))
     expect(
       uncovered.toSorted(),
@@ -92,8 +92,8 @@ test('a short load: what the broker counts is what passed on the wire and lies o
       }
     }
     const different = async (text: string): Promise<number> => {
-      const asked = new MetricsPage(text)
-      return (await differences(expected, expr => asked.query(expr))).length
+      const metrics = new MetricsPage(text)
+      return (await differences(expected, expr => metrics.query(expr))).length
     }
     expect(await different(page)).toBe(0)
     expect(await different(page.replaceAll('streambus_bytes_produced_total', 'streambus_bytes_made_total'))).toBe(1)

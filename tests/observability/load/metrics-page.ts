@@ -1,12 +1,12 @@
-// Answers simple Prometheus queries from a single metrics page, without a Prometheus server.
+// Evaluates simple Prometheus queries on a single metrics page, without a Prometheus server.
 import type { LabelledValue, Labels } from './expectation.ts'
 
 const LINE = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/
 const LABEL = /([a-z_]+)="((?:\\.|[^"\\])*)"/g
-/** What `exprOf` makes. */
+/** Matches the expressions that `exprOf` builds. */
 const EXPR = /^(sum\()?([a-z_]+)(?:\{(.*?)\})?\)?( or vector\(0\))?$/
 
-/** In the place of Prometheus, where there is only a page of metrics: answers what it would after scraping that. */
+/** Returns what Prometheus would return after scraping the page. */
 export class MetricsPage {
   readonly #samples: readonly (LabelledValue & { readonly name: string })[]
   readonly #scrapedMs: number

@@ -1,10 +1,10 @@
-// Counts the records that producers sent, and which of them the broker accepted or refused.
+// Counts the records that producers sent, and which of them the broker accepted or rejected.
 import { type ErrorName, errorByCode, type ProduceRequest, type ProduceResponse } from '@streambus/protocol'
 import { Counts } from './counts.ts'
 import { type Batch, readBatches, sumOf } from './record-batches.ts'
 import type { TopicTally } from './topic-tally.ts'
 
-/** What is kept of a request until it is known what became of it: records are views of bytes that go. */
+/** A summary of a request, kept until its result is known. The records themselves are views of a transient buffer. */
 export interface SentRecords {
   readonly acks: number
   readonly parts: readonly SentPart[]
@@ -13,12 +13,12 @@ export interface SentRecords {
 interface SentPart {
   readonly topic: string
   readonly partition: number
-  /** Of the field, whatever is in it. */
+  /** The size of the `records` field, valid or not. */
   readonly bytes: number
   readonly batches: readonly Batch[]
 }
 
-/** Answers that do not come from a topic, because there is none or it was not looked for. */
+/** Errors that are not counted for a topic, because it does not exist or was not looked up. */
 const WITHOUT_TOPIC = new Set([
   'UNKNOWN_TOPIC_OR_PARTITION',
   'UNKNOWN_TOPIC_ID',
@@ -26,35 +26,34 @@ const WITHOUT_TOPIC = new Set([
   'INVALID_REQUIRED_ACKS'
 ])
 
-/** What producers sent, and what of it was taken. */
 export class ProduceTally {
   /** Requests by their acks. */
   readonly requests = new Counts()
-  /** By topic, of batches that were taken and were not there already. */
+  /** Accepted records by topic, without duplicates. */
   readonly records = new Counts()
   readonly bytes = new Counts()
-  /** By codec. */
+  /** Accepted batches by codec. */
   readonly batches = new Counts()
-  /** All of them. */
+  /** All accepted batches. */
   readonly taken: Batch[] = []
-  /** Batches that were sent again and had been taken before. */
+  /** Retried batches that the broker had already accepted. */
   duplicates = 0
-  /** Partitions in answers, and in requests that wanted none, by topic; of topics that are there. */
+  /** Partition writes by existing topic, including those with acks=0. */
   readonly partitions = new Counts()
-  /** The same that were refused, by topic and error. */
+  /** Rejected partition writes, by topic and error. */
   readonly errors = new Counts()
-  /** Partitions in answers, and in requests that wanted none. */
+  /** The number of all partition writes, accepted or rejected. */
   judged = 0
-  /** Partitions that were refused without an answer, by error. */
+  /** Rejected partition writes with acks=0, by error. */
   readonly unanswered = new Counts()
-  /** Bytes by topic and error, and how often, by error. */
+  /** Rejected bytes, by topic and error. `refusals` counts the rejections by error. */
   readonly refusedBytes = new Counts()
   readonly refusals = new Counts()
-  /** Requests whose answer had to wait until what they brought was durable. */
+  /** The number of requests whose response waited for the records to be durable. */
   waited = 0
-  /** Log ends by topic and partition, from records alone. */
+  /** Log end offsets by topic and partition, computed from the accepted records. */
   readonly ends = new Counts()
-  /** Refused without an answer, so that the wire does not say why. */
+  /** Rejected writes with acks=0, whose error is not visible on the wire. */
   readonly #unexplained: SentPart[] = []
   readonly #sequences = new Set<string>()
   readonly #producers = new Map<string, Set<string>>()
@@ -64,7 +63,7 @@ export class ProduceTally {
     this.#topics = topics
   }
 
-  /** How many producers with an id a topic's partitions have seen. */
+  /** The number of producer ids that a topic's partitions have seen. */
   producersOf(topic: string): number {
     return this.#producers.get(topic)?.size ?? 0
   }
@@ -90,8 +89,8 @@ export class ProduceTally {
         const part = sent.parts.find(each => each.topic === topic && each.partition === index)
         this.judged++
         if (part === undefined) continue
-        if (errorCode === 0) hasWaited = this.#taken(part) || hasWaited
-        else this.#refused(part, errorByCode(errorCode).name)
+        if (errorCode === 0) hasWaited = this.#countAccepted(part) || hasWaited
+        else this.#countRejected(part, errorByCode(errorCode).name)
       }
     }
     if (sent.acks === -1 && hasWaited) this.waited++
@@ -101,35 +100,35 @@ export class ProduceTally {
     return this.#unexplained.length
   }
 
-  /** A request without an answer; `isRefused`: the connection was closed for it. */
-  wantedNoAnswer({ parts }: SentRecords, isRefused: boolean): void {
+  /** Counts a request with acks=0. The broker rejects such a request by closing the connection. */
+  wantedNoAnswer({ parts }: SentRecords, isRejected: boolean): void {
     for (const part of parts) {
       this.judged++
-      if (isRefused) this.#unexplained.push(part)
-      else this.#taken(part)
+      if (isRejected) this.#unexplained.push(part)
+      else this.#countAccepted(part)
     }
   }
 
-  /** Why all of them were refused that nobody has explained yet: told by who sent them. */
+  /** Lets the sender supply the error of the acks=0 writes that were rejected since the last call. */
   explain(error: ErrorName): void {
     for (const part of this.#unexplained.splice(0)) {
       this.unanswered.add(1, error)
-      this.#refused(part, error)
+      this.#countRejected(part, error)
     }
   }
 
-  /** False when all of it was there already. */
-  #taken({ topic, partition, batches }: SentPart): boolean {
+  /** Returns false if all batches are duplicates. */
+  #countAccepted({ topic, partition, batches }: SentPart): boolean {
     this.partitions.add(1, topic)
-    const fresh = batches.filter(batch => this.#isFirst(topic, partition, batch))
-    this.duplicates += batches.length - fresh.length
-    const { records, bytes } = sumOf(fresh)
+    const newBatches = batches.filter(batch => this.#isFirst(topic, partition, batch))
+    this.duplicates += batches.length - newBatches.length
+    const { records, bytes } = sumOf(newBatches)
     this.records.add(records, topic)
     this.bytes.add(bytes, topic)
     this.ends.add(records, topic, String(partition))
-    this.taken.push(...fresh)
-    for (const { codec } of fresh) this.batches.add(1, codec)
-    return fresh.length > 0
+    this.taken.push(...newBatches)
+    for (const { codec } of newBatches) this.batches.add(1, codec)
+    return newBatches.length > 0
   }
 
   #isFirst(topic: string, partition: number, { sequence }: Batch): boolean {
@@ -144,7 +143,7 @@ export class ProduceTally {
     return true
   }
 
-  #refused({ topic, bytes }: SentPart, error: string): void {
+  #countRejected({ topic, bytes }: SentPart, error: string): void {
     if (!WITHOUT_TOPIC.has(error)) {
       this.partitions.add(1, topic)
       this.errors.add(1, topic, error)

@@ -7,25 +7,25 @@ const PRODUCER_EPOCH_AT = 51
 const BASE_SEQUENCE_AT = 53
 const COUNT_AT = 57
 const HEADER_BYTES = 61
-/** Base offset and length field, which the length does not count. */
-const BEFORE_LENGTH = 12
+/** The base offset and the length field, which the batch length excludes. */
+const LOG_OVERHEAD = 12
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 
-/** What a batch says of itself in its header. */
+/** The header fields of a record batch. */
 export interface Batch {
   readonly bytes: number
   readonly records: number
   readonly baseOffset: number
   readonly codec: string
-  /** Of an idempotent producer: who sent it and as which one; else null. */
+  /** Null unless the producer is idempotent. */
   readonly sequence: { readonly producerId: bigint; readonly epoch: number; readonly base: number } | null
 }
 
-/** The batches in a buffer, one behind the other. What follows the last whole one is left out. */
+/** Ignores an incomplete batch at the end of the buffer. */
 export function readBatches(buffer: Buffer): readonly Batch[] {
   const batches: Batch[] = []
   for (let at = 0; at + HEADER_BYTES <= buffer.length; ) {
-    const bytes = buffer.readInt32BE(at + LENGTH_AT) + BEFORE_LENGTH
+    const bytes = buffer.readInt32BE(at + LENGTH_AT) + LOG_OVERHEAD
     if (bytes < HEADER_BYTES || at + bytes > buffer.length) break
     const producerId = buffer.readBigInt64BE(at + PRODUCER_ID_AT)
     const [epoch, base] = [buffer.readInt16BE(at + PRODUCER_EPOCH_AT), buffer.readInt32BE(at + BASE_SEQUENCE_AT)]

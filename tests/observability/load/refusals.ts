@@ -1,4 +1,4 @@
-// The part of the test load that sends requests which the broker must refuse.
+// The part of the test load that sends requests which the broker must reject.
 import {
   createTopicsApi,
   deleteTopicsApi,
@@ -16,28 +16,27 @@ import kafkajs from 'kafkajs'
 import { until } from '../../../tools/wait.ts'
 import { type LoadStage } from './load-stage.ts'
 
-/** `max.message.bytes` of the topic that refuses what is larger. */
+/** The test topic's `max.message.bytes`. */
 const SMALL_BYTES = 2000
 const TIMESTAMP_MS = 1_700_000_000_000
 const NO_TOPIC = 'never-created'
 
-/** What clients ask for and do not get: each answer has an error, and each of them is counted. */
 export async function withRefusals(stage: LoadStage): Promise<void> {
   stage.say('requests that are refused')
   const topic = stage.name('small')
   await withKafkaJs(stage, topic)
   const connection = await open(stage)
   try {
-    await refuseBatches(stage, connection, topic)
-    await refuseSequences(stage, connection, topic)
-    await refuseOthers(connection, topic)
+    await sendBadBatches(stage, connection, topic)
+    await sendBadSequences(stage, connection, topic)
+    await sendOtherBadRequests(connection, topic)
   } finally {
     await connection.close()
   }
-  await refuseWithoutAnswer(stage, topic)
+  await sendOversizedWithoutAcks(stage, topic)
 }
 
-/** A client as people use it: creates the topic, and sends a record that is too large. */
+/** Creates the topic with a real client, and sends a record that is too large. */
 async function withKafkaJs(stage: LoadStage, topic: string): Promise<void> {
   const retry = { initialRetryTime: 50, retries: 0 }
   const kafka = new kafkajs.Kafka({ brokers: [stage.bootstrap], logLevel: kafkajs.logLevel.NOTHING, retry })
@@ -47,11 +46,11 @@ async function withKafkaJs(stage: LoadStage, topic: string): Promise<void> {
   try {
     const configEntries = [{ name: 'max.message.bytes', value: String(SMALL_BYTES) }]
     await admin.createTopics({ waitForLeaders: true, topics: [{ topic, numPartitions: 1, configEntries }] })
-    const refused = await producer.send({ topic, messages: [{ value: 'x'.repeat(SMALL_BYTES) }] }).then(
+    const isRejected = await producer.send({ topic, messages: [{ value: 'x'.repeat(SMALL_BYTES) }] }).then(
       () => false,
       () => true
     )
-    if (!refused) throw new Error(`${topic} took more than its max.message.bytes`)
+    if (!isRejected) throw new Error(`${topic} took more than its max.message.bytes`)
   } finally {
     await producer.disconnect()
     await admin.disconnect()
@@ -70,23 +69,23 @@ function batch(options: Parameters<RecordBatchBuilder['build']>[0] = {}, value =
   return builder.build(options)
 }
 
-/** One partition, one batch. */
+/** A Produce request with one batch for partition 0. */
 function produceOf(topic: string, records: Buffer, acks = -1) {
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
   return { transactionalId: null, acks, timeoutMs: 5_000, topicData }
 }
 
-async function refuseBatches(stage: LoadStage, connection: Connection, topic: string): Promise<void> {
-  const damaged = batch()
-  damaged.writeUInt8(damaged.readUInt8(damaged.length - 1) ^ 1, damaged.length - 1)
-  await connection.send(produceApi, produceOf(topic, damaged))
+async function sendBadBatches(stage: LoadStage, connection: Connection, topic: string): Promise<void> {
+  const corruptBatch = batch()
+  corruptBatch.writeUInt8(corruptBatch.readUInt8(corruptBatch.length - 1) ^ 1, corruptBatch.length - 1)
+  await connection.send(produceApi, produceOf(topic, corruptBatch))
   await connection.send(produceApi, produceOf(topic, batch({}, 'x'.repeat(SMALL_BYTES)), 1))
   await connection.send(produceApi, produceOf(stage.name(NO_TOPIC), batch(), 1))
   await connection.send(produceApi, produceOf(topic, batch(), 7))
 }
 
-/** An idempotent producer: taken, taken before, one is missing, replaced by a newer one. */
-async function refuseSequences(stage: LoadStage, connection: Connection, topic: string): Promise<void> {
+/** An idempotent producer sends a valid batch, a duplicate, a sequence gap and a stale epoch. */
+async function sendBadSequences(stage: LoadStage, connection: Connection, topic: string): Promise<void> {
   const identity = { transactionalId: null, transactionTimeoutMs: 1_000 }
   const { producerId } = await connection.send(initProducerIdApi, identity)
   const send = async (producerEpoch: number, baseSequence: number): Promise<void> => {
@@ -100,7 +99,7 @@ async function refuseSequences(stage: LoadStage, connection: Connection, topic: 
   await connection.send(initProducerIdApi, { transactionalId: '', transactionTimeoutMs: 1_000 })
 }
 
-async function refuseOthers(connection: Connection, topic: string): Promise<void> {
+async function sendOtherBadRequests(connection: Connection, topic: string): Promise<void> {
   const partition = { partition: 0, fetchOffset: 1_000_000, partitionMaxBytes: 1_000 }
   const fetch = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions: [partition] }] }
   await connection.send(fetchApi, fetch, { version: 11 })
@@ -121,8 +120,8 @@ async function refuseOthers(connection: Connection, topic: string): Promise<void
   await connection.send(deleteTopicsApi, { topicNames: [NO_TOPIC], timeoutMs: 1_000 }, { version: 5 })
 }
 
-/** Who wants no answer learns by the end of the connection. */
-async function refuseWithoutAnswer(stage: LoadStage, topic: string): Promise<void> {
+/** With acks=0, the broker reports an error by closing the connection. */
+async function sendOversizedWithoutAcks(stage: LoadStage, topic: string): Promise<void> {
   const connection = await open(stage)
   await connection.sendOneWay(produceApi, produceOf(topic, batch({}, 'x'.repeat(SMALL_BYTES)), 0))
   const { produced } = stage.proxy.tally

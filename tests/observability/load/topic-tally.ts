@@ -9,9 +9,9 @@ import {
   ZERO_UUID
 } from '@streambus/protocol'
 
-/** Topics by what was answered to those who create and delete them; ids as answers tell them to clients. */
+/** Also learns topic ids from the responses. */
 export class TopicTally {
-  /** Partitions of the topics that clients have created and not deleted. */
+  /** The partition count of each topic that clients have created and not deleted. */
   readonly partitions = new Map<string, number>()
   readonly deleted = new Set<string>()
   readonly #names = new Map<string, string>()
@@ -29,8 +29,8 @@ export class TopicTally {
     if (request.validateOnly) return
     for (const { name, topicId, errorCode, numPartitions } of topics) {
       if (errorCode !== 0) continue
-      const asked = request.topics.find(topic => topic.name === name)
-      this.partitions.set(name, numPartitions >= 0 ? numPartitions : Math.max(1, asked?.numPartitions ?? 1))
+      const requestTopic = request.topics.find(topic => topic.name === name)
+      this.partitions.set(name, numPartitions >= 0 ? numPartitions : Math.max(1, requestTopic?.numPartitions ?? 1))
       this.deleted.delete(name)
       this.#learn(name, topicId)
     }
@@ -39,20 +39,20 @@ export class TopicTally {
   grown(request: CreatePartitionsRequest, { results }: CreatePartitionsResponse): void {
     if (request.validateOnly) return
     for (const { name, errorCode } of results) {
-      const asked = request.topics.find(topic => topic.name === name)
-      if (errorCode === 0 && asked !== undefined) this.partitions.set(name, asked.count)
+      const requestTopic = request.topics.find(topic => topic.name === name)
+      if (errorCode === 0 && requestTopic !== undefined) this.partitions.set(name, requestTopic.count)
     }
   }
 
-  /** Returns their names. */
+  /** Returns the names of the deleted topics. */
   removed({ responses }: DeleteTopicsResponse): readonly string[] {
     const removed: string[] = []
     for (const { name, topicId, errorCode } of responses) {
-      const known = this.nameOf(name ?? '', topicId)
-      if (errorCode !== 0 || known === '') continue
-      this.partitions.delete(known)
-      this.deleted.add(known)
-      removed.push(known)
+      const topicName = this.nameOf(name ?? '', topicId)
+      if (errorCode !== 0 || topicName === '') continue
+      this.partitions.delete(topicName)
+      this.deleted.add(topicName)
+      removed.push(topicName)
     }
     return removed
   }

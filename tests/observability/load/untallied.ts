@@ -1,5 +1,4 @@
 // Lists the counters that the load test cannot check from outside the broker, each with the reason.
-/** Counters that something feeds and no tally can know, each with the reason. */
 export const UNTALLIED: Readonly<Record<string, string>> = {
   streambus_fetch_session_evictions_total: 'an eviction is not visible on the wire until the session is used',
   streambus_fetch_session_rejections_total: 'the load does not fill the fetch session cache',
@@ -55,7 +54,7 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
   streambus_raft_snapshots_total: 'passes on no wire, and those that were replaced are gone'
 }
 
-/** Counters of which some series can be known, and others not, each with the reason. */
+/** Counters of which only some series can be checked, each with the reason. */
 export const PARTLY_TALLIED: Readonly<Record<string, string>> = {
   streambus_purgatory_completed_total: 'whether a fetch or a join had to wait at all depends on when others came'
 }

@@ -14,23 +14,23 @@ import { LOAD_CONFIG } from './drive-load.ts'
 import { differences } from './expectation.ts'
 import { expectations } from './expectations.ts'
 
-/** In the negative control it has another name, as after a careless change of the catalogue. */
+/** The negative control renames this metric, as a careless change of the catalogue might. */
 const RENAMED = 'streambus_messages_produced_total'
 
 export interface WholeLoadOptions {
   readonly say: (line: string) => void
-  /** For configurations and data. */
+  /** The directory for configuration files and data. */
   readonly folder: string
 }
 
-/** Why this cannot run here, in a sentence; null when it can. */
+/** Why the load test cannot run on this machine, or null if it can. */
 export function whyNotLoad(): string | null {
   return hasProgram('prometheus') ? null : 'prometheus is not installed'
 }
 
 /**
- * The scripted load on a broker of its own, twice, before a Prometheus that scrapes it: what that has must be what the
- * tallies have, and where a metric is renamed or nothing was scraped the comparison must say so. Problems, one a line.
+ * Runs the load twice on a new broker. The scraped metrics must equal the test's counts, and the comparison must fail
+ * if a metric is renamed or nothing was scraped. Returns one message per problem.
  */
 export async function checkWholeLoad({ say, folder }: WholeLoadOptions): Promise<string[]> {
   const cleanup = new Cleanup()
@@ -59,11 +59,11 @@ export async function checkWholeLoad({ say, folder }: WholeLoadOptions): Promise
     if (!missed.some(({ query }) => query.name === RENAMED))
       problems.push(`negative control: that ${RENAMED} is not there is not noticed`)
     const unnoticed = expected.length - (await differences(expected, expr => empty.query(expr))).length
-    // Of what must be nothing, or not be there at all, an empty Prometheus has just that.
-    const nothing = expected.filter(
+    // An empty Prometheus rightly matches the expectations of an absent series or a total of 0.
+    const expectedEmpty = expected.filter(
       ({ expected: value, query }) => value === null || (value === 0 && query.of === 'total')
     )
-    if (unnoticed > nothing.length)
+    if (unnoticed > expectedEmpty.length)
       problems.push(`negative control: ${unnoticed} numbers equal those of an empty Prometheus`)
     say(
       `negative controls: ${missed.length} numbers differ where ${RENAMED} is renamed, ${expected.length - unnoticed} of ${expected.length} where nothing was scraped`
@@ -79,7 +79,7 @@ function rename(metric: string): object {
   return { source_labels: ['__name__'], regex: metric, target_label: '__name__', replacement: `${metric}_renamed` }
 }
 
-/** Starts one that scrapes the broker with these relabellings, in a folder of its own. */
+/** Returns a function that starts a Prometheus in its own folder, scraping `target` with the given relabelling. */
 function prometheusIn(
   folder: string,
   target: string,

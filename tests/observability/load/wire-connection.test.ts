@@ -25,16 +25,16 @@ const FRAME_BYTES_MAX = 100_000
 const TOPIC_ID = 'ABEiM0RVZneImaq7zN3u_w'
 let correlationId = 0
 
-/** One request and the answer to it, as they stand on the wire. */
+/** Encodes one request and its response. */
 function exchange<Req, Res>(
   api: ApiSchema<Req, Res>,
   version: number,
   { request, answer }: { readonly request: Input<Req>; readonly answer: Input<Res> | null }
 ): { readonly request: Buffer; readonly answer: Buffer } {
   correlationId++
-  const asked = encodeRequestFrame({ api, version, correlationId, clientId: 'test', body: request })
-  const answered = answer === null ? [] : encodeResponseFrame({ api, version, correlationId, body: answer })
-  return { request: Buffer.concat(asked), answer: Buffer.concat(answered) }
+  const requestFrame = encodeRequestFrame({ api, version, correlationId, clientId: 'test', body: request })
+  const responseFrame = answer === null ? [] : encodeResponseFrame({ api, version, correlationId, body: answer })
+  return { request: Buffer.concat(requestFrame), answer: Buffer.concat(responseFrame) }
 }
 
 function batch(records: number, options: Parameters<RecordBatchBuilder['build']>[0] = {}): Buffer {
@@ -53,21 +53,24 @@ function produce(records: Buffer, acks: number, errorCode = 0) {
   })
 }
 
-interface Said {
+interface Exchange {
   readonly request: Buffer
   readonly answer: Buffer
 }
 
-/** All requests at once, then all answers, both in pieces. */
-function talk(said: readonly Said[], pieceBytes = 1_000_000): { tally: WireTally; connection: WireConnection } {
+/** Feeds all requests and then all responses to a connection, in chunks. */
+function replay(
+  exchanges: readonly Exchange[],
+  pieceBytes = 1_000_000
+): { tally: WireTally; connection: WireConnection } {
   const tally = new WireTally()
   const connection = new WireConnection(tally, FRAME_BYTES_MAX)
   const pieces = (bytes: Buffer): Buffer[] => {
     const count = Math.ceil(bytes.length / pieceBytes)
     return Array.from({ length: count }, (_, at) => bytes.subarray(at * pieceBytes, (at + 1) * pieceBytes))
   }
-  for (const piece of pieces(Buffer.concat(said.map(({ request }) => request)))) connection.clientSent(piece)
-  for (const piece of pieces(Buffer.concat(said.map(({ answer }) => answer)))) connection.brokerSent(piece)
+  for (const piece of pieces(Buffer.concat(exchanges.map(({ request }) => request)))) connection.clientSent(piece)
+  for (const piece of pieces(Buffer.concat(exchanges.map(({ answer }) => answer)))) connection.brokerSent(piece)
   return { tally, connection }
 }
 
@@ -76,16 +79,16 @@ const PLAIN = batch(2)
 const SEQUENCED = batch(1, { producerId: 7, producerEpoch: 0, baseSequence: 0 })
 
 test('produce requests, however their bytes are cut', () => {
-  const said = [produce(GZIP, -1), produce(PLAIN, 1), produce(PLAIN, 0), produce(PLAIN, 1, 10)]
-  said.push(produce(SEQUENCED, -1), produce(SEQUENCED, -1))
+  const exchanges = [produce(GZIP, -1), produce(PLAIN, 1), produce(PLAIN, 0), produce(PLAIN, 1, 10)]
+  exchanges.push(produce(SEQUENCED, -1), produce(SEQUENCED, -1))
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 400 }), pieceBytes => {
-      const { tally, connection } = talk(said, pieceBytes)
+      const { tally, connection } = replay(exchanges, pieceBytes)
       connection.ended('client')
       const { produced } = tally
       expect(tally.problems).toEqual([])
       expect([tally.framesIn, tally.framesOut]).toEqual([6, 5])
-      expect(tally.bytesIn).toBe(said.reduce((sum, { request }) => sum + request.length, 0))
+      expect(tally.bytesIn).toBe(exchanges.reduce((sum, { request }) => sum + request.length, 0))
       expect(tally.responseBytes.of('Produce')).toBe(tally.bytesOut)
       expect(tally.requestBytes.of('Produce')).toBe(tally.bytesIn - 6 * 4)
       expect(tally.requests.of('Produce', '9')).toBe(6)
@@ -118,7 +121,7 @@ test('records for a topic by its id count for its name', () => {
 })
 
 test('of requests without an answer the last one was refused when the broker ends the connection', () => {
-  const { tally, connection } = talk([produce(GZIP, 0), produce(PLAIN, 0)])
+  const { tally, connection } = replay([produce(GZIP, 0), produce(PLAIN, 0)])
   expect(connection.isSettled).toBe(false)
   connection.ended('broker')
   expect(tally.produced.records.total).toBe(3)
@@ -132,17 +135,20 @@ test('of requests without an answer the last one was refused when the broker end
 test('fetch answers, by topics that are known by their ids', () => {
   const topics = [{ errorCode: 0, name: 'orders', topicId: TOPIC_ID, partitions: [] }]
   const metadata = exchange(metadataApi, 12, { request: { topics: null }, answer: { brokers: [], topics } })
-  const ask = { maxWaitMs: 0, minBytes: 1, topics: [] }
+  const fetchRequest = { maxWaitMs: 0, minBytes: 1, topics: [] }
   const partition = { errorCode: 0, highWatermark: 5, abortedTransactions: null, records: Buffer.alloc(0) }
   const partitions = [
     { ...partition, partitionIndex: 0, records: Buffer.concat([GZIP, PLAIN]) },
     { ...partition, partitionIndex: 1 },
     { ...partition, partitionIndex: 2, errorCode: 3 }
   ]
-  const full = exchange(fetchApi, 13, { request: ask, answer: { responses: [{ topicId: TOPIC_ID, partitions }] } })
-  const empty = exchange(fetchApi, 13, { request: ask, answer: { responses: [] } })
-  const refused = exchange(fetchApi, 13, { request: ask, answer: { errorCode: 70, responses: [] } })
-  const { tally } = talk([metadata, full, empty, refused])
+  const full = exchange(fetchApi, 13, {
+    request: fetchRequest,
+    answer: { responses: [{ topicId: TOPIC_ID, partitions }] }
+  })
+  const empty = exchange(fetchApi, 13, { request: fetchRequest, answer: { responses: [] } })
+  const sessionError = exchange(fetchApi, 13, { request: fetchRequest, answer: { errorCode: 70, responses: [] } })
+  const { tally } = replay([metadata, full, empty, sessionError])
   const { fetched } = tally
   expect([fetched.records.of('orders'), fetched.bytes.of('orders')]).toEqual([5, GZIP.length + PLAIN.length])
   expect([fetched.answersWithRecords, fetched.answersWithout]).toEqual([1, 1])
@@ -204,7 +210,7 @@ test('topics, groups, their members and offsets', () => {
       request: { groupId: 'h', memberId: 'm', memberEpoch },
       answer: { errorCode: 0, memberId: 'm', memberEpoch: memberEpoch + 1, heartbeatIntervalMs: 1 }
     })
-  const before = talk([created, joined('a', 79), joined('a', 0), joined('b', 0), left, commit, beat(0)]).tally
+  const before = replay([created, joined('a', 79), joined('a', 0), joined('b', 0), left, commit, beat(0)]).tally
   expect([...before.topics.partitions]).toEqual([['orders', 3]])
   expect([...(before.groups.groups.get('g')?.members ?? [])]).toEqual(['b'])
   expect([...(before.groups.groups.get('g')?.offsets.values() ?? [])]).toEqual([
@@ -217,10 +223,10 @@ test('topics, groups, their members and offsets', () => {
     { groupId: 'h', errorCode: 68 }
   ]
   const deleted = exchange(deleteGroupsApi, 2, { request: { groupsNames: ['g', 'h'] }, answer: { results } })
-  const after = talk([joined('a', 0), beat(0), beat(-1), deleted]).tally
+  const after = replay([joined('a', 0), beat(0), beat(-1), deleted]).tally
   expect([...after.groups.groups.keys()]).toEqual(['h'])
   expect(after.groups.groups.get('h')?.members.size).toBe(0)
-  const rebalanced = talk([joined('a', 0, 1), joined('b', 0, 2), left, beat(0), beat(0), beat(-1)]).tally.groups
+  const rebalanced = replay([joined('a', 0, 1), joined('b', 0, 2), left, beat(0), beat(0), beat(-1)]).tally.groups
   const rebalances = (): number[] => [...rebalanced.groups.values()].map(rebalancesOf)
   expect(rebalances()).toEqual([2, 2])
   rebalanced.groups.get('g')?.members.delete('b')
@@ -234,7 +240,7 @@ test('whether answers are good, part by part', () => {
       request: { topics: codes.map((_, at) => ({ ...named, name: `t${at}` })) },
       answer: { topics: codes.map((errorCode, at) => ({ name: `t${at}`, errorCode, errorMessage: null })) }
     })
-  const { verdicts } = talk([create(0, 36, 56), create()]).tally
+  const { verdicts } = replay([create(0, 36, 56), create()]).tally
   expect(['good', 'bad'].map(outcome => verdicts.parts.of('CreateTopics', outcome))).toEqual([2, 1])
   expect(['good', 'bad'].map(outcome => verdicts.results.of('CreateTopics', outcome))).toEqual([3, 1])
   expect(verdicts.errors.total).toBe(2)
@@ -245,20 +251,20 @@ test.each([
   ['unsupported', Buffer.from('0000000a7fff000000000001ffff', 'hex'), 'unknown_api'],
   ['unsupported', Buffer.from('0000000a0000000200000001ffff', 'hex'), 'unsupported_version'],
   ['malformed', Buffer.from('000000060003000c0000', 'hex'), 'malformed']
-])('%s: nothing is read any more', (reason, bytes, refusal) => {
-  const { tally, connection } = talk([{ request: bytes, answer: Buffer.alloc(0) }])
+])('%s: nothing is read any more', (reason, bytes, rejection) => {
+  const { tally, connection } = replay([{ request: bytes, answer: Buffer.alloc(0) }])
   connection.clientSent(produce(PLAIN, 1).request)
   connection.ended('broker')
   expect(tally.connectionsEnded.of(reason)).toBe(1)
-  expect(tally.refused.total).toBe(refusal === null ? 0 : 1)
-  if (refusal !== null) expect(tally.refused.of(refusal)).toBe(1)
-  expect([tally.framesIn, tally.requests.total]).toEqual([refusal === null ? 0 : 1, 0])
+  expect(tally.refused.total).toBe(rejection === null ? 0 : 1)
+  if (rejection !== null) expect(tally.refused.of(rejection)).toBe(1)
+  expect([tally.framesIn, tally.requests.total]).toEqual([rejection === null ? 0 : 1, 0])
 })
 
 test('a newer ApiVersions is refused, answered, and not the end', () => {
   const request = Buffer.from('0000000b0012006300000007000000', 'hex')
   const answer = Buffer.concat(encodeApiVersionsFallback(7))
-  const { tally, connection } = talk([{ request, answer }])
+  const { tally, connection } = replay([{ request, answer }])
   expect([tally.framesIn, tally.framesOut, tally.requests.total, tally.responses.total]).toEqual([1, 1, 0, 0])
   expect(tally.refused.of('unsupported_version')).toBe(1)
   expect(connection.isSettled).toBe(true)
@@ -266,9 +272,9 @@ test('a newer ApiVersions is refused, answered, and not the end', () => {
 
 test('answers that are missing, too many or out of order are problems', () => {
   const { request, answer } = produce(PLAIN, 1)
-  const owed = talk([{ request, answer: Buffer.alloc(0) }])
+  const owed = replay([{ request, answer: Buffer.alloc(0) }])
   owed.connection.ended('client')
-  const tooMany = talk([{ request, answer: Buffer.concat([answer, answer]) }])
-  const mixed = talk([{ request, answer: produce(PLAIN, 1).answer }])
+  const tooMany = replay([{ request, answer: Buffer.concat([answer, answer]) }])
+  const mixed = replay([{ request, answer: produce(PLAIN, 1).answer }])
   for (const { tally } of [owed, tooMany, mixed]) expect(tally.problems).toHaveLength(1)
 })

@@ -1,4 +1,4 @@
-// Counts all requests, answers and connections between clients and a broker.
+// Counts all requests, responses and connections between clients and a broker.
 import {
   type AnyApi,
   type ConsumerGroupHeartbeatRequest,
@@ -29,10 +29,10 @@ import { ProduceTally, type SentRecords } from './produce-tally.ts'
 import { TopicTally } from './topic-tally.ts'
 import { VerdictTally } from './verdict-tally.ts'
 
-/** Why a request got no further than its frame or its header. */
+/** Why a request was rejected before it reached a handler. */
 export type Refusal = 'malformed' | 'unknown_api' | 'unsupported_version'
 
-/** Everything that went between clients and a broker, as it stood on the wire. Of the broker it knows nothing. */
+/** Uses only the bytes on the wire, and none of the broker's state. */
 export class WireTally {
   /** Connections that reached the broker, and how they ended: `client`, `policy`, or by their error. */
   connectionsOpened = 0
@@ -41,9 +41,9 @@ export class WireTally {
   bytesOut = 0
   framesIn = 0
   framesOut = 0
-  /** Requests by API and version, without those that were refused. */
+  /** Requests by API and version, without the rejected ones. */
   readonly requests = new Counts()
-  /** Their sizes by API, without length fields; those of answers with them. */
+  /** Sizes by API. Request sizes exclude the length prefix, and response sizes include it. */
   readonly requestBytes = new Counts()
   readonly responses = new Counts()
   readonly responseBytes = new Counts()
@@ -53,41 +53,41 @@ export class WireTally {
   readonly produced = new ProduceTally(this.topics)
   readonly fetched = new FetchTally()
   readonly groups = new GroupTally()
-  /** What should not have been: bytes that this side cannot read. */
+  /** Unexpected traffic, such as bytes that the proxy cannot decode. */
   readonly problems: string[] = []
 
-  /** What of the request has to be remembered until its answer is there. */
+  /** Counts a request. Returns the data that is needed to count its response. */
   request(api: AnyApi, version: number, body: unknown, bytes: number): unknown {
     this.requests.add(1, api.name, String(version))
     this.requestBytes.add(bytes, api.name)
     return api.name === 'Produce' ? this.produced.sent(body as ProduceRequest) : body
   }
 
-  answer(api: AnyApi, request: unknown, answer: unknown, bytes: number): void {
+  answer(api: AnyApi, request: unknown, response: unknown, bytes: number): void {
     this.responses.add(1, api.name)
     this.responseBytes.add(bytes, api.name)
-    this.verdicts.answer(api.name, answer)
-    this.#note(api.name, request, answer)
+    this.verdicts.answer(api.name, response)
+    this.#countByApi(api.name, request, response)
   }
 
-  #note(api: string, request: unknown, answer: unknown): void {
+  #countByApi(api: string, request: unknown, response: unknown): void {
     const { produced, fetched, groups, topics } = this
     const notes: Readonly<Record<string, () => void>> = {
-      Produce: () => produced.answer(request as SentRecords, answer as ProduceResponse),
-      Fetch: () => fetched.answer(answer as FetchResponse, topics),
-      Metadata: () => topics.metadata(answer as MetadataResponse),
-      CreateTopics: () => topics.created(request as CreateTopicsRequest, answer as CreateTopicsResponse),
-      CreatePartitions: () => topics.grown(request as CreatePartitionsRequest, answer as CreatePartitionsResponse),
+      Produce: () => produced.answer(request as SentRecords, response as ProduceResponse),
+      Fetch: () => fetched.answer(response as FetchResponse, topics),
+      Metadata: () => topics.metadata(response as MetadataResponse),
+      CreateTopics: () => topics.created(request as CreateTopicsRequest, response as CreateTopicsResponse),
+      CreatePartitions: () => topics.grown(request as CreatePartitionsRequest, response as CreatePartitionsResponse),
       DeleteTopics: () => {
-        for (const topic of topics.removed(answer as DeleteTopicsResponse)) groups.topicDeleted(topic)
+        for (const topic of topics.removed(response as DeleteTopicsResponse)) groups.topicDeleted(topic)
       },
-      JoinGroup: () => groups.joined(request as JoinGroupRequest, answer as JoinGroupResponse),
-      LeaveGroup: () => groups.left(request as LeaveGroupRequest, answer as LeaveGroupResponse),
+      JoinGroup: () => groups.joined(request as JoinGroupRequest, response as JoinGroupResponse),
+      LeaveGroup: () => groups.left(request as LeaveGroupRequest, response as LeaveGroupResponse),
       ConsumerGroupHeartbeat: () =>
-        groups.heartbeat(request as ConsumerGroupHeartbeatRequest, answer as ConsumerGroupHeartbeatResponse),
-      OffsetCommit: () => groups.committed(request as OffsetCommitRequest, answer as OffsetCommitResponse, topics),
-      OffsetDelete: () => groups.offsetsDeleted(request as OffsetDeleteRequest, answer as OffsetDeleteResponse),
-      DeleteGroups: () => groups.deleted(answer as DeleteGroupsResponse)
+        groups.heartbeat(request as ConsumerGroupHeartbeatRequest, response as ConsumerGroupHeartbeatResponse),
+      OffsetCommit: () => groups.committed(request as OffsetCommitRequest, response as OffsetCommitResponse, topics),
+      OffsetDelete: () => groups.offsetsDeleted(request as OffsetDeleteRequest, response as OffsetDeleteResponse),
+      DeleteGroups: () => groups.deleted(response as DeleteGroupsResponse)
     }
     notes[api]?.()
   }

@@ -14,13 +14,13 @@ import type { DataSource } from './query/series.ts'
 
 export interface PanelQuestion {
   readonly prometheusUrl: string
-  /** How far back. */
+  /** The length of the time range, which ends now. */
   readonly minutes: number
-  /** Between two scrapes. */
+  /** The scrape interval. */
   readonly scrapeMs: number
 }
 
-/** A panel that was asked, by the name that reports use. */
+/** A panel's query results, with the name that reports use for it. */
 export interface AskedPanel {
   readonly name: string
   readonly dashboard: Dashboard
@@ -36,7 +36,6 @@ export function nameOf(dashboard: { readonly title: string }, panel: { readonly 
   return `${dashboard.title} / ${panel.title}`
 }
 
-/** Everything that all dashboards ask, as of now. */
 export function askAll({ prometheusUrl, minutes, scrapeMs }: PanelQuestion): Promise<Answers> {
   return answersOf(dashboards, prometheusAt(prometheusUrl), { minutes, scrapeMs, toMs: Date.now() })
 }
@@ -50,12 +49,13 @@ export async function answersOf(all: readonly Dashboard[], source: DataSource, s
   return { boards, panels }
 }
 
-/** Values of all moments that are numbers. */
 export function finiteValues({ series }: Pick<TargetResult, 'series'>): readonly number[] {
   return series.flatMap(({ points }) => points.map(([, value]) => value).filter(Number.isFinite))
 }
 
-/** Whether a query may have no data, because a part of the broker is missing. There are three brokers. */
+/**
+ * Whether a query may lack data because a feature is missing. Needing other brokers is no excuse: the test has three.
+ */
 export function isExcused(awaits: string | null): boolean {
   return awaits !== null && awaits !== OTHER_BROKERS
 }

@@ -1,4 +1,4 @@
-// Checks that every dashboard panel and recording rule has data once everything has happened to a broker.
+// Checks that every dashboard panel and recording rule has data after all test scenarios (scenes) have run.
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,23 +19,23 @@ import { Traffic } from './traffic.ts'
 
 const RECORDING_RULES = inRepository('alerts/streambus-recording.yml')
 const SCRAPE_MS = 1000
-/** Rules read what rules record, and panels want a few scrapes after the last scene. */
+/** Some rules read the output of other rules, and panels need a few scrapes after the last scene. */
 const SETTLE_MS = 5_000
 
 export interface PanelsOptions {
   readonly say: (line: string) => void
-  /** For data, logs and configurations; what is in it stays. */
+  /** The directory for data, logs and configuration files. It is not cleaned up. */
   readonly folder: string
 }
 
-/** Why this cannot run here, in a sentence; null when it can. */
+/** Why the dashboard test cannot run on this machine, or null if it can. */
 export function whyNotPanels(): string | null {
   return hasProgram('prometheus') ? null : 'prometheus is not installed'
 }
 
 /**
- * A broker to which everything happens, before a Prometheus that scrapes each second: every panel of every dashboard
- * and every recording rule must have data, and the checks must notice where there is none. Problems, one a line.
+ * Runs all scenes on a broker that Prometheus scrapes every second. Every panel and recording rule must have data, and
+ * the negative controls must detect missing data. Returns one message per problem.
  */
 export async function checkPanels(options: PanelsOptions): Promise<string[]> {
   const cleanup = new Cleanup()
@@ -68,10 +68,10 @@ async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<
   const { problems, skipped } = await stir(stage)
   await sleep(SETTLE_MS)
 
-  const asked = { prometheusUrl: whole.url, scrapeMs: SCRAPE_MS }
-  // All of it, however long it took, and what comes while it is asked for.
-  const question = { ...asked, minutes: Math.ceil((Date.now() - beganMs) / 60_000) + 1 }
-  // Where not everything could happen, not everything has moved.
+  const source = { prometheusUrl: whole.url, scrapeMs: SCRAPE_MS }
+  // Cover the whole run, plus a minute for the queries themselves.
+  const question = { ...source, minutes: Math.ceil((Date.now() - beganMs) / 60_000) + 1 }
+  // If a scene was skipped, some metrics may have stayed at zero.
   const found = await problemsFound(question, { say, mustMove: skipped.length === 0 })
   const rules = readRecordings(RECORDING_RULES)
   const ofRenamed = await lasting(() => renamedControl(renamed.url, { question, rules }))
@@ -85,14 +85,14 @@ async function problemsFound(
   question: PanelQuestion,
   { say, mustMove }: { readonly say: (line: string) => void; readonly mustMove: boolean }
 ): Promise<string[]> {
-  // A busy machine asks for minutes: what moved must not be out of sight by then.
+  // Fix the end of the range now: on a busy machine the queries take minutes, and early changes would drop out.
   const toMs = Date.now()
-  const answers = await askAll(question)
+  const results = await askAll(question)
   const lacking =
-    panelProblems(answers).length === 0 ? [] : await lasting(async () => panelProblems(await askAll(question)))
-  say(`${answers.panels.length} panels asked`)
+    panelProblems(results).length === 0 ? [] : await lasting(async () => panelProblems(await askAll(question)))
+  say(`${results.panels.length} panels asked`)
   const { prometheusUrl } = question
-  const still = mustMove ? await stillProblems(answers, prometheusAt(prometheusUrl), { ...question, toMs }) : []
+  const still = mustMove ? await stillProblems(results, prometheusAt(prometheusUrl), { ...question, toMs }) : []
   const recordings = await lasting(() => recordingProblems({ prometheusUrl, ruleFile: RECORDING_RULES }))
   say('recording rules asked')
   return [...lacking, ...still, ...recordings.map(line => `recording rule ${line}`)]
@@ -105,7 +105,7 @@ async function startPrometheus(
 ): Promise<LivePrometheus> {
   fs.mkdirSync(folder, { recursive: true })
   const evaluationMs = 2 * SCRAPE_MS
-  // Itself, too: a dashboard of the monitoring shows that, and no other may count it as a broker.
+  // Prometheus also scrapes itself. The monitoring dashboard shows that target; no other may count it as a broker.
   const settings = { jobs: [job], scrapesItself: true, ruleFiles: [ruleFile], scrapeMs: SCRAPE_MS, evaluationMs }
   const prometheus = await LivePrometheus.start(folder, settings)
   cleanup.add('Prometheus', () => prometheus.stop())

@@ -1,9 +1,9 @@
-// A fake trace collector that accepts or refuses the spans that a broker exports.
+// A fake trace collector that accepts or rejects the spans that a broker exports.
 import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 
-/** Takes spans by OTLP over HTTP, or refuses them. */
+/** Receives spans by OTLP over HTTP, and rejects them until `isHealthy` is set. */
 export class Collector {
   readonly url: string
   isHealthy = false

@@ -10,7 +10,7 @@ const DELETE = 1
 
 type Values = Readonly<Record<string, string | null>>
 
-/** Settings of all brokers; null: back to what the broker was started with. */
+/** Changes cluster-wide broker settings. A null value restores the static setting. */
 export function configureBrokers(stage: Stage, values: Values): Promise<void> {
   return configure(stage, { type: BROKER, name: '' }, values)
 }

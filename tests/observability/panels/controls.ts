@@ -19,7 +19,7 @@ export const RENAMED = [
   'streambus_request_duration_seconds'
 ] as const
 
-/** Gives them other names when they are scraped. */
+/** Renames those metrics at scrape time. */
 export const RENAMING: readonly RelabelConfig[] = [
   {
     source_labels: ['__name__'],
@@ -29,7 +29,7 @@ export const RENAMING: readonly RelabelConfig[] = [
   }
 ]
 
-/** The checks must find everything that lacks data where nothing was scraped. Problems of the checks, one a line. */
+/** With an empty Prometheus, the checks must report everything that lacks data. Returns their mistakes. */
 export async function emptyControl(
   folder: string,
   cleanup: Cleanup,
@@ -41,7 +41,7 @@ export async function emptyControl(
   const stop = cleanup.add('empty Prometheus', () => prometheus.stop())
   const [constant] = constantRecordings(rules)
   if (constant !== undefined) await prometheus.until(constant, samples => samples.length > 0)
-  const answers = await askAll({ prometheusUrl: prometheus.url, minutes: 1, scrapeMs: 1000 })
+  const results = await askAll({ prometheusUrl: prometheus.url, minutes: 1, scrapeMs: 1000 })
   const mute = new Set(Object.keys(NOTHING_TO_SHOW))
   const panels = [...allPanels(dashboards)].filter(name => !mute.has(name))
   const lacking = await lackingRecordings(prometheusAt(prometheus.url), rules)
@@ -49,26 +49,26 @@ export async function emptyControl(
   const expected = rules.map(({ selector }) => selector).filter(selector => !constants.has(selector))
   await stop()
   return [
-    ...differences('an empty Prometheus', 'panel', { expected: panels, found: lackingPanels(answers) }),
+    ...differences('an empty Prometheus', 'panel', { expected: panels, found: lackingPanels(results) }),
     ...differences('an empty Prometheus', 'rule', { expected, found: lacking.keys() })
   ]
 }
 
-/** Exactly what reads a renamed metric must lack data in a Prometheus that has seen everything else. */
+/** Exactly the panels and rules that read a renamed metric must lack data. */
 export async function renamedControl(
   prometheusUrl: string,
   { question, rules }: { readonly question: PanelQuestion; readonly rules: readonly Recording[] }
 ): Promise<string[]> {
-  const answers = await askAll({ ...question, prometheusUrl })
+  const results = await askAll({ ...question, prometheusUrl })
   const lacking = await lackingRecordings(prometheusAt(prometheusUrl), rules)
   const [panels, recordings] = [panelsThatRead(dashboards, RENAMED), recordingsThatRead(rules, RENAMED)]
   return [
-    ...differences('renamed metrics', 'panel', { expected: panels, found: lackingPanels(answers) }),
+    ...differences('renamed metrics', 'panel', { expected: panels, found: lackingPanels(results) }),
     ...differences('renamed metrics', 'rule', { expected: recordings, found: lacking.keys() })
   ]
 }
 
-/** One line for each that should have been found and was not, and the other way round. */
+/** One message for each name that is in only one of `expected` and `found`. */
 export function differences(
   control: string,
   kind: string,

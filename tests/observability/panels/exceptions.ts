@@ -12,7 +12,7 @@ const STORE_PANELS = dashboards
     )
   )
 
-/** Panels that may be without numbers even where everything happens. */
+/** Panels that may be empty even after all scenes. */
 export const NOTHING_TO_SHOW: Reasons = {
   ...Object.fromEntries(STORE_PANELS.map(({ name }) => [name, NO_STORE])),
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
@@ -26,7 +26,7 @@ export const CAN_BE_INFINITE: Reasons = {
   'StreamBus Capacity Planning / Disk Full In': 'never, while nothing is filling up'
 }
 
-/** Recorded series without a number. */
+/** Recorded series that may be NaN. */
 export const CAN_BE_NAN: Reasons = {
   'job:streambus_authentication_failures_per_attempts:ratio_rate5m':
     '0 of 0 once nobody has authenticated for five minutes'
@@ -38,7 +38,7 @@ const SOON_OVER = 'as a rule it is over before a scrape sees it'
 const PROMETHEUS = 'nothing happens to Prometheus, and it has no Alertmanager'
 const MACHINE = 'depends on the limits of the machine'
 
-/** Queries that no scene moves, or not always. */
+/** Queries that may stay at zero, because no scene reliably changes them. */
 export const STANDS_STILL: Reasons = {
   ...Object.fromEntries(
     STORE_PANELS.flatMap(({ name, targets }) => targets.map(({ refId }) => [`${name} ${refId}`, NO_STORE]))

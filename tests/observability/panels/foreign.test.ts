@@ -6,14 +6,13 @@ import { whyNotPanels } from './check-panels.ts'
 import { collect, dashboards } from './query/collect.ts'
 import { prometheusAt } from './query/prometheus.ts'
 
-/** Nobody listens there. */
-const DEAD = '127.0.0.1:1'
+const CLOSED_ADDRESS = '127.0.0.1:1'
 
 test.skipIf(whyNotPanels() !== null)(
   'a Prometheus that scrapes itself is no broker, and its broker is down',
   async () => {
     const folder = tempDir('foreign')
-    const broker = { job_name: 'streambus', static_configs: [{ targets: [DEAD] }] }
+    const broker = { job_name: 'streambus', static_configs: [{ targets: [CLOSED_ADDRESS] }] }
     const prometheus = await LivePrometheus.start(folder.path, { jobs: [broker], scrapesItself: true, scrapeMs: 200 })
     try {
       await prometheus.until('sum(up) == 1 and count(up) == 2', samples => samples.length === 1)

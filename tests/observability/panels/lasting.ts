@@ -4,15 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const ATTEMPTS = 4
 const PAUSE_MS = 3_000
 
-/**
- * Asks again while something is wrong: on a busy machine a scrape may fail, and then there is nothing for a moment.
- * Resolves to what was wrong each time.
- */
-export async function lasting(ask: () => Promise<readonly string[]>, pauseMs = PAUSE_MS): Promise<readonly string[]> {
-  let problems = await ask()
+/** The retries are needed because a scrape may fail on a busy machine, which briefly leaves no data. */
+export async function lasting(check: () => Promise<readonly string[]>, pauseMs = PAUSE_MS): Promise<readonly string[]> {
+  let problems = await check()
   for (let attempt = 1; attempt < ATTEMPTS && problems.length > 0; attempt++) {
     await sleep(pauseMs)
-    const again = new Set(await ask())
+    const again = new Set(await check())
     problems = problems.filter(problem => again.has(problem))
   }
   return problems

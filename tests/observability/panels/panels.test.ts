@@ -24,12 +24,12 @@ const legendLabels = panels.flatMap(({ targets }) =>
 )
 const ALL_LABELS = Object.fromEntries(legendLabels.map(label => [label, 'x']))
 
-/** Answers every query with the same series. */
+/** A data source that returns the same series for every query. */
 function source(series: readonly Series[], options: readonly string[] = ['one']): DataSource {
-  const answer = { series }
+  const queryResult = { series }
   return {
-    range: () => Promise.resolve(answer),
-    instant: () => Promise.resolve(answer),
+    range: () => Promise.resolve(queryResult),
+    instant: () => Promise.resolve(queryResult),
     labelValues: () => Promise.resolve(options)
   }
 }
@@ -38,37 +38,37 @@ function seriesOf(value: number, labels: Series['labels'] = ALL_LABELS): Series 
   return { labels, points: [[SPAN.toMs, value]] }
 }
 
-function asked(all: DataSource): Promise<Answers> {
+function resultsFrom(all: DataSource): Promise<Answers> {
   return answersOf(dashboards, all, SPAN)
 }
 
 test('nothing is wrong with dashboards that get what they ask for', async () => {
-  expect(panelProblems(await asked(source([seriesOf(1)])))).toEqual([])
+  expect(panelProblems(await resultsFrom(source([seriesOf(1)])))).toEqual([])
 })
 
 test('without any data every panel is named, but for those that cannot have any', async () => {
-  const lacking = lackingPanels(await asked(source([])))
+  const lacking = lackingPanels(await resultsFrom(source([])))
   const all = [...allPanels(dashboards)]
   expect(all.length).toBeGreaterThan(200)
   expect([...lacking].toSorted()).toEqual(all.filter(name => !(name in NOTHING_TO_SHOW)).toSorted())
 })
 
 test('numbers that are none are no data, except where something is awaited, or an infinity says something', async () => {
-  const problems = panelProblems(await asked(source([seriesOf(Number.NaN)])))
+  const problems = panelProblems(await resultsFrom(source([seriesOf(Number.NaN)])))
   const named = problems.map(line => line.split(': ')[0])
   expect(named).toContain('StreamBus Overview / Message Throughput A')
   expect(named).toContain('StreamBus Cluster / Replica Lag A')
-  // SCRAM users, and delegation tokens, which StreamBus does not have.
+  // Query A counts SCRAM users. Query B counts delegation tokens, which StreamBus does not have.
   expect(named).toContain('StreamBus Security / Users and ACLs A')
   expect(named).not.toContain('StreamBus Security / Users and ACLs B')
-  const infinite = lackingPanels(await asked(source([seriesOf(Number.POSITIVE_INFINITY)])))
+  const infinite = lackingPanels(await resultsFrom(source([seriesOf(Number.POSITIVE_INFINITY)])))
   expect(infinite).toContain('StreamBus Overview / Message Throughput')
   for (const name of Object.keys(CAN_BE_INFINITE)) expect(infinite).not.toContain(name)
 })
 
 test('a legend without its label, too many series, errors and empty choices are problems', async () => {
   const problemsFor = async (all: DataSource, name: string): Promise<string[]> =>
-    panelProblems(await asked(all)).filter(line => line.startsWith(name))
+    panelProblems(await resultsFrom(all)).filter(line => line.startsWith(name))
   const status = 'StreamBus Overview / Broker Status A'
   expect(await problemsFor(source([seriesOf(1, {})]), status)).toEqual([
     expect.stringContaining('the legend names {{instance}}, which no series has')
@@ -87,7 +87,7 @@ test('a legend without its label, too many series, errors and empty choices are 
 test('a query that only ever showed zero is told, unless it is known to', async () => {
   const still = async (value: number): Promise<string[]> => {
     const all = source([seriesOf(value)])
-    return stillProblems(await asked(all), all, SPAN)
+    return stillProblems(await resultsFrom(all), all, SPAN)
   }
   expect(await still(1)).toEqual([])
   const names = (await still(0)).map(line => line.split(': ')[0])

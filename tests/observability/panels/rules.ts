@@ -11,7 +11,7 @@ type Labels = Readonly<Record<string, string>>
 export interface Recording {
   readonly name: string
   readonly expr: string
-  /** Of what this rule records, and no other of the same name. */
+  /** Selects only this rule's series, even if other rules record the same name. */
   readonly selector: string
 }
 
@@ -49,8 +49,8 @@ function selectorOf(
 }
 
 /**
- * Writes the same rules in the same order, to be evaluated as often as the Prometheus that loads them likes: nobody
- * waits five minutes for the first number of a group.
+ * Copies the rules without their group intervals, so that the test's short evaluation interval applies instead of up to
+ * five minutes.
  */
 export function writeHurried(file: string, target: string): void {
   const { groups } = parse(fs.readFileSync(file, 'utf8')) as RuleFile
@@ -58,26 +58,26 @@ export function writeHurried(file: string, target: string): void {
   fs.writeFileSync(target, stringify({ groups: hurried }, { lineWidth: 0 }))
 }
 
-/** What is recorded is there, and a number where it can be one: a line for each rule of which that is not true. */
+/** One message for each rule that has recorded no series, or unexpectedly no finite value. */
 export async function recordingProblems(options: {
   readonly prometheusUrl: string
   readonly ruleFile: string
 }): Promise<string[]> {
-  const found = await lackingRecordings(prometheusAt(options.prometheusUrl), readRecordings(options.ruleFile))
-  return [...found].map(([selector, problem]) => `${selector}: ${problem}`)
+  const problems = await lackingRecordings(prometheusAt(options.prometheusUrl), readRecordings(options.ruleFile))
+  return [...problems].map(([selector, problem]) => `${selector}: ${problem}`)
 }
 
-/** What is wrong with each rule that lacks something, by its selector. */
+/** The problem of each rule that lacks data, by the rule's selector. */
 export async function lackingRecordings(
   prometheus: DataSource,
   rules: readonly Recording[]
 ): Promise<Map<string, string>> {
   const nowMs = Date.now()
-  const found = new Map<string, string>()
+  const problems = new Map<string, string>()
   for (const { name, selector, expr } of rules) {
-    const answer = await prometheus.instant(selector, { fromMs: nowMs, toMs: nowMs, stepMs: 1000 })
-    if (answer.series.length === 0) found.set(selector, `no data: ${expr}`)
-    else if (finiteValues(answer).length === 0 && !(name in CAN_BE_NAN)) found.set(selector, `no number: ${expr}`)
+    const result = await prometheus.instant(selector, { fromMs: nowMs, toMs: nowMs, stepMs: 1000 })
+    if (result.series.length === 0) problems.set(selector, `no data: ${expr}`)
+    else if (finiteValues(result).length === 0 && !(name in CAN_BE_NAN)) problems.set(selector, `no number: ${expr}`)
   }
-  return found
+  return problems
 }

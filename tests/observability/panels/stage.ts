@@ -11,29 +11,29 @@ import { Collector } from './collector.ts'
 
 export const TOKEN = 'a-token-of-the-panels-rig'
 const SMALL_DISK_BYTES = 48 << 20
-/** More than the background traffic holds, and few enough for a crowd to exceed. */
+/** Above what the background traffic uses, but low enough for a scene to exceed. */
 export const CONNECTIONS_PER_IP_MAX = 60
 export const FETCH_SESSIONS_MAX = 16
 
-/** Where the scenes play: a broker that nobody else uses, and what it talks to. */
+/** The environment of the scenes: a dedicated broker, and the services around it. */
 export interface Stage {
   readonly broker: SpawnedBroker
   readonly kafka: Kafka
   readonly collector: Collector
   /** The main log directory. */
   readonly mainDir: string
-  /** A log directory on a filesystem of its own, too small for much; null where nobody may mount one. */
+  /** A log directory on its own small filesystem. Null if mounting is not permitted. */
   readonly smallDir: string | null
   /** What Prometheus scrapes. */
   readonly targets: Targets
-  /** Where other brokers find this one. */
+  /** The broker's inter-broker address. */
   readonly clusterPlace: string
   readonly folder: string
   readonly cleanup: Cleanup
   readonly say: (line: string) => void
 }
 
-/** What comes within days otherwise comes within seconds. */
+/** Shortens intervals and expiry times to seconds. */
 const CONFIG = {
   'node.id': '1',
   'broker.rack': 'rack-1',
@@ -65,7 +65,7 @@ const CONFIG = {
   'metrics.groups.max': '20'
 }
 
-/** Everything that it starts and mounts is undone by `cleanup`. */
+/** `cleanup` stops and unmounts everything that this function starts and mounts. */
 export async function setStage(folder: string, cleanup: Cleanup, say: (line: string) => void): Promise<Stage> {
   const collector = await Collector.start()
   cleanup.add('collector', () => collector.stop())
@@ -111,7 +111,7 @@ export async function startAnother(
   return broker
 }
 
-/** An answer of the admin port, read to its end; `token` false: as somebody without one. */
+/** Sends a request to the admin port, and reads and discards the response body. */
 export async function ask(
   { broker }: Stage,
   where: string,

@@ -12,10 +12,10 @@ import { slowDiskScene, storageScenes } from './scenes/storage.ts'
 import { transactionScenes } from './scenes/transactions.ts'
 import type { Stage } from './stage.ts'
 
-/** What plays at the same time, beside the long scenes. */
-const ACTS: readonly (readonly Scene[])[] = [
+/** The scenes of each phase run concurrently, alongside the long scenes. */
+const PHASES: readonly (readonly Scene[])[] = [
   [...groupScenes, ...transactionScenes, ...hostileScenes, neverReadScene],
-  // Its commands fail if the cluster scene kills the broker that they use.
+  // The queue scene's commands would fail if the cluster scene killed their broker.
   [queueScene],
   [crowdScene, ...adminScenes, ...schemaScenes],
   storageScenes,
@@ -25,11 +25,11 @@ const ACTS: readonly (readonly Scene[])[] = [
 
 export interface Stirred {
   readonly problems: readonly string[]
-  /** What this machine has no means for, with the reason. */
+  /** The scenes that cannot run on this machine, with the reasons. */
   readonly skipped: readonly string[]
 }
 
-/** Lets everything happen to the broker that any panel shows: about two minutes. */
+/** Takes about two minutes. */
 export async function stir(stage: Stage): Promise<Stirred> {
   const problems: string[] = []
   const skipped: string[] = []
@@ -46,10 +46,10 @@ export async function stir(stage: Stage): Promise<Stirred> {
   }
   for (const scene of restartScenes) await play(scene)
   const long = longScenes.map(play)
-  for (const act of ACTS) {
-    await Promise.all(act.map(play))
-    // The crowd leaves no connection for other brokers.
-    if (act.includes(crowdScene)) long.push(...clusterScenes.map(play))
+  for (const phase of PHASES) {
+    await Promise.all(phase.map(play))
+    // Other brokers join only after crowdScene, which uses up all connections.
+    if (phase.includes(crowdScene)) long.push(...clusterScenes.map(play))
   }
   await Promise.all(long)
   await play(replacedLeaderScene)

@@ -39,12 +39,12 @@ export const TOPICS = {
   ]
 } as const
 
-/** Ordinary clients at work until `stop`, through every restart of the broker. What fails is tried again. */
+/** Runs until `stop`, and retries whatever fails. */
 export class Traffic {
   readonly #stage: Stage
   readonly #work: Promise<void>[] = []
-  readonly #closings: (() => Promise<unknown>)[] = []
-  #isOver = false
+  readonly #closers: (() => Promise<unknown>)[] = []
+  #isStopped = false
 
   constructor(stage: Stage) {
     this.#stage = stage
@@ -62,15 +62,15 @@ export class Traffic {
     await this.#consume('pricing', 'prices')
     this.#consumeByConsumerProtocol('clicking', 'clicks')
     this.#repeat(100, () => this.#stayConnected())
-    this.#repeat(ADMIN_PAUSE_MS, () => this.#askAdmin())
+    this.#repeat(ADMIN_PAUSE_MS, () => this.#pollAdmin())
     this.#repeat(TRANSACTION_PAUSE_MS, () => this.#transact())
     if (hasKcat()) for (const codec of ['snappy', 'lz4']) this.#repeat(KCAT_PAUSE_MS, () => this.#kcat(codec))
   }
 
-  /** Waits until the clients have left, but not for ever. */
+  /** Waits until the clients have closed, up to a timeout. */
   async stop(): Promise<void> {
-    this.#isOver = true
-    const left = Promise.allSettled(this.#closings.map(close => close())).then(() => Promise.all(this.#work))
+    this.#isStopped = true
+    const left = Promise.allSettled(this.#closers.map(close => close())).then(() => Promise.all(this.#work))
     await Promise.race([left, sleep(STOP_MS_MAX, undefined, { ref: false })])
   }
 
@@ -90,7 +90,7 @@ export class Traffic {
   ): Promise<void> {
     const producer: Producer = this.#stage.kafka.producer(options)
     await producer.connect()
-    this.#closings.push(() => producer.disconnect())
+    this.#closers.push(() => producer.disconnect())
     let number = 0
     this.#repeat(PAUSE_MS, async () => {
       const messages = Array.from({ length: 10 }, () => {
@@ -113,12 +113,12 @@ export class Traffic {
     await consumer.connect()
     await consumer.subscribe({ topic, fromBeginning: true })
     await consumer.run({ autoCommitInterval: 500, eachMessage: () => Promise.resolve() })
-    this.#closings.push(() => consumer.disconnect())
+    this.#closers.push(() => consumer.disconnect())
   }
 
   #consumeByConsumerProtocol(groupId: string, topic: string): void {
     let last: PlatformaticConsumer | null = null
-    this.#closings.push(async () => last?.close(true))
+    this.#closers.push(async () => last?.close(true))
     this.#repeat(100, async () => {
       const consumer = new PlatformaticConsumer({
         clientId: 'platformatic',
@@ -134,30 +134,30 @@ export class Traffic {
       try {
         const options = { mode: 'committed', fallbackMode: 'earliest', autocommit: 500 } as const
         const stream: AsyncIterable<unknown> = await consumer.consume({ topics: [topic], ...options })
-        for await (const _ of stream) if (this.#isOver) break
+        for await (const _ of stream) if (this.#isStopped) break
       } finally {
         await consumer.close(true)
       }
     })
   }
 
-  /** The one client here that tells every connection what software it is. */
+  /** The only client here that reports its software name on every connection. */
   #stayConnected(): Promise<void> {
     return withConnection(this.#stage, async connection => {
-      while (!this.#isOver) {
+      while (!this.#isStopped) {
         await connection.send(metadataApi, { topics: [] })
         await sleep(500)
       }
     })
   }
 
-  async #askAdmin(): Promise<void> {
+  async #pollAdmin(): Promise<void> {
     const paths = ['/health', '/health?verbose=1', '/ready', '/api/v1/monitoring/metrics', '/api/v1/topics', '/nowhere']
     for (const path of paths) await ask(this.#stage, path)
     await ask(this.#stage, '/api/v1/monitoring/metrics', { token: 'nobody-knows-this-token' })
   }
 
-  /** One is committed, one aborted, and one stays open until its producer starts again. */
+  /** Commits one transaction, aborts another, and leaves a third open until its producer restarts. */
   async #transact(): Promise<void> {
     const place = { transactionalId: 'payments', topic: 'orders', partitions: [1] }
     const { bootstrap } = this.#stage.broker
@@ -179,8 +179,8 @@ export class Traffic {
 
   #repeat(pauseMs: number, work: () => Promise<void>): void {
     const run = async (): Promise<void> => {
-      while (!this.#isOver) {
-        // The broker is away, or refuses: both belong to the scenes.
+      while (!this.#isStopped) {
+        // Failures are expected, because scenes stop the broker or make it reject requests.
         await work().catch(() => sleep(100))
         await sleep(pauseMs)
       }

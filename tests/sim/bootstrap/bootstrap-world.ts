@@ -21,7 +21,7 @@ export class BootstrapWorld {
   readonly timeline: Timeline
   readonly #random: Random
   readonly #tcp: SimTcp
-  readonly #lives = new Map<number, ProcessClock>()
+  readonly #processClocks = new Map<number, ProcessClock>()
 
   constructor(seed: number, delayMsMax: number) {
     this.#random = new Random(seed)
@@ -37,14 +37,14 @@ export class BootstrapWorld {
 
   /** Kills the broker first if it runs. */
   start(node: number, settings: Settings): void {
-    const former = this.#lives.get(node)
+    const former = this.#processClocks.get(node)
     if (former !== undefined) {
       former.isOver = true
       this.#tcp.ended(`n${node}`, former, 'kill')
     }
     const life = new ProcessClock(this.timeline)
-    this.#lives.set(node, life)
-    this.#live(node, life, settings).catch((error: Error) => this.errors.set(node, error.message))
+    this.#processClocks.set(node, life)
+    this.#runBroker(node, life, settings).catch((error: Error) => this.errors.set(node, error.message))
   }
 
   /** `isDone` is checked after each event. */
@@ -53,7 +53,7 @@ export class BootstrapWorld {
     while (!isDone() && this.timeline.step(untilMs))
   }
 
-  async #live(node: number, clock: ProcessClock, settings: Settings): Promise<void> {
+  async #runBroker(node: number, clock: ProcessClock, settings: Settings): Promise<void> {
     const sockets = this.#tcp.socketsOf(`n${node}`, clock)
     const listen = addressOf(node)
     if (!this.clusters.has(node)) {
@@ -73,7 +73,7 @@ export class BootstrapWorld {
       clock,
       sockets,
       isNew: () => false,
-      greeting: question => (parseNodeIdRequest(question) === null ? '' : JSON.stringify(parseNodeIdRequest(question))),
+      greeting: request => (parseNodeIdRequest(request) === null ? '' : JSON.stringify(parseNodeIdRequest(request))),
       receive() {},
       connected() {},
       gone() {}

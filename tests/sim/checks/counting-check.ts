@@ -2,10 +2,9 @@
 import type { AnyGroup } from '../broker-parts.ts'
 import { type Arrival, type Check, nameOf } from '../facts.ts'
 
-/** How often something happened, so that a test can tell whether the trouble reaches what it is meant for. */
 export class CountingCheck implements Check {
   readonly counts = new Map<string, number>()
-  /** The groups that had members when they were last seen, with the protocol that they had. */
+  /** The last seen protocol of each group that has members. */
   readonly #types = new Map<string, AnyGroup['type']>()
 
   count(what: string): void {
@@ -14,8 +13,8 @@ export class CountingCheck implements Check {
 
   arrived(): void {}
 
-  answered({ api }: Arrival, answer: unknown): void {
-    this.count(`${api.name} ${nameOf(firstErrorCode(answer))}`)
+  answered({ api }: Arrival, response: unknown): void {
+    this.count(`${api.name} ${nameOf(firstErrorCode(response))}`)
   }
 
   lost({ api }: Arrival): void {
@@ -24,7 +23,7 @@ export class CountingCheck implements Check {
 
   look(): void {}
 
-  /** After each event: a group that changes its type with members in it is migrated. */
+  /** Called after each event. Counts a migration if a group with members has changed its protocol. */
   seen(group: AnyGroup): void {
     const { groupId, type, isEmpty } = group
     const before = this.#types.get(groupId)
@@ -36,9 +35,9 @@ export class CountingCheck implements Check {
   }
 }
 
-/** Of the answer, or of the first thing in it. */
-function firstErrorCode(answer: unknown): number {
-  for (let at = answer; at !== null && typeof at === 'object'; ) {
+/** The response's top-level error code, or else that of its first nested entry. */
+function firstErrorCode(response: unknown): number {
+  for (let at = response; at !== null && typeof at === 'object'; ) {
     const { errorCode } = at as { errorCode?: number }
     if (errorCode !== undefined && errorCode !== 0) return errorCode
     at = Object.values(at).find(each => Array.isArray(each) && each.length > 0 && typeof each[0] === 'object')?.[0]

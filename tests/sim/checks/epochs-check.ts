@@ -7,162 +7,160 @@ import type { HoldingsCheck } from './holdings-check.ts'
 import { wordsOf } from './words.ts'
 import type { World } from './world.ts'
 
-interface GroupFacts {
-  /** Of each member: the newest epoch that it was told. */
+interface GroupEpochs {
+  /** The latest epoch sent to each member. */
   readonly told: Map<string, number>
-  /** The newest epoch that anybody was told: it is in the log. */
+  /** The highest epoch sent to any member. It must be in the log. */
   toldMax: number
-  /** The group was seen without members since, so it may be gone. */
+  /** The group has been empty since that epoch, so it may have been deleted. */
   mayBeGone: boolean
-  /** The last request that had arrived then: what it and all before it are told is of the group that is gone. */
+  /** The last request before the group was seen empty. Responses up to this one belong to the old group. */
   goneAfter: number
 }
 
-/** Why a request must not be served; for a commit by its partitions. */
-type Refusal = string | ReadonlyMap<string, string>
+/** Why a request must be rejected. For a commit, the reasons by partition. */
+type Rejection = string | ReadonlyMap<string, string>
 
 /**
- * R17, for groups of any protocol: what the epochs of members are for.
- *
- * 'R17 epoch': the epoch that a member is told never goes back until it joins anew, and the group's own is never below
- * one that a member was told, over restarts as well. 'R17 zombie': who has lost a partition does nothing with it any
- * more. A commit does not count while another member holds the partition, nor if it is from an epoch in which another
- * one has had it since; a heartbeat from an older epoch than the member was told counts only if it
- * lists what it owns, and nothing that another one has (the answer with the new epoch may have been lost).
+ * Checks two invariants for groups of any protocol. 'R17 epoch': a member's epoch never decreases until it rejoins, and
+ * the group epoch is never below one sent to a member, even across restarts. 'R17 zombie': a member cannot act on a
+ * partition that it has lost. Its commit is rejected if another member owns the partition, or has owned it since the
+ * commit's epoch. A heartbeat with a stale epoch, as after a lost response, is accepted only if it lists the member's
+ * partitions and no other member owns any of them.
  */
 export class EpochsCheck implements Check {
   readonly #world: World
   readonly #holdings: HoldingsCheck
-  readonly #groups = new Map<string, GroupFacts>()
-  readonly #refusals = new Map<Arrival, Refusal>()
-  #newest = 0
+  readonly #groups = new Map<string, GroupEpochs>()
+  readonly #expectedRejections = new Map<Arrival, Rejection>()
+  #lastArrival = 0
 
-  /** `holdings` must see everything after this. */
+  /** `holdings` must receive each event after this check does. */
   constructor(world: World, holdings: HoldingsCheck) {
     this.#world = world
     this.#holdings = holdings
   }
 
   arrived(arrival: Arrival): void {
-    this.#newest = arrival.number
+    this.#lastArrival = arrival.number
     const join = requestOf(arrival, consumerGroupHeartbeatApi) ?? requestOf(arrival, joinGroupApi)
-    if (join !== null) this.#facts(join.groupId)
-    const refusal = this.#ofCommit(arrival) ?? this.#ofBeat(arrival)
-    if (refusal !== null) this.#refusals.set(arrival, refusal)
+    if (join !== null) this.#epochsOf(join.groupId)
+    const rejection = this.#commitRejection(arrival) ?? this.#heartbeatRejection(arrival)
+    if (rejection !== null) this.#expectedRejections.set(arrival, rejection)
   }
 
-  answered(arrival: Arrival, answer: unknown): void {
-    this.#refused(arrival, answer)
-    this.#refusals.delete(arrival)
-    const beat = answerOf(arrival, answer, consumerGroupHeartbeatApi)
+  answered(arrival: Arrival, response: unknown): void {
+    this.#checkRejected(arrival, response)
+    this.#expectedRejections.delete(arrival)
+    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat !== null && request !== null && nameOf(beat.errorCode) === 'NONE') {
       const { groupId, memberEpoch } = request
       const memberId = beat.memberId ?? request.memberId
-      if (memberEpoch < 0) this.#facts(groupId).told.delete(memberId)
-      else this.#told(arrival, { groupId, memberId, epoch: beat.memberEpoch, isJoin: memberEpoch === 0 })
+      if (memberEpoch < 0) this.#epochsOf(groupId).told.delete(memberId)
+      else this.#onEpochSent(arrival, { groupId, memberId, epoch: beat.memberEpoch, isJoin: memberEpoch === 0 })
     }
-    const synced = answerOf(arrival, answer, syncGroupApi)
+    const synced = answerOf(arrival, response, syncGroupApi)
     const sync = requestOf(arrival, syncGroupApi)
     if (synced === null || sync === null || nameOf(synced.errorCode) !== 'NONE') return
     const { groupId, memberId, generationId: epoch } = sync
-    this.#told(arrival, { groupId, memberId, epoch, isJoin: false })
+    this.#onEpochSent(arrival, { groupId, memberId, epoch, isJoin: false })
   }
 
   lost(arrival: Arrival): void {
-    this.#refusals.delete(arrival)
+    this.#expectedRejections.delete(arrival)
   }
 
-  /** As generations: a group that is gone begins anew, and it must not be gone while its members are in the log. */
+  /** A deleted group restarts its epochs. A group must not disappear while its members are in the log. */
   look(): void {
-    for (const [groupId, facts] of this.#groups) {
+    for (const [groupId, epochs] of this.#groups) {
       if (this.#world.broker.shardOf(groupId) === null) continue
       const group = this.#world.group(groupId)
       if (group !== null && !group.isEmpty) {
         const epoch = group.type === 'classic' ? group.generation : group.epoch
-        const what = (): string => `${groupId} is in epoch ${epoch} after ${facts.toldMax}`
-        holds(epoch >= facts.toldMax || facts.mayBeGone, 'R17 epoch', what)
+        const what = (): string => `${groupId} is in epoch ${epoch} after ${epochs.toldMax}`
+        holds(epoch >= epochs.toldMax || epochs.mayBeGone, 'R17 epoch', what)
         continue
       }
       if (group === null) {
-        const what = (): string => `${groupId} has vanished with epoch ${facts.toldMax}`
-        holds(facts.mayBeGone || facts.toldMax === 0, 'R17 epoch', what)
+        const what = (): string => `${groupId} has vanished with epoch ${epochs.toldMax}`
+        holds(epochs.mayBeGone || epochs.toldMax === 0, 'R17 epoch', what)
       }
-      facts.told.clear()
-      facts.mayBeGone = true
-      facts.goneAfter = this.#newest
+      epochs.told.clear()
+      epochs.mayBeGone = true
+      epochs.goneAfter = this.#lastArrival
     }
   }
 
-  #told(
+  #onEpochSent(
     arrival: Arrival,
     of: { readonly groupId: string; readonly memberId: string; readonly epoch: number; readonly isJoin: boolean }
   ): void {
     const { groupId, memberId, epoch, isJoin } = of
-    const facts = this.#facts(groupId)
-    const before = facts.told.get(memberId) ?? 0
+    const epochs = this.#epochsOf(groupId)
+    const before = epochs.told.get(memberId) ?? 0
     const what = (): string => `#${arrival.number} told ${memberId} of ${groupId} epoch ${epoch} after ${before}`
     holds(epoch >= before || isJoin, 'R17 epoch', what)
-    if (arrival.number <= facts.goneAfter) return
-    facts.told.set(memberId, epoch)
-    facts.toldMax = facts.mayBeGone ? epoch : Math.max(facts.toldMax, epoch)
-    facts.mayBeGone = false
+    if (arrival.number <= epochs.goneAfter) return
+    epochs.told.set(memberId, epoch)
+    epochs.toldMax = epochs.mayBeGone ? epoch : Math.max(epochs.toldMax, epoch)
+    epochs.mayBeGone = false
   }
 
-  #ofCommit(arrival: Arrival): Refusal | null {
+  #commitRejection(arrival: Arrival): Rejection | null {
     const commit = requestOf(arrival, offsetCommitApi)
     const { groupId = '', memberId = '', generationIdOrMemberEpoch: epoch = -1, topics = [] } = commit ?? {}
     if (epoch < 0) return null
-    const refusals = new Map<string, string>()
+    const reasons = new Map<string, string>()
     for (const { name = '', partitions } of topics) {
       for (const { partitionIndex } of partitions) {
         const partition = partitionName(name, partitionIndex)
         const owner = this.#holdings.otherOwner(groupId, memberId, partition)
         const since = this.#holdings.heldSince(groupId, memberId, partition) ?? epoch
-        if (owner !== null) refusals.set(partition, `${owner} has it`)
-        else if (since > epoch) refusals.set(partition, `it has had it since epoch ${since} only`)
+        if (owner !== null) reasons.set(partition, `${owner} has it`)
+        else if (since > epoch) reasons.set(partition, `it has had it since epoch ${since} only`)
       }
     }
-    return refusals.size === 0 ? null : refusals
+    return reasons.size === 0 ? null : reasons
   }
 
-  #ofBeat(arrival: Arrival): Refusal | null {
+  #heartbeatRejection(arrival: Arrival): Rejection | null {
     const beat = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat === null || beat.memberEpoch <= 0) return null
     const { groupId, memberId, memberEpoch } = beat
-    const told = this.#groups.get(groupId)?.told.get(memberId) ?? 0
-    if (memberEpoch >= told) return null
-    const [word] = wordsOf(arrival, this.#world.broker.topics)
-    if (word === undefined) return `it was told epoch ${told} and does not say what it owns`
-    const foreign = [...word.owned].filter(each => this.#holdings.otherOwner(groupId, memberId, each) !== null)
-    return foreign.length === 0 ? null : `it was told epoch ${told} and others have ${foreign.join()}`
+    const sentEpoch = this.#groups.get(groupId)?.told.get(memberId) ?? 0
+    if (memberEpoch >= sentEpoch) return null
+    const [claim] = wordsOf(arrival, this.#world.broker.topics)
+    if (claim === undefined) return `it was told epoch ${sentEpoch} and does not say what it owns`
+    const foreign = [...claim.owned].filter(each => this.#holdings.otherOwner(groupId, memberId, each) !== null)
+    return foreign.length === 0 ? null : `it was told epoch ${sentEpoch} and others have ${foreign.join()}`
   }
 
-  #refused(arrival: Arrival, answer: unknown): void {
-    const refusal = this.#refusals.get(arrival)
-    if (refusal === undefined) return
+  #checkRejected(arrival: Arrival, response: unknown): void {
+    const rejection = this.#expectedRejections.get(arrival)
+    if (rejection === undefined) return
     const what = (why: string): string =>
       `#${arrival.number} ${arrival.api.name} of ${arrival.from} counted, but ${why}`
-    if (typeof refusal === 'string') {
-      const { errorCode = -1 } = answer as { errorCode?: number }
-      holds(nameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(refusal))
+    if (typeof rejection === 'string') {
+      const { errorCode = -1 } = response as { errorCode?: number }
+      holds(nameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(rejection))
       return
     }
-    for (const { name = '', partitions } of answerOf(arrival, answer, offsetCommitApi)?.topics ?? []) {
+    for (const { name = '', partitions } of answerOf(arrival, response, offsetCommitApi)?.topics ?? []) {
       for (const { partitionIndex, errorCode } of partitions) {
         const partition = partitionName(name, partitionIndex)
-        const why = refusal.get(partition)
+        const why = rejection.get(partition)
         holds(why === undefined || nameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(`${partition}: ${why}`))
       }
     }
   }
 
-  #facts(groupId: string): GroupFacts {
-    let facts = this.#groups.get(groupId)
-    if (facts === undefined) {
-      facts = { told: new Map(), toldMax: 0, mayBeGone: true, goneAfter: 0 }
-      this.#groups.set(groupId, facts)
+  #epochsOf(groupId: string): GroupEpochs {
+    let epochs = this.#groups.get(groupId)
+    if (epochs === undefined) {
+      epochs = { told: new Map(), toldMax: 0, mayBeGone: true, goneAfter: 0 }
+      this.#groups.set(groupId, epochs)
     }
-    return facts
+    return epochs
   }
 }

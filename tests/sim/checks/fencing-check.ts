@@ -10,19 +10,19 @@ import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.
 import { holds } from '../kit/violation.ts'
 import type { World } from './world.ts'
 
-/** Who holds an instance id: the process that was answered last. */
+/** The current holder of an instance id: the member whose join succeeded last. */
 interface Holder {
   readonly memberId: string
-  /** The life of the broker that has told it. */
+  /** The broker incarnation that responded to the join. */
   readonly boot: number
-  /** It has got an assignment, so its member id is in the log. */
+  /** Whether the member has received an assignment, so that its id is in the log. */
   isStored: boolean
 }
 
 interface Claim {
   readonly instance: string
   readonly memberId: string
-  /** A newer process held the instance id when this arrived. */
+  /** The other member that held the instance id when the request arrived, if any. */
   readonly fencedBy: string | null
 }
 
@@ -30,7 +30,7 @@ interface Body {
   readonly groupId: string
   readonly memberId: string
   readonly groupInstanceId?: string | null
-  /** As ConsumerGroupHeartbeat calls it. */
+  /** ConsumerGroupHeartbeat's name for `groupInstanceId`. */
   readonly instanceId?: string | null
 }
 
@@ -38,22 +38,20 @@ const GIVES_ID: ReadonlySet<string> = new Set(['NONE', 'MEMBER_ID_REQUIRED'])
 const APIS: readonly unknown[] = [joinGroupApi, syncGroupApi, heartbeatApi, offsetCommitApi, consumerGroupHeartbeatApi]
 
 /**
- * R17: a member id is given to one process. Static members: of two processes with one instance id only the newer one
- * is served, for whatever arrives after it was answered. Over a restart of the broker that holds once its member id is
- * in the log, as in Kafka: a JoinGroup alone writes nothing.
- *
- * With the consumer protocol it is the older one that is served, until it has left or its session is over: only then
- * may another one join with its instance id (KIP-848). Members of different protocols replace each other.
+ * Invariant R17: each member id belongs to one process. If two classic members share an instance id, only the newer one
+ * is served once its join has succeeded. Across a broker restart, this holds only if its member id is in the log: as in
+ * Kafka, JoinGroup alone writes nothing. In the consumer protocol, the older member keeps the instance id until it
+ * leaves or its session expires (KIP-848). Members of different protocols replace each other.
  */
 export class FencingCheck implements Check {
   readonly #world: World
   readonly #holders = new Map<string, Holder>()
-  /** Member ids in the order in which they were answered. */
-  readonly #ranks = new Map<string, number>()
+  /** The arrival number of each member id's successful join. */
+  readonly #joinOrder = new Map<string, number>()
   readonly #claims = new Map<Arrival, Claim>()
-  /** With the consumer protocol, not answered yet: by instance id. Whether they count, nobody knows. */
+  /** The instance ids of consumer-protocol joins in flight, which may or may not have taken effect. */
   readonly #openJoins = new Map<Arrival, string>()
-  /** Which process was given a member id. */
+  /** The process that received each member id. */
   readonly #processOf = new Map<string, string>()
 
   constructor(world: World) {
@@ -68,31 +66,32 @@ export class FencingCheck implements Check {
     if (isJoin(arrival)) this.#openJoins.set(arrival, instance)
     const isUnknown = [...this.#openJoins.values()].includes(instance)
     const fencedBy = isJoin(arrival)
-      ? this.#ownerAgainst(arrival, instanceId)
+      ? this.#conflictingOwner(arrival, instanceId)
       : isUnknown
         ? null
-        : this.#newerThan(instance, { memberId, boot: arrival.boot })
+        : this.#successorOf(instance, { memberId, boot: arrival.boot })
     this.#claims.set(arrival, { instance, memberId, fencedBy })
   }
 
-  answered(arrival: Arrival, answer: unknown): void {
-    const given = answerOf(arrival, answer, joinGroupApi)
-    if (given !== null && GIVES_ID.has(nameOf(given.errorCode))) this.#given(arrival, given.memberId)
-    const beat = answerOf(arrival, answer, consumerGroupHeartbeatApi)
-    if (beat !== null && nameOf(beat.errorCode) === 'NONE') this.#given(arrival, beat.memberId ?? '')
+  answered(arrival: Arrival, response: unknown): void {
+    const joinResponse = answerOf(arrival, response, joinGroupApi)
+    if (joinResponse !== null && GIVES_ID.has(nameOf(joinResponse.errorCode)))
+      this.#onMemberIdAssigned(arrival, joinResponse.memberId)
+    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
+    if (beat !== null && nameOf(beat.errorCode) === 'NONE') this.#onMemberIdAssigned(arrival, beat.memberId ?? '')
     this.#openJoins.delete(arrival)
     const claim = this.#claims.get(arrival)
-    if (claim === undefined || !isServed(arrival, answer)) return
+    if (claim === undefined || !isServed(arrival, response)) return
     const { instance, memberId, fencedBy } = claim
     const what = (): string => `#${arrival.number} ${arrival.api.name} of ${memberId} was served, ${fencedBy} is newer`
     holds(fencedBy === null, 'R17 fencing', what)
-    const joined = isJoin(arrival) ? beat : given
+    const joined = isJoin(arrival) ? beat : joinResponse
     const holder = this.#holders.get(instance)
     if (joined?.memberId != null && holder?.memberId !== joined.memberId) {
-      this.#ranks.set(joined.memberId, arrival.number)
+      this.#joinOrder.set(joined.memberId, arrival.number)
       this.#holders.set(instance, { memberId: joined.memberId, boot: arrival.boot, isStored: joined === beat })
     }
-    if (answerOf(arrival, answer, syncGroupApi) !== null && holder?.memberId === memberId) holder.isStored = true
+    if (answerOf(arrival, response, syncGroupApi) !== null && holder?.memberId === memberId) holder.isStored = true
     this.#claims.delete(arrival)
   }
 
@@ -105,16 +104,16 @@ export class FencingCheck implements Check {
 
   look(): void {}
 
-  /** The member that took the place of this one, if it is known. */
-  #newerThan(instance: string, { memberId, boot }: { readonly memberId: string; readonly boot: number }) {
+  /** The member that has replaced this member, if known. */
+  #successorOf(instance: string, { memberId, boot }: { readonly memberId: string; readonly boot: number }) {
     const holder = this.#holders.get(instance)
-    const rank = this.#ranks.get(memberId)
-    const isOlder = holder !== undefined && rank !== undefined && rank < (this.#ranks.get(holder.memberId) ?? 0)
+    const rank = this.#joinOrder.get(memberId)
+    const isOlder = holder !== undefined && rank !== undefined && rank < (this.#joinOrder.get(holder.memberId) ?? 0)
     return isOlder && (holder.isStored || holder.boot === boot) ? holder.memberId : null
   }
 
-  /** The member of the consumer protocol that has the instance id which another one wants to join with. */
-  #ownerAgainst(arrival: Arrival, instanceId: string): string | null {
+  /** The consumer-protocol member that already holds the instance id of this join. */
+  #conflictingOwner(arrival: Arrival, instanceId: string): string | null {
     if (!isJoin(arrival)) return null
     const { groupId, memberId } = arrival.body as Body
     const group = this.#world.group(groupId)
@@ -126,7 +125,7 @@ export class FencingCheck implements Check {
     return null
   }
 
-  #given(arrival: Arrival, memberId: string): void {
+  #onMemberIdAssigned(arrival: Arrival, memberId: string): void {
     const process = this.#processOf.get(memberId) ?? arrival.from
     const what = (): string => `#${arrival.number} of ${arrival.from} was given ${memberId}, which ${process} has`
     holds(process === arrival.from, 'R17 identity', what)
@@ -138,8 +137,8 @@ function isJoin(arrival: Arrival): boolean {
   return requestOf(arrival, consumerGroupHeartbeatApi)?.memberEpoch === 0
 }
 
-function isServed(arrival: Arrival, answer: unknown): boolean {
-  const [committed] = answerOf(arrival, answer, offsetCommitApi)?.topics[0]?.partitions ?? []
-  const errorCode = committed?.errorCode ?? (answer as { errorCode?: number }).errorCode ?? -1
+function isServed(arrival: Arrival, response: unknown): boolean {
+  const [committed] = answerOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
+  const errorCode = committed?.errorCode ?? (response as { errorCode?: number }).errorCode ?? -1
   return nameOf(errorCode) === 'NONE'
 }

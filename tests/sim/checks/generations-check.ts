@@ -5,57 +5,53 @@ import { holds } from '../kit/violation.ts'
 import { assignedTo } from '../members/assignment.ts'
 import type { World } from './world.ts'
 
-/** Members as their leader was told of them; before version 5 without their instance ids. */
+/** The member list sent to the group leader. It has no instance ids before version 5. */
 type Members = JoinGroupResponse['members']
 
-/** A generation as the members of one life of the broker were told of it. */
-interface Told {
-  /** Null: the leader was not answered, so nobody knows. */
+/** A generation according to the JoinGroup responses of one broker incarnation. */
+interface JoinedGeneration {
+  /** The leader's member list, or null if the leader has received no response. */
   listed: Members | null
-  /** Who was answered: instance ids or member ids. */
+  /** The instance ids or member ids that have received a response. */
   readonly joined: Set<string>
 }
 
-/** A generation that somebody got his assignment in: it is in the log. */
-interface Stored {
+/** A generation in which a member has received its assignment, so it is in the log. */
+interface StoredGeneration {
   readonly listed: Members | null
   readonly ownerOf: Map<number, string>
   readonly shareOf: Map<string, string>
 }
 
-interface GroupFacts {
-  /** Of this life of the broker, by generation. */
-  told: Map<number, Told>
+interface GroupHistory {
+  /** The generations sent in JoinGroup responses since the broker last started. */
+  told: Map<number, JoinedGeneration>
   toldBoot: number
   toldMax: number
-  /** By generation, over all lives. */
-  stored: Map<number, Stored>
+  /** The generations in the log, across broker restarts. */
+  stored: Map<number, StoredGeneration>
   storedMax: number
-  /** The group was seen without members since the last assignment was answered, so it may be gone. */
+  /** The group has been empty since the last assignment, so it may have been deleted. */
   mayBeGone: boolean
 }
 
 /**
- * R17. Within a generation no partition has two owners; whoever is answered with a generation is in it; generations
- * never go back; nobody's heartbeat or commit counts in a generation that is over.
- *
- * What Kafka guarantees about generation numbers, and so do we: a generation is written to the log only with the
- * leader's assignment, before any SyncGroup of it is answered. From then on it is never used for other members, unless
- * the group is deleted (it then begins anew at 1). Answers to JoinGroup alone promise nothing: when the coordinator
- * dies before the assignment is stored, the next one may give the same number to other members. So members are
- * compared within a life of the broker, and over lives only for stored generations.
- *
- * Only of groups that nobody joins with the consumer protocol: there each member has an epoch of its own, and gets its
- * partitions one after the other within it. What holds for them is in EpochsCheck and HoldingsCheck.
+ * Invariant R17: within a generation no partition has two owners, and every member that receives a generation belongs
+ * to it. Generations never decrease, and heartbeats and commits of a past generation are rejected. As in Kafka, a
+ * generation is written to the log only with the leader's assignment, before any SyncGroup response. After that its
+ * number is never reused for other members, unless the group is deleted and restarts at 1. If the coordinator crashes
+ * earlier, its successor may reuse the number, so only stored generations are compared across restarts. EpochsCheck and
+ * HoldingsCheck cover groups with consumer-protocol members, which have their own epochs and receive their partitions
+ * incrementally.
  */
 export class GenerationsCheck implements Check {
   readonly #world: World
-  /** Those that are never anything else. */
+  /** The groups that only ever use the classic protocol. */
   readonly #classicIds: ReadonlySet<string>
-  readonly #groups = new Map<string, GroupFacts>()
-  /** Who a member id is: static members keep their name over restarts. */
-  readonly #whoIs = new Map<string, string>()
-  /** Of heartbeats and commits: the generation that was the newest when they arrived. */
+  readonly #groups = new Map<string, GroupHistory>()
+  /** Maps a member id to itself, or to a static member's instance id, which survives restarts. */
+  readonly #identities = new Map<string, string>()
+  /** The latest generation at the arrival of each heartbeat and commit. */
   readonly #newestAt = new Map<Arrival, number>()
 
   constructor(world: World, classicIds: ReadonlySet<string>) {
@@ -66,23 +62,24 @@ export class GenerationsCheck implements Check {
   arrived(arrival: Arrival): void {
     const request = requestOf(arrival, heartbeatApi) ?? requestOf(arrival, offsetCommitApi)
     if (request === null || !this.#classicIds.has(request.groupId)) return
-    const { toldMax, storedMax } = this.#facts(request.groupId, arrival.boot)
+    const { toldMax, storedMax } = this.#historyOf(request.groupId, arrival.boot)
     this.#newestAt.set(arrival, Math.max(toldMax, storedMax))
   }
 
-  answered(arrival: Arrival, answer: unknown): void {
+  answered(arrival: Arrival, response: unknown): void {
     if (!this.#classicIds.has((arrival.body as { groupId?: string }).groupId ?? '')) return
-    const joined = answerOf(arrival, answer, joinGroupApi)
-    if (joined !== null && nameOf(joined.errorCode) === 'NONE') this.#joined(arrival, joined)
-    const synced = answerOf(arrival, answer, syncGroupApi)
-    if (synced !== null && nameOf(synced.errorCode) === 'NONE') this.#synced(arrival, synced.assignment)
-    const beat = answerOf(arrival, answer, heartbeatApi)
-    if (beat !== null && nameOf(beat.errorCode) === 'NONE') this.#worked(arrival, requestOf(arrival, heartbeatApi))
-    const [committed] = answerOf(arrival, answer, offsetCommitApi)?.topics[0]?.partitions ?? []
+    const joined = answerOf(arrival, response, joinGroupApi)
+    if (joined !== null && nameOf(joined.errorCode) === 'NONE') this.#checkJoin(arrival, joined)
+    const synced = answerOf(arrival, response, syncGroupApi)
+    if (synced !== null && nameOf(synced.errorCode) === 'NONE') this.#checkSync(arrival, synced.assignment)
+    const beat = answerOf(arrival, response, heartbeatApi)
+    if (beat !== null && nameOf(beat.errorCode) === 'NONE')
+      this.#checkNotZombie(arrival, requestOf(arrival, heartbeatApi))
+    const [committed] = answerOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
     if (committed !== undefined && nameOf(committed.errorCode) === 'NONE') {
       const request = requestOf(arrival, offsetCommitApi)
       const generationId = request?.generationIdOrMemberEpoch ?? -1
-      if (request !== null && generationId >= 0) this.#worked(arrival, { ...request, generationId })
+      if (request !== null && generationId >= 0) this.#checkNotZombie(arrival, { ...request, generationId })
     }
     this.#newestAt.delete(arrival)
   }
@@ -91,82 +88,83 @@ export class GenerationsCheck implements Check {
     this.#newestAt.delete(arrival)
   }
 
-  /** A group that is gone begins anew; it must not be gone while its members are in the log. */
+  /** A deleted group restarts its generations. A group must not disappear while its members are in the log. */
   look(): void {
-    for (const [groupId, facts] of this.#groups) {
+    for (const [groupId, history] of this.#groups) {
       const shard = this.#world.broker.shardOf(groupId)
       if (shard === null) continue
       const group = this.#world.group(groupId)
       if (group?.type === 'classic' && !group.isEmpty) {
-        const what = (): string => `${groupId} is at generation ${group.generation} after ${facts.storedMax}`
-        holds(group.generation >= facts.storedMax || facts.mayBeGone, 'R17 generation', what)
+        const what = (): string => `${groupId} is at generation ${group.generation} after ${history.storedMax}`
+        holds(group.generation >= history.storedMax || history.mayBeGone, 'R17 generation', what)
         continue
       }
-      if (group === null && Math.max(facts.storedMax, facts.toldMax) > 0) {
-        const isRight = facts.mayBeGone || facts.storedMax === 0
-        holds(isRight, 'R17 generation', () => `${groupId} has vanished with generation ${facts.storedMax}`)
-        this.#groups.set(groupId, newFacts(this.#world.broker.boot))
+      if (group === null && Math.max(history.storedMax, history.toldMax) > 0) {
+        const isRight = history.mayBeGone || history.storedMax === 0
+        holds(isRight, 'R17 generation', () => `${groupId} has vanished with generation ${history.storedMax}`)
+        this.#groups.set(groupId, newHistory(this.#world.broker.boot))
       }
-      facts.mayBeGone = true
+      history.mayBeGone = true
     }
   }
 
-  #joined(arrival: Arrival, { generationId, memberId, members, leader, skipAssignment }: JoinGroupResponse): void {
+  #checkJoin(arrival: Arrival, { generationId, memberId, members, leader, skipAssignment }: JoinGroupResponse): void {
     const request = requestOf(arrival, joinGroupApi)
     const groupId = request?.groupId ?? ''
-    const facts = this.#facts(groupId, arrival.boot)
-    const who = request?.groupInstanceId ?? memberId
-    this.#whoIs.set(memberId, who)
-    const name = `#${arrival.number} (${who}), generation ${generationId} of ${groupId},`
-    const newest = Math.max(facts.toldMax, facts.storedMax)
+    const history = this.#historyOf(groupId, arrival.boot)
+    const identity = request?.groupInstanceId ?? memberId
+    this.#identities.set(memberId, identity)
+    const name = `#${arrival.number} (${identity}), generation ${generationId} of ${groupId},`
+    const newest = Math.max(history.toldMax, history.storedMax)
     holds(generationId >= newest, 'R17 generation', () => `${name} came after ${newest}`)
-    facts.toldMax = generationId
-    const told = facts.told.get(generationId) ?? { listed: null, joined: new Set<string>() }
-    facts.told.set(generationId, told)
-    told.joined.add(who)
+    history.toldMax = generationId
+    const generation = history.told.get(generationId) ?? { listed: null, joined: new Set<string>() }
+    history.told.set(generationId, generation)
+    generation.joined.add(identity)
     if (leader === memberId && (members.length > 0 || skipAssignment)) {
-      const before = told.listed ?? facts.stored.get(generationId)?.listed ?? null
-      const isUnchanged = before === null || isSame(this.#who(before), this.#who(members))
+      const before = generation.listed ?? history.stored.get(generationId)?.listed ?? null
+      const isUnchanged = before === null || isSame(this.#identitiesOf(before), this.#identitiesOf(members))
       holds(isUnchanged, 'R17 members', () => `${name} has other members than before`)
-      told.listed = members
+      generation.listed = members
     }
-    const listed = told.listed ?? facts.stored.get(generationId)?.listed ?? null
+    const listed = generation.listed ?? history.stored.get(generationId)?.listed ?? null
     if (listed === null) return
-    const all = this.#who(listed)
-    for (const each of told.joined) holds(all.has(each), 'R17 members', () => `${name} was not listed for ${each}`)
+    const all = this.#identitiesOf(listed)
+    for (const each of generation.joined)
+      holds(all.has(each), 'R17 members', () => `${name} was not listed for ${each}`)
   }
 
-  #synced(arrival: Arrival, assignment: Buffer): void {
+  #checkSync(arrival: Arrival, assignment: Buffer): void {
     const request = requestOf(arrival, syncGroupApi)
     if (request === null) return
     const { groupId, generationId, memberId } = request
-    const facts = this.#facts(groupId, arrival.boot)
-    const who = this.#whoIs.get(memberId) ?? memberId
-    const name = `#${arrival.number} (${who}), generation ${generationId} of ${groupId},`
-    holds(generationId >= facts.storedMax, 'R17 generation', () => `${name} came after ${facts.storedMax}`)
-    const listed = facts.told.get(generationId)?.listed ?? facts.stored.get(generationId)?.listed ?? null
+    const history = this.#historyOf(groupId, arrival.boot)
+    const identity = this.#identities.get(memberId) ?? memberId
+    const name = `#${arrival.number} (${identity}), generation ${generationId} of ${groupId},`
+    holds(generationId >= history.storedMax, 'R17 generation', () => `${name} came after ${history.storedMax}`)
+    const listed = history.told.get(generationId)?.listed ?? history.stored.get(generationId)?.listed ?? null
     holds(
-      listed === null || this.#who(listed).has(who),
+      listed === null || this.#identitiesOf(listed).has(identity),
       'R17 members',
       () => `${name} was assigned to and is not in it`
     )
-    const stored = facts.stored.get(generationId) ?? { listed, ownerOf: new Map(), shareOf: new Map() }
-    facts.stored.set(generationId, stored)
-    facts.storedMax = generationId
-    facts.mayBeGone = false
+    const stored = history.stored.get(generationId) ?? { listed, ownerOf: new Map(), shareOf: new Map() }
+    history.stored.set(generationId, stored)
+    history.storedMax = generationId
+    history.mayBeGone = false
     const partitions = assignedTo(assignment)
     const share = partitions.join()
-    const before = stored.shareOf.get(who) ?? share
+    const before = stored.shareOf.get(identity) ?? share
     holds(share === before, 'R17 owner', () => `${name} has [${share}] and had [${before}]`)
-    stored.shareOf.set(who, share)
+    stored.shareOf.set(identity, share)
     for (const partition of partitions) {
-      const owner = stored.ownerOf.get(partition) ?? who
-      holds(owner === who, 'R17 owner', () => `${name} got partition ${partition}, which ${owner} has`)
-      stored.ownerOf.set(partition, who)
+      const owner = stored.ownerOf.get(partition) ?? identity
+      holds(owner === identity, 'R17 owner', () => `${name} got partition ${partition}, which ${owner} has`)
+      stored.ownerOf.set(partition, identity)
     }
   }
 
-  #worked(
+  #checkNotZombie(
     arrival: Arrival,
     request: { readonly groupId: string; readonly generationId: number; readonly memberId: string } | null
   ): void {
@@ -178,23 +176,23 @@ export class GenerationsCheck implements Check {
     holds(generationId >= newest, 'R17 zombie', what)
   }
 
-  #who(members: Members): ReadonlySet<string> {
-    return new Set(members.map(each => this.#whoIs.get(each.memberId) ?? each.groupInstanceId ?? each.memberId))
+  #identitiesOf(members: Members): ReadonlySet<string> {
+    return new Set(members.map(each => this.#identities.get(each.memberId) ?? each.groupInstanceId ?? each.memberId))
   }
 
-  #facts(groupId: string, boot: number): GroupFacts {
-    let facts = this.#groups.get(groupId)
-    if (facts === undefined) this.#groups.set(groupId, (facts = newFacts(boot)))
-    if (facts.toldBoot !== boot) {
-      facts.told = new Map()
-      facts.toldMax = 0
-      facts.toldBoot = boot
+  #historyOf(groupId: string, boot: number): GroupHistory {
+    let history = this.#groups.get(groupId)
+    if (history === undefined) this.#groups.set(groupId, (history = newHistory(boot)))
+    if (history.toldBoot !== boot) {
+      history.told = new Map()
+      history.toldMax = 0
+      history.toldBoot = boot
     }
-    return facts
+    return history
   }
 }
 
-function newFacts(boot: number): GroupFacts {
+function newHistory(boot: number): GroupHistory {
   return { told: new Map(), toldBoot: boot, toldMax: 0, stored: new Map(), storedMax: 0, mayBeGone: true }
 }
 

@@ -7,27 +7,27 @@ import { type Grant, grantOf, wordsOf } from './words.ts'
 import type { World } from './world.ts'
 
 /**
- * How a member has lost a partition. Own: it has said so. Stale: a request said so which came after newer ones of the
- * same member. Removed: it was no member any more when another one got the partition, or it is a static one of a
- * classic group and was late.
+ * How a member lost a partition. `own`: it released the partition. `stale`: it did so in a request that arrived after
+ * its newer ones. `removed`: it was no longer in the group when the partition was reassigned, or it is a static member
+ * of a classic group that rejoined too late.
  */
 type Loss = 'own' | 'stale' | 'removed'
 
-interface Hold {
-  /** The first epoch or generation in which it was told since somebody else had it. */
+interface Ownership {
+  /** The first epoch or generation in which the member received the partition after its previous owner. */
   readonly sinceEpoch: number
-  /** Requests that give it up and of which nobody knows, or not yet, whether they counted. */
+  /** Requests that release the partition, and may or may not have taken effect. */
   readonly doubts: Map<Arrival, Loss>
 }
 
 interface Holder {
-  /** Of what has arrived from it, the newest. */
+  /** The highest send sequence number among the member's requests that have arrived. */
   newestSending: number
-  readonly held: Map<string, Hold>
+  readonly held: Map<string, Ownership>
   readonly lost: Map<string, Loss>
 }
 
-interface OpenWord {
+interface PendingClaim {
   readonly holder: Holder
   readonly owned: ReadonlySet<string>
   readonly loss: Loss
@@ -35,36 +35,31 @@ interface OpenWord {
 
 const NOTHING: ReadonlySet<string> = new Set()
 
-/** What was asked for may have been done although the answer says otherwise. */
-const UNKNOWN_ENDS: ReadonlySet<string> = new Set([
+/** A request may have taken effect despite these errors. */
+const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set([
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR',
   'REBALANCE_IN_PROGRESS'
 ])
 
 /**
- * R17, for groups of any protocol: a partition has one owner at a time.
- *
- * The broker's part ('R17 owner'): a member holds a partition from the answer that gives it until a request is served
- * that no longer lists it, or it is no member any more. Nobody else is given it meanwhile, over restarts as well.
- *
- * Seen from the members ('R17 use'): no two processes work on a partition at once. There are three exceptions, none of
- * which a coordinator can help. A process that was removed, because its session or its time to give something back was
- * over, works on what it had until it hears of it. A client whose application has not asked for records for too long
- * (max.poll.interval.ms) leaves while that application may still be at work. And the protocol takes the requests of a
- * member in the order in which they come (KIP-848), so that one which arrives after newer ones speaks for a member that
- * has other partitions by now. In all three cases EpochsCheck sees to it that the commits of the former owner are
- * refused.
+ * Checks two invariants for groups of any protocol. 'R17 owner': a member owns a partition from the response that
+ * assigns it, until the broker accepts a request that omits it or the member leaves the group. No other member receives
+ * it meanwhile, even across restarts. 'R17 use': no two processes consume a partition at once, except in three cases
+ * that no coordinator can prevent. (1) A member removed by a session or rebalance timeout continues until it learns of
+ * that. (2) A client that exceeds max.poll.interval.ms leaves while its application may still be working. (3) Requests
+ * apply in arrival order (KIP-848), so a delayed one may report outdated partitions. In all three cases, EpochsCheck
+ * verifies that the former owner's commits are rejected.
  */
 export class HoldingsCheck implements Check {
   readonly #world: World
   readonly #actors: () => readonly MemberActor[]
   readonly #groups = new Map<string, Map<string, Holder>>()
-  /** By group and partition: who was given it last. */
-  readonly #last = new Map<string, { readonly memberId: string; readonly sinceEpoch: number }>()
-  readonly #open = new Map<Arrival, OpenWord[]>()
-  readonly #staleBeats = new Set<Arrival>()
-  /** Member ids of the consumer protocol for which an old heartbeat was served. */
+  /** Keyed by group and partition. */
+  readonly #lastOwners = new Map<string, { readonly memberId: string; readonly sinceEpoch: number }>()
+  readonly #pendingClaims = new Map<Arrival, PendingClaim[]>()
+  readonly #staleHeartbeats = new Set<Arrival>()
+  /** The consumer-protocol members for which the broker has accepted an out-of-order heartbeat. */
   readonly #misled = new Set<string>()
 
   constructor(world: World, actors: () => readonly MemberActor[]) {
@@ -73,14 +68,14 @@ export class HoldingsCheck implements Check {
   }
 
   /**
-   * Whether a heartbeat that came after newer ones was served in its name since it has joined. Then its broker may have
-   * told it something that it will never hear of, and it may wait for ever, with Kafka's coordinator as with this one.
+   * Whether the broker has accepted an out-of-order heartbeat of this member since it joined. The member may then miss
+   * an update and wait forever, as it would with Kafka's coordinator.
    */
   isMisled(memberId: string): boolean {
     return this.#misled.has(memberId)
   }
 
-  /** Since which epoch the member holds the partition for certain; null: it does not, or nobody knows. */
+  /** The epoch since which the member owns the partition. Null if it does not, or if that is uncertain. */
   heldSince(groupId: string, memberId: string, partition: string): number | null {
     const hold = this.#groups.get(groupId)?.get(memberId)?.held.get(partition)
     return hold === undefined || hold.doubts.size > 0 ? null : hold.sinceEpoch
@@ -96,26 +91,26 @@ export class HoldingsCheck implements Check {
   }
 
   arrived(arrival: Arrival): void {
-    const words = wordsOf(arrival, this.#world.broker.topics)
+    const claims = wordsOf(arrival, this.#world.broker.topics)
     const beat = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat !== null && beat.memberId !== '') {
       const holder = this.#holder(beat.groupId, beat.memberId)
-      if (arrival.sending <= holder.newestSending) this.#staleBeats.add(arrival)
+      if (arrival.sending <= holder.newestSending) this.#staleHeartbeats.add(arrival)
     }
-    const open: OpenWord[] = []
-    for (const { groupId, memberId, owned: said } of words) {
+    const open: PendingClaim[] = []
+    for (const { groupId, memberId, owned: claimed } of claims) {
       if (memberId === '') continue
       const holder = this.#holder(groupId, memberId)
-      // What somebody claims who was removed meanwhile (KIP-429) is not his any more.
+      // A member that has been removed no longer owns the partitions that it claims (KIP-429).
       const isMember = this.#world.isMember(groupId, memberId)
-      const owned = isMember ? said : NOTHING
+      const owned = isMember ? claimed : NOTHING
       const own = isMember ? 'own' : 'removed'
       const loss = arrival.sending <= holder.newestSending ? 'stale' : own
       for (const [partition, { doubts }] of holder.held) if (!owned.has(partition)) doubts.set(arrival, loss)
       open.push({ holder, owned, loss })
     }
-    if (open.length > 0) this.#open.set(arrival, open)
-    const senders = beat === null ? words : [beat]
+    if (open.length > 0) this.#pendingClaims.set(arrival, open)
+    const senders = beat === null ? claims : [beat]
     for (const { groupId, memberId } of senders) {
       if (memberId === '') continue
       const holder = this.#holder(groupId, memberId)
@@ -123,17 +118,17 @@ export class HoldingsCheck implements Check {
     }
   }
 
-  answered(arrival: Arrival, answer: unknown): void {
-    this.#settle(arrival, answer)
-    this.#mislead(arrival, answer)
-    const grant = grantOf(arrival, answer, this.#world.broker.topics)
-    if (grant !== null) this.#granted(arrival, grant)
+  answered(arrival: Arrival, response: unknown): void {
+    this.#settle(arrival, response)
+    this.#trackStaleHeartbeat(arrival, response)
+    const grant = grantOf(arrival, response, this.#world.broker.topics)
+    if (grant !== null) this.#checkGrant(arrival, grant)
   }
 
-  /** Whether it counted, nobody will ever know. */
+  /** Without a response, the effect of the request stays unknown. */
   lost(arrival: Arrival): void {
-    this.#open.delete(arrival)
-    this.#staleBeats.delete(arrival)
+    this.#pendingClaims.delete(arrival)
+    this.#staleHeartbeats.delete(arrival)
   }
 
   look(): void {
@@ -157,7 +152,7 @@ export class HoldingsCheck implements Check {
     }
   }
 
-  /** It has left, was removed, or an old request has spoken for it. While the broker is away nobody can tell. */
+  /** True if the member has left, was removed or lost the partition to a stale request, or the broker is down. */
   #isExcused({ groupId, belief: { memberId, epoch } }: MemberActor, partition: string): boolean {
     if (epoch < 0) return true
     if (this.#world.broker.shardOf(groupId) === null || !this.#world.isMember(groupId, memberId)) return true
@@ -167,30 +162,30 @@ export class HoldingsCheck implements Check {
     return holder?.lost.get(partition) === 'stale' || holder?.lost.get(partition) === 'removed'
   }
 
-  #settle(arrival: Arrival, answer: unknown): void {
-    const error = nameOf(errorOf(arrival, answer))
-    for (const { holder, loss } of this.#open.get(arrival) ?? []) {
+  #settle(arrival: Arrival, response: unknown): void {
+    const error = nameOf(errorOf(arrival, response))
+    for (const { holder, loss } of this.#pendingClaims.get(arrival) ?? []) {
       for (const [partition, { doubts }] of holder.held) {
         if (!doubts.has(arrival)) continue
         if (error === 'NONE') lose(holder, partition, loss)
-        else if (!UNKNOWN_ENDS.has(error)) doubts.delete(arrival)
+        else if (!AMBIGUOUS_ERRORS.has(error)) doubts.delete(arrival)
       }
     }
-    this.#open.delete(arrival)
+    this.#pendingClaims.delete(arrival)
   }
 
-  #mislead(arrival: Arrival, answer: unknown): void {
-    const beat = answerOf(arrival, answer, consumerGroupHeartbeatApi)
+  #trackStaleHeartbeat(arrival: Arrival, response: unknown): void {
+    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat === null || request === null) return
-    const isStale = this.#staleBeats.delete(arrival)
+    const isStale = this.#staleHeartbeats.delete(arrival)
     const memberId = beat.memberId ?? request.memberId
     if (nameOf(beat.errorCode) !== 'NONE') return
     if (isStale) this.#misled.add(memberId)
     else if (request.memberEpoch === 0) this.#misled.delete(memberId)
   }
 
-  #granted(arrival: Arrival, { groupId, memberId, epoch, partitions }: Grant): void {
+  #checkGrant(arrival: Arrival, { groupId, memberId, epoch, partitions }: Grant): void {
     const holder = this.#holder(groupId, memberId)
     for (const partition of partitions) {
       for (const [otherId, other] of this.#groups.get(groupId) ?? []) {
@@ -205,28 +200,28 @@ export class HoldingsCheck implements Check {
           lose(other, partition, [...hold.doubts.values()].includes('stale') ? 'stale' : loss)
         }
       }
-      const last = this.#last.get(`${groupId}/${partition}`)
+      const last = this.#lastOwners.get(`${groupId}/${partition}`)
       const sinceEpoch = last?.memberId === memberId ? Math.min(last.sinceEpoch, epoch) : epoch
-      this.#last.set(`${groupId}/${partition}`, { memberId, sinceEpoch })
+      this.#lastOwners.set(`${groupId}/${partition}`, { memberId, sinceEpoch })
       holder.held.set(partition, { sinceEpoch, doubts: this.#doubtsAfter(arrival, holder, partition) })
       holder.lost.delete(partition)
     }
   }
 
-  /** In a classic group a static member that does not join in time keeps its place, but nothing else (KIP-345). */
+  /** A static member of a classic group that rejoins late keeps its membership, but not its partitions (KIP-345). */
   #mayKeep(groupId: string, memberId: string): boolean {
     const group = this.#world.group(groupId)
     const member = group?.members.get(memberId)
     return member !== undefined && (group?.type === 'consumer' || member.instanceId === null)
   }
 
-  /** Requests that came after the one that gave the partition, and may have been decided before it was answered. */
+  /** Requests that release the partition and arrived after `grant`. They may have taken effect before its response. */
   #doubtsAfter(grant: Arrival, holder: Holder, partition: string): Map<Arrival, Loss> {
     const doubts = new Map<Arrival, Loss>()
-    for (const [arrival, words] of this.#open) {
+    for (const [arrival, claims] of this.#pendingClaims) {
       if (arrival.number <= grant.number) continue
-      for (const word of words) {
-        if (word.holder === holder && !word.owned.has(partition)) doubts.set(arrival, word.loss)
+      for (const claim of claims) {
+        if (claim.holder === holder && !claim.owned.has(partition)) doubts.set(arrival, claim.loss)
       }
     }
     return doubts
@@ -250,9 +245,9 @@ function lose(holder: Holder, partition: string, loss: Loss): void {
   holder.lost.set(partition, loss)
 }
 
-/** LeaveGroup has an error of its own for each member; all of them leave one by one here. */
-function errorOf(arrival: Arrival, answer: unknown): number {
-  const left = answerOf(arrival, answer, leaveGroupApi)
+/** LeaveGroup has an error code per member. In this simulation, each request names one member. */
+function errorOf(arrival: Arrival, response: unknown): number {
+  const left = answerOf(arrival, response, leaveGroupApi)
   const [member] = left?.members ?? []
-  return member?.errorCode || (answer as { errorCode?: number }).errorCode || 0
+  return member?.errorCode || (response as { errorCode?: number }).errorCode || 0
 }

@@ -11,7 +11,7 @@ import { holds } from '../kit/violation.ts'
 import { PASSING_TOPIC, partitionName, splitPartition } from '../topics.ts'
 import type { World } from './world.ts'
 
-/** Of a partition of a group: a commit (its text names it) or its deletion (null), in the order of arrival. */
+/** A commit, identified by its metadata `text`, or a deletion (null). `at` is its position in arrival order. */
 interface Write {
   readonly at: number
   readonly text: string | null
@@ -19,38 +19,38 @@ interface Write {
   state: 'open' | 'acked' | 'refused' | 'unknown'
 }
 
-interface Key {
+interface OffsetHistory {
   readonly groupId: string
   readonly partition: string
   readonly writes: Write[]
-  /** Nothing older than the write at this position may ever be seen: it was acknowledged, or shown. */
+  /** The position of the latest write that was acknowledged or fetched. No older write may be seen again. */
   floor: number
-  /** The same for the memory of the present life, which may show what is not committed yet. */
+  /** Like `floor`, for the running broker's memory, which may hold uncommitted writes. */
   seenFloor: number
   seenBoot: number
-  /** What the broker held at the last look. */
+  /** The offset in the broker's memory at the last check. */
   seen: unknown
 }
 
-interface Fetched {
+interface FetchBounds {
   /** By partition: the floor and the last write when the request arrived. */
   readonly ranges: ReadonlyMap<string, { readonly from: number; readonly until: number }>
   readonly mustFail: boolean
 }
 
-/** Of these nobody can tell whether the write happened: it was made, and then nobody waited any longer. */
-const UNKNOWN_ENDS = new Set(['COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'])
+/** A write may have succeeded despite these errors, because the coordinator only stopped waiting for it. */
+const AMBIGUOUS_ERRORS = new Set(['COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'])
 
 /**
- * R16. An acknowledged commit survives everything; what a group has committed never goes back, within a life of the
- * broker not even before it is acknowledged; a fetch shows what was acknowledged before it arrived, or something newer;
- * no offset at all only after a deletion or when it may have expired; and nothing while the coordinator is loading.
+ * Invariant R16: an acknowledged commit survives every fault and is never reverted. Until a restart, neither is an
+ * unacknowledged one. OffsetFetch returns the last commit acknowledged before it arrived, or a newer one. It returns no
+ * offset only after a deletion or a possible expiry, and fails while the coordinator is loading.
  */
 export class OffsetsCheck implements Check {
   readonly #world: World
-  readonly #keys = new Map<string, Key>()
+  readonly #keys = new Map<string, OffsetHistory>()
   readonly #writesOf = new Map<Arrival, Map<string, Write>>()
-  readonly #fetches = new Map<Arrival, ReadonlyMap<string, Fetched>>()
+  readonly #fetches = new Map<Arrival, ReadonlyMap<string, FetchBounds>>()
   #position = 0
 
   constructor(world: World) {
@@ -59,11 +59,11 @@ export class OffsetsCheck implements Check {
 
   arrived(arrival: Arrival): void {
     const commit = requestOf(arrival, offsetCommitApi)
-    for (const { partition, committedMetadata } of named(commit?.topics)) {
+    for (const { partition, committedMetadata } of namedPartitions(commit?.topics)) {
       this.#write(arrival, this.#key(commit?.groupId ?? '', partition), committedMetadata ?? '')
     }
     const deletion = requestOf(arrival, offsetDeleteApi)
-    for (const { partition } of named(deletion?.topics)) {
+    for (const { partition } of namedPartitions(deletion?.topics)) {
       this.#write(arrival, this.#key(deletion?.groupId ?? '', partition), null)
     }
     for (const groupId of requestOf(arrival, deleteGroupsApi)?.groupsNames ?? []) {
@@ -72,18 +72,20 @@ export class OffsetsCheck implements Check {
     const fetch = requestOf(arrival, offsetFetchApi)
     if (fetch === null) return
     const groups = arrival.version >= 8 ? (fetch.groups ?? []) : [{ groupId: fetch.groupId ?? '' }]
-    this.#fetches.set(arrival, new Map(groups.map(({ groupId }) => [groupId, this.#fetched(groupId)])))
+    this.#fetches.set(arrival, new Map(groups.map(({ groupId }) => [groupId, this.#fetchBounds(groupId)])))
   }
 
-  answered(arrival: Arrival, answer: unknown): void {
-    const commit = answerOf(arrival, answer, offsetCommitApi)
-    for (const { partition, errorCode } of named(commit?.topics)) this.#settle(arrival, partition, nameOf(errorCode))
-    const deletion = answerOf(arrival, answer, offsetDeleteApi)
-    for (const { partition, errorCode } of named(deletion?.topics)) this.#settle(arrival, partition, nameOf(errorCode))
+  answered(arrival: Arrival, response: unknown): void {
+    const commit = answerOf(arrival, response, offsetCommitApi)
+    for (const { partition, errorCode } of namedPartitions(commit?.topics))
+      this.#settle(arrival, partition, nameOf(errorCode))
+    const deletion = answerOf(arrival, response, offsetDeleteApi)
+    for (const { partition, errorCode } of namedPartitions(deletion?.topics))
+      this.#settle(arrival, partition, nameOf(errorCode))
     if (deletion !== null) this.#settleRest(arrival, nameOf(deletion.errorCode))
-    const [deleted] = answerOf(arrival, answer, deleteGroupsApi)?.results ?? []
+    const [deleted] = answerOf(arrival, response, deleteGroupsApi)?.results ?? []
     if (deleted !== undefined) this.#settleRest(arrival, nameOf(deleted.errorCode))
-    const fetched = answerOf(arrival, answer, offsetFetchApi)
+    const fetched = answerOf(arrival, response, offsetFetchApi)
     if (fetched !== null) this.#compare(arrival, fetched)
     this.#writesOf.delete(arrival)
   }
@@ -94,7 +96,7 @@ export class OffsetsCheck implements Check {
     this.#fetches.delete(arrival)
   }
 
-  /** What the broker holds in memory, committed or not. */
+  /** Checks the offsets in the broker's memory, including uncommitted ones. */
   look(): void {
     const { broker } = this.#world
     for (const key of this.#keys.values()) {
@@ -111,16 +113,16 @@ export class OffsetsCheck implements Check {
     }
   }
 
-  #fetched(groupId: string): Fetched {
+  #fetchBounds(groupId: string): FetchBounds {
     const ranges = this.#keysOf(groupId).map(
       ({ partition, floor }) => [partition, { from: floor, until: this.#position }] as const
     )
     return { ranges: new Map(ranges), mustFail: !this.#world.broker.isLoaded(groupId) }
   }
 
-  #compare(arrival: Arrival, answer: OffsetFetchResponse): void {
+  #compare(arrival: Arrival, response: OffsetFetchResponse): void {
     const { groupId: wanted = '' } = requestOf(arrival, offsetFetchApi) ?? {}
-    const groups = arrival.version >= 8 ? answer.groups : [{ ...answer, groupId: wanted }]
+    const groups = arrival.version >= 8 ? response.groups : [{ ...response, groupId: wanted }]
     for (const { groupId, errorCode, topics } of groups) {
       const fetched = this.#fetches.get(arrival)?.get(groupId)
       if (fetched === undefined) continue
@@ -128,22 +130,22 @@ export class OffsetsCheck implements Check {
       const what = (): string => `#${arrival.number} got offsets of ${groupId} while they were being loaded`
       holds(isFailed || !fetched.mustFail, 'R16 load', what)
       if (isFailed) continue
-      const shown = new Map(named(topics).map(each => [each.partition, each]))
+      const shown = new Map(namedPartitions(topics).map(each => [each.partition, each]))
       for (const [partition, range] of fetched.ranges) {
         const key = this.#key(groupId, partition)
         const offset = shown.get(partition)
-        // Who asks for single partitions hears of no others; who asks for all hears of those that there are.
-        if (offset === undefined && !asksForAll(arrival, groupId)) continue
-        const isThere = offset !== undefined && offset.committedOffset >= 0
-        const position = this.#positionOf(key, isThere ? (offset.metadata ?? '') : null, range, 'shows')
+        // An omitted partition means "no offset" only if the request was for all partitions.
+        if (offset === undefined && !requestsAllTopics(arrival, groupId)) continue
+        const hasOffset = offset !== undefined && offset.committedOffset >= 0
+        const position = this.#positionOf(key, hasOffset ? (offset.metadata ?? '') : null, range, 'shows')
         key.floor = Math.max(key.floor, position)
       }
     }
     this.#fetches.delete(arrival)
   }
 
-  /** The position of the write that explains what is seen; throws Violation when there is none in `range`. */
-  #positionOf(key: Key, text: string | null, range: { from: number; until: number }, verb: string): number {
+  /** The position of the write that matches the observed `text`. Throws Violation if `range` has none. */
+  #positionOf(key: OffsetHistory, text: string | null, range: { from: number; until: number }, verb: string): number {
     if (text === null && range.from === 0) return 0
     const isRight = (write: Write): boolean =>
       write.text === text && write.at >= range.from && write.at <= range.until && write.state !== 'refused'
@@ -151,7 +153,7 @@ export class OffsetsCheck implements Check {
     if (write !== undefined) return write.at
     const name = `partition ${key.partition} of ${key.groupId}`
     if (text === null && this.#world.mayHaveExpired(key, this.#lastMs(key, range.from))) {
-      // Its tombstone may be lost again, so what was acknowledged may come back.
+      // The expiry's tombstone may still be lost, so the acknowledged offset may return.
       const { nowMs } = this.#world.timeline
       key.writes.push({ at: range.until, text: null, writtenMs: nowMs, state: 'unknown' })
       return key.floor
@@ -165,11 +167,11 @@ export class OffsetsCheck implements Check {
     ) as never
   }
 
-  #lastMs({ writes }: Key, from: number): number {
+  #lastMs({ writes }: OffsetHistory, from: number): number {
     return writes.find(({ at, text }) => at >= from && text !== null)?.writtenMs ?? 0
   }
 
-  #write(arrival: Arrival, key: Key, text: string | null): void {
+  #write(arrival: Arrival, key: OffsetHistory, text: string | null): void {
     const write: Write = { at: ++this.#position, text, writtenMs: this.#world.timeline.nowMs, state: 'open' }
     key.writes.push(write)
     const writes = this.#writesOf.get(arrival) ?? new Map<string, Write>()
@@ -180,7 +182,7 @@ export class OffsetsCheck implements Check {
     const write = this.#writesOf.get(arrival)?.get(partition)
     if (write === undefined || write.state !== 'open') return
     if (error !== 'NONE') {
-      write.state = UNKNOWN_ENDS.has(error) ? 'unknown' : 'refused'
+      write.state = AMBIGUOUS_ERRORS.has(error) ? 'unknown' : 'refused'
       return
     }
     write.state = 'acked'
@@ -193,11 +195,11 @@ export class OffsetsCheck implements Check {
     for (const partition of this.#writesOf.get(arrival)?.keys() ?? []) this.#settle(arrival, partition, error)
   }
 
-  #keysOf(groupId: string): Key[] {
+  #keysOf(groupId: string): OffsetHistory[] {
     return [...this.#keys.values()].filter(key => key.groupId === groupId)
   }
 
-  #key(groupId: string, partition: string): Key {
+  #key(groupId: string, partition: string): OffsetHistory {
     const name = `${groupId}/${partition}`
     let key = this.#keys.get(name)
     if (key === undefined) {
@@ -208,8 +210,8 @@ export class OffsetsCheck implements Check {
   }
 }
 
-/** The partitions of requests and answers, by their names. The topic that comes and goes has a check of its own. */
-function named<P extends { readonly partitionIndex: number }>(
+/** Flattens the partitions of a request or response. Skips PASSING_TOPIC, which OrphansCheck covers. */
+function namedPartitions<P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name?: string | undefined; readonly partitions: readonly P[] }[] | undefined
 ): (P & { readonly partition: string })[] {
   return (topics ?? []).flatMap(({ name = '', partitions }) => {
@@ -218,7 +220,7 @@ function named<P extends { readonly partitionIndex: number }>(
   })
 }
 
-function asksForAll(arrival: Arrival, groupId: string): boolean {
+function requestsAllTopics(arrival: Arrival, groupId: string): boolean {
   const body = requestOf(arrival, offsetFetchApi)
   if (arrival.version < 8) return body?.topics === null
   return body?.groups?.find(group => group.groupId === groupId)?.topics === null

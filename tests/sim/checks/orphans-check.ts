@@ -7,21 +7,21 @@ import { PASSING_TOPIC } from '../topics.ts'
 import type { World } from './world.ts'
 
 /**
- * R16 orphan. A broker that has deleted a topic holds no offset that was committed for it before, also when it was
- * reading its log then; where a disk may refuse the tombstones, from when it does not any more. What a broker that has
- * ended since had deleted may be back: as in Kafka it expires with its group.
+ * Invariant 'R16 orphan': after deleting a topic, the broker has no earlier offset for it, even if the coordinator was
+ * loading at the time. If disk faults can fail the tombstones, this holds once the faults end. After a restart, such
+ * offsets may return; as in Kafka, they expire with their group.
  */
 export class OrphansCheck implements Check {
   readonly #world: World
-  /** Nothing refuses a tombstone. */
+  /** True if tombstone writes cannot fail, so that the check runs after every event. */
   readonly #isStrict: boolean
-  /** By the text of a commit: when it arrived last. */
+  /** The position of each commit's latest arrival, by its metadata text. */
   readonly #arrivals = new Map<string, number>()
   #position = 0
-  #wasThere = false
+  #hadTopic = false
   #boot = 0
-  /** What arrived before that is gone, while the same broker lives; 0: nothing. */
-  #gone = 0
+  /** The position of the topic's last deletion since the broker started, or 0. Earlier commits must be gone. */
+  #deletedAt = 0
 
   constructor(world: World, isStrict: boolean) {
     this.#world = world
@@ -40,21 +40,21 @@ export class OrphansCheck implements Check {
   look(): void {
     const { broker } = this.#world
     if (!broker.isUp) return
-    const isThere = broker.hasTopic(PASSING_TOPIC)
-    if (broker.boot !== this.#boot) this.#gone = 0
-    else if (this.#wasThere && !isThere) this.#gone = ++this.#position
+    const hasTopic = broker.hasTopic(PASSING_TOPIC)
+    if (broker.boot !== this.#boot) this.#deletedAt = 0
+    else if (this.#hadTopic && !hasTopic) this.#deletedAt = ++this.#position
     this.#boot = broker.boot
-    this.#wasThere = isThere
+    this.#hadTopic = hasTopic
     if (this.#isStrict) this.compare()
   }
 
-  /** Throws Violation. */
+  /** Throws Violation if an offset has outlived its topic. */
   compare(): void {
     for (const groupId of PASSING_GROUPS) {
       const offsets = this.#world.broker.shardOf(groupId)?.store.of(groupId).get(PASSING_TOPIC)
       for (const [partition, { metadata }] of offsets ?? []) {
         const what = (): string => `${groupId} has '${metadata}' for ${PASSING_TOPIC}-${partition}, which was deleted`
-        holds((this.#arrivals.get(metadata) ?? 0) >= this.#gone, 'R16 orphan', what)
+        holds((this.#arrivals.get(metadata) ?? 0) >= this.#deletedAt, 'R16 orphan', what)
       }
     }
   }

@@ -1,17 +1,17 @@
-// Reads from group requests and answers which partitions a member owns, gives up or receives.
+// Reads from group requests and responses which partitions a member owns, releases or receives.
 import { consumerGroupHeartbeatApi, joinGroupApi, leaveGroupApi, syncGroupApi } from '@streambus/protocol'
 import { decodeAssignment, decodeSubscription, type TopicPartitions } from '@streambus/protocol/consumer-protocol'
 import { type Arrival, answerOf, nameOf, requestOf } from '../facts.ts'
 import { partitionName, type Topics } from '../topics.ts'
 
-/** What a request says of what a member owns: all that is not in it, it has given up. */
+/** The partitions that a member claims in a request. It has released all others. */
 export interface Word {
   readonly groupId: string
   readonly memberId: string
   readonly owned: ReadonlySet<string>
 }
 
-/** What an answer lets a member own, beside what it had. */
+/** The partitions that a response assigns to a member, in addition to those that it owns. */
 export interface Grant {
   readonly groupId: string
   readonly memberId: string
@@ -22,8 +22,8 @@ export interface Grant {
 const NOTHING: ReadonlySet<string> = new Set()
 
 /**
- * What the members say of themselves in this request. Who joins with epoch 0 or leaves owns nothing; in JoinGroup the
- * subscription says it (KIP-429), of which old versions, and members that give up everything before, list nothing.
+ * A member that joins with epoch 0 or leaves owns nothing. In JoinGroup, the subscription lists the owned partitions
+ * (KIP-429); the list is empty in old versions and with eager rebalancing.
  */
 export function wordsOf(arrival: Arrival, topics: Topics): Word[] {
   const beat = requestOf(arrival, consumerGroupHeartbeatApi)
@@ -44,8 +44,8 @@ export function wordsOf(arrival: Arrival, topics: Topics): Word[] {
   return memberIds.map(memberId => ({ groupId: leave.groupId, memberId, owned: NOTHING }))
 }
 
-export function grantOf(arrival: Arrival, answer: unknown, topics: Topics): Grant | null {
-  const beat = answerOf(arrival, answer, consumerGroupHeartbeatApi)
+export function grantOf(arrival: Arrival, response: unknown, topics: Topics): Grant | null {
+  const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
   if (beat !== null) {
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
     if (nameOf(beat.errorCode) !== 'NONE' || beat.assignment === null) return null
@@ -53,7 +53,7 @@ export function grantOf(arrival: Arrival, answer: unknown, topics: Topics): Gran
     const memberId = beat.memberId ?? request?.memberId ?? ''
     return { groupId: request?.groupId ?? '', memberId, epoch: beat.memberEpoch, partitions }
   }
-  const synced = answerOf(arrival, answer, syncGroupApi)
+  const synced = answerOf(arrival, response, syncGroupApi)
   const request = requestOf(arrival, syncGroupApi)
   if (synced === null || request === null || nameOf(synced.errorCode) !== 'NONE') return null
   const { groupId, memberId, generationId } = request

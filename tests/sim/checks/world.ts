@@ -4,15 +4,15 @@ import type { Timeline } from '../kit/timeline.ts'
 import type { SimBroker } from '../sim-broker.ts'
 import { splitPartition } from '../topics.ts'
 
-/** What the checks may look at beside requests and answers. */
+/** The state that checks may read besides requests and responses. */
 export class World {
   readonly timeline: Timeline
   readonly broker: SimBroker
   readonly #retentionMs: number
-  /** When a group was last seen with members that are in its log; if it never was, when it first had some. */
+  /** When each group last had members that are in the log. If it never had, when it first had any members. */
   readonly #memberMs = new Map<string, number>()
-  /** By group and topic: when nobody wanted the topic, and nothing says since when. */
-  readonly #unwantedMs = new Map<string, number>()
+  /** By group and topic: the last time that no member subscribed to the topic, so that offsets aged from the commit. */
+  readonly #unsubscribedMs = new Map<string, number>()
   readonly #groupIds: readonly string[]
 
   constructor(of: {
@@ -27,17 +27,17 @@ export class World {
     this.#groupIds = of.groupIds
   }
 
-  /** The group as the broker has it in memory, committed or not. Null: it has none, or is not there. */
+  /** The group in the broker's memory, committed or not. Null if it does not exist or the broker is down. */
   group(groupId: string): AnyGroup | null {
     return this.broker.shardOf(groupId)?.find(groupId) ?? null
   }
 
-  /** Whether the broker has it in memory, committed or not. */
+  /** Whether the member is in the broker's memory, committed or not. */
   isMember(groupId: string, memberId: string): boolean {
     return this.group(groupId)?.members.has(memberId) ?? false
   }
 
-  /** After each event, before the checks look. */
+  /** Called after each event, before the checks. */
   look(): void {
     const { nowMs } = this.timeline
     for (const groupId of this.#groupIds) {
@@ -45,25 +45,24 @@ export class World {
       const group = this.group(groupId)
       const isStored = group?.type === 'consumer' || group?.stateName === 'Stable'
       if (group?.isEmpty === false && (isStored || !this.#memberMs.has(groupId))) this.#memberMs.set(groupId, nowMs)
-      // Who takes the last offset of a group away takes the group away with it.
+      // A missing group counts too, because removing a group's last offset also removes the group.
       if (group !== null && !isStored) continue
       for (const topic of this.broker.topics.names) {
-        if (group?.isSubscribedTo(topic) !== true) this.#unwantedMs.set(`${groupId}/${topic}`, nowMs)
+        if (group?.isSubscribedTo(topic) !== true) this.#unsubscribedMs.set(`${groupId}/${topic}`, nowMs)
       }
     }
   }
 
   /**
-   * Whether the broker may have thrown an offset away by now. KIP-211: it ages from when the group lost its last
-   * member, also one that a tool has committed later. It ages from the commit where there never were members, while
-   * none of them wants the topic, and in groups of the consumer protocol: their records do not say since when they are
-   * empty.
+   * Whether the broker may have expired an offset by now. An offset ages from when its group became empty (KIP-211),
+   * even if a tool committed it later. It ages from its commit if the group never had members, if no member subscribes
+   * to the topic, or in the consumer protocol, whose records do not store when the group became empty.
    */
   mayHaveExpired(of: { readonly groupId: string; readonly partition: string }, committedMs: number): boolean {
     const { nowMs } = this.timeline
     const { topic } = splitPartition(of.partition)
-    const unwantedMs = this.#unwantedMs.get(`${of.groupId}/${topic}`) ?? 0
-    if (unwantedMs - committedMs >= this.#retentionMs) return true
+    const unsubscribedMs = this.#unsubscribedMs.get(`${of.groupId}/${topic}`) ?? 0
+    if (unsubscribedMs - committedMs >= this.#retentionMs) return true
     return nowMs - (this.#memberMs.get(of.groupId) ?? committedMs) >= this.#retentionMs
   }
 }

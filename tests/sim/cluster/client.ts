@@ -4,7 +4,7 @@ import { connectToPeer, type Socket, type Sockets } from '@streambus/raft/networ
 import { type Address, ClusterClient, Connection } from '@streambus/wire-client'
 import { addressOf, nameOf } from './machine.ts'
 
-/** Nobody waits longer for an answer; it may still come. */
+/** A response may still arrive after this timeout. */
 const REQUEST_TIMEOUT_MS = 2_000
 
 export interface ClientOptions {

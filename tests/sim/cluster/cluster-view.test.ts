@@ -42,9 +42,9 @@ async function commit(cluster: SimCluster, groupId: string, offsets: Record<stri
 type View = NonNullable<ReturnType<SimCluster['machine']>['running']>['clusterView']
 
 /** Asserts that all running brokers agree, and returns what they show. */
-async function everywhere<T>(cluster: SimCluster, look: (view: View) => Promise<T>, ids = cluster.ids): Promise<T> {
+async function onAllBrokers<T>(cluster: SimCluster, read: (view: View) => Promise<T>, ids = cluster.ids): Promise<T> {
   const views = ids.flatMap(id => cluster.machine(id).running?.clusterView ?? [])
-  const [first, ...others] = await Promise.all(views.map(look))
+  const [first, ...others] = await Promise.all(views.map(read))
   for (const other of others) expect(other).toEqual(first)
   return first!
 }
@@ -66,11 +66,11 @@ test('lag is exact wherever the replicas and the coordinator are, before and aft
     expect(new Set(offsetsLeaders(cluster)).size).toBeGreaterThan(2)
     const exact = { a: 16, b: 15, c: 14, d: 13, e: 12, missingBrokers: [] }
     await cluster.sleep(30_000)
-    expect(await everywhere(cluster, lags)).toEqual(exact)
+    expect(await onAllBrokers(cluster, lags)).toEqual(exact)
     for (const id of [2, 3, 4, 5]) {
       await cluster.stop('kill', id)
       await cluster.sleep(1_500)
-      expect(await everywhere(cluster, lags)).toEqual(exact)
+      expect(await onAllBrokers(cluster, lags)).toEqual(exact)
       const { lagSeconds, headroomSeconds } = await shownIn(cluster.machine(1).running!.clusterView, 'a')
       expect(lagSeconds).toBeGreaterThan(30)
       expect(lagSeconds! + headroomSeconds!).toBeCloseTo(7 * 86_400, -1)
@@ -87,12 +87,12 @@ test('lag is unknown, not 0, while a consumed partition is offline', () =>
     await cluster.healed()
     await cluster.stop('kill', 1)
     await cluster.sleep(1_500)
-    expect(await everywhere(cluster, lags)).toEqual({ a: null, b: 6, missingBrokers: [1] })
+    expect(await onAllBrokers(cluster, lags)).toEqual({ a: null, b: 6, missingBrokers: [1] })
     const sums = async (view: View) => {
       const { knownLag, unknownPartitions, lagSeconds, status } = await shownIn(view, 'a')
       return { knownLag, unknownPartitions, lagSeconds, status }
     }
-    expect(await everywhere(cluster, sums)).toEqual({
+    expect(await onAllBrokers(cluster, sums)).toEqual({
       knownLag: 6,
       unknownPartitions: 1,
       lagSeconds: null,
@@ -102,7 +102,7 @@ test('lag is unknown, not 0, while a consumed partition is offline', () =>
       const { value, missingBrokers } = await view.topics(['rf1', 'rf3', 'deleted'])
       return { ends: value.map(({ partitions }) => partitions[0]?.log?.highWatermark ?? null), missingBrokers }
     }
-    expect(await everywhere(cluster, ends)).toEqual({ ends: [null, 10], missingBrokers: [1] })
+    expect(await onAllBrokers(cluster, ends)).toEqual({ ends: [null, 10], missingBrokers: [1] })
   }))
 
 test('a hung broker that is not fenced yet costs only its own part, and is named', () =>
@@ -116,14 +116,17 @@ test('a hung broker that is not fenced yet costs only its own part, and is named
     const isHidden = (at: number) => offsetsLeaders(cluster)[(at + 2) % 5] === hung
     cluster.pause(hung)
     const visible = GROUPS.flatMap((id, at) => (isHidden(at) ? [] : [[id, 10]]))
-    expect(await everywhere(cluster, lags, others)).toEqual({ ...Object.fromEntries(visible), missingBrokers: [hung] })
+    expect(await onAllBrokers(cluster, lags, others)).toEqual({
+      ...Object.fromEntries(visible),
+      missingBrokers: [hung]
+    })
     const hidden = GROUPS.find((_, at) => isHidden(at))!
-    expect(await everywhere(cluster, view => view.group(hidden), others)).toEqual({
+    expect(await onAllBrokers(cluster, view => view.group(hidden), others)).toEqual({
       value: null,
       missingBrokers: [hung]
     })
     const brokers = (view: View) => view.brokers({ withChecks: false }).then(({ missingBrokers }) => missingBrokers)
-    expect(await everywhere(cluster, brokers, others)).toEqual([hung])
+    expect(await onAllBrokers(cluster, brokers, others)).toEqual([hung])
   }))
 
 test('records deleted before a commit count as lost, and records deleted right after it do not', () =>
@@ -136,12 +139,12 @@ test('records deleted before a commit count as lost, and records deleted right a
     await Promise.all(GROUPS.map(id => commit(cluster, id, { rf1: 4 })))
     await cluster.admin.deleteRecords({ topic: rf1!, index: 0 }, 4)
     await cluster.sleep(1_000)
-    expect(await everywhere(cluster, lost)).toEqual([0, 0, 0, 0, 0])
+    expect(await onAllBrokers(cluster, lost)).toEqual([0, 0, 0, 0, 0])
     await cluster.admin.deleteRecords({ topic: rf1!, index: 0 }, 7)
     await cluster.sleep(100)
     for (const id of GROUPS) await commit(cluster, id, { rf1: 8 })
     await cluster.sleep(1_500)
-    expect(await everywhere(cluster, lost)).toEqual([3, 3, 3, 3, 3])
+    expect(await onAllBrokers(cluster, lost)).toEqual([3, 3, 3, 3, 3])
   }))
 
 test('a stalled and a slow group get their status and trend from remote partitions, and a stall survives failover', () =>
@@ -153,15 +156,17 @@ test('a stalled and a slow group get their status and trend from remote partitio
       for (const id of GROUPS) await commit(cluster, `slow-${id}`, { rf1: step })
       await cluster.sleep(7_000)
     }
-    const judged = (view: View) =>
+    const lagStatuses = (view: View) =>
       view.groups().then(({ value }) => value.map(({ status, trend }) => [status, trend?.direction]))
-    expect(await everywhere(cluster, judged)).toEqual([
+    expect(await onAllBrokers(cluster, lagStatuses)).toEqual([
       ...GROUPS.map(() => ['STALL', 'growing']),
       ...GROUPS.map(() => ['WARN', 'growing'])
     ])
     await cluster.stop('kill', offsetsLeaders(cluster).find(id => id !== 1)!)
     await cluster.sleep(1_500)
-    expect((await everywhere(cluster, judged)).slice(0, 5).map(([status]) => status)).toEqual(GROUPS.map(() => 'STALL'))
+    expect((await onAllBrokers(cluster, lagStatuses)).slice(0, 5).map(([status]) => status)).toEqual(
+      GROUPS.map(() => 'STALL')
+    )
   }))
 
 test('records that compaction has removed are no lag', () =>
@@ -173,7 +178,7 @@ test('records that compaction has removed are no lag', () =>
     await cluster.sleep(5_000)
     const { length } = (await cluster.read(states)).records
     expect(length).toBeLessThan(11)
-    expect(await everywhere(cluster, lags)).toEqual({
+    expect(await onAllBrokers(cluster, lags)).toEqual({
       ...Object.fromEntries(GROUPS.map(id => [id, length])),
       missingBrokers: []
     })
@@ -186,7 +191,7 @@ test('more rows than fit one RPC arrive complete', () =>
     await cluster.produce({ topic, index: 99 }, ['x'])
     const ids = Array.from({ length: 90 }, (_, at) => `g${at}`)
     for (const id of ids) await commit(cluster, id, { wide: Array(100).fill(0) })
-    expect(await everywhere(cluster, lags)).toEqual({
+    expect(await onAllBrokers(cluster, lags)).toEqual({
       ...Object.fromEntries(ids.map(id => [id, 1])),
       missingBrokers: []
     })
@@ -200,7 +205,7 @@ test('every broker lists the transactional ids of all coordinators', () =>
       const { value, missingBrokers } = await view.transactions()
       return [value.all.map(({ transactionalId }) => transactionalId), missingBrokers]
     }
-    expect(await everywhere(cluster, ids)).toEqual([GROUPS, []])
+    expect(await onAllBrokers(cluster, ids)).toEqual([GROUPS, []])
   }))
 
 test('a list of groups is never complete without the groups of a coordinator that has just moved', () =>
@@ -252,7 +257,7 @@ test('an isolated coordinator neither reports nor exports its stale lag', () =>
     cluster.reconnect()
     await cluster.healed()
     await cluster.sleep(2_000)
-    expect(await everywhere(cluster, lags)).toEqual({ a: 10, b: 10, c: 10, d: 10, e: 10, missingBrokers: [] })
+    expect(await onAllBrokers(cluster, lags)).toEqual({ a: 10, b: 10, c: 10, d: 10, e: 10, missingBrokers: [] })
   }))
 
 test('the survivors of a lost quorum keep reporting their groups, which no other broker can have taken over', () =>
@@ -263,5 +268,5 @@ test('the survivors of a lost quorum keep reporting their groups, which no other
     const groupId = GROUPS[(offsetsLeaders(cluster).indexOf(2) + 3) % 5]!
     await cluster.stop('kill', 3, 4, 5)
     await cluster.sleep(10_000)
-    expect(await everywhere(cluster, lags)).toMatchObject({ [groupId]: 10, missingBrokers: [3, 4, 5] })
+    expect(await onAllBrokers(cluster, lags)).toMatchObject({ [groupId]: 10, missingBrokers: [3, 4, 5] })
   }))

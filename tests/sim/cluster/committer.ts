@@ -1,4 +1,4 @@
-// A client that commits offsets of groups, and has to find each that was acknowledged.
+// A client that commits group offsets, and checks that every acknowledged commit can be fetched.
 
 import type { Clock } from '@streambus/base'
 import { coordinatorOf } from '@streambus/client'
@@ -14,24 +14,24 @@ export interface CommitterOptions {
   readonly clock: Clock
   readonly random: Random
   readonly client: ClusterClient
-  /** Between two commits. */
+  /** The longest pause between two commits. */
   readonly pauseMsMax?: number
   readonly onAcked: () => void
 }
 
-/** Another group each time: what arrives late must not undo what came after it. */
+/** Uses a new group for each commit, so that a delayed request cannot overwrite a later commit. */
 export class Committer {
   readonly #options: CommitterOptions
   #ackedCount = 0
   isStopped = false
-  /** Nothing is on its way. */
+  /** Set once `run` has finished, so that no request is in flight. */
   isIdle = false
 
   constructor(options: CommitterOptions) {
     this.#options = options
   }
 
-  /** Resolves when it was stopped, and all that was acknowledged is there. */
+  /** Resolves after `isStopped` is set and every acknowledged commit has been verified. */
   async run(): Promise<void> {
     const { random, onAcked, pauseMsMax = 500 } = this.#options
     while (!this.isStopped) {
@@ -58,8 +58,8 @@ export class Committer {
     const groupId = `g${number}`
     const connection = await coordinatorOf(this.#options.client, groupId)
     const groups = [{ groupId, topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
-    const answer = await connection.send(offsetFetchApi, { groups, requireStable: false }, { version: 8 })
-    const [group] = answer.groups
+    const response = await connection.send(offsetFetchApi, { groups, requireStable: false }, { version: 8 })
+    const [group] = response.groups
     check(group?.errorCode)
     const { errorCode, committedOffset } = group?.topics[0]?.partitions[0] ?? {}
     check(errorCode)

@@ -10,8 +10,8 @@ import { steadily } from '../steady.ts'
 
 const PARTITIONS = 4
 
-/** A broker of whose two log directories one is not there: partitions of its topic in it cannot be written. */
-async function halfThere(
+/** Starts a broker with one of its two log directories missing. Partition `bad` is in the missing one. */
+async function startWithOfflineDir(
   stage: Stage
 ): Promise<{ broker: SpawnedBroker; repair(): Promise<void>; bad: number; good: number }> {
   const home = tempDir('two-directories')
@@ -36,19 +36,21 @@ async function halfThere(
   return { broker, repair, bad, good }
 }
 
-/** Of so many requests one is for a partition that cannot be written. */
-function someFail(options: Pick<Act, 'name' | 'alerts' | 'limitMs'> & { oneOf: number; perSecond: number }): Act {
+/** One in `oneOf` requests goes to an offline partition. */
+function failingRequestsAct(
+  options: Pick<Act, 'name' | 'alerts' | 'limitMs'> & { oneOf: number; perSecond: number }
+): Act {
   const { oneOf, perSecond, ...act } = options
   return {
     ...act,
     async perform(stage) {
-      const { broker, bad, good } = await halfThere(stage)
+      const { broker, bad, good } = await startWithOfflineDir(stage)
       const producer = await RawClient.open(broker.bootstrap)
       let count = 0
       await steadily(stage.signal, perSecond, () =>
         producer.send({ topic: 'half', partition: ++count % oneOf === 0 ? bad : good })
       )
-      // Good requests in plenty, so that what failed is a small share soon.
+      // Send many successful requests, so that the error ratio falls quickly.
       const end = new AbortController()
       stage.cleanup.add('producer', () => {
         end.abort()
@@ -62,20 +64,25 @@ function someFail(options: Pick<Act, 'name' | 'alerts' | 'limitMs'> & { oneOf: n
 }
 
 export const budgetActs: readonly Act[] = [
-  someFail({
+  failingRequestsAct({
     name: 'a few requests fail, for long',
     alerts: ['ErrorBudgetBurnSlow/1d', 'ErrorBudgetBurnSlow/3d'],
-    // The rule waits for three hours: three minutes.
+    // The rule waits for three hours, which is three minutes in this test.
     limitMs: 360_000,
     oneOf: 250,
     perSecond: 50
   }),
-  someFail({ name: 'some requests fail', alerts: ['RequestErrorRateHigh/warning'], oneOf: 33, perSecond: 100 }),
+  failingRequestsAct({
+    name: 'some requests fail',
+    alerts: ['RequestErrorRateHigh/warning'],
+    oneOf: 33,
+    perSecond: 100
+  }),
   {
     name: 'a log directory that is not there',
     alerts: ['LogDirOffline', 'OfflinePartitions'],
     async perform(stage) {
-      const { repair } = await halfThere(stage)
+      const { repair } = await startWithOfflineDir(stage)
       await untilAborted(stage.signal)
       await repair()
     }

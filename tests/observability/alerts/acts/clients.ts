@@ -18,7 +18,7 @@ const drills: readonly Act[] = connectionScenarios.map(({ name, alerts, run }) =
   }
 }))
 
-/** Two batches of producer 1 are taken; what comes after them is `mistake`. */
+/** Producer 1 writes a valid batch, and then keeps sending the epoch and sequence of `mistake`. */
 function wrongProducer(name: string, alert: string, mistake: { epoch: number; sequence: number; error: string }): Act {
   return {
     name,
@@ -31,8 +31,8 @@ function wrongProducer(name: string, alert: string, mistake: { epoch: number; se
       await producer.send({ topic, producerId: 1, producerEpoch: 5, baseSequence: 0 })
       await steadily(stage.signal, MISTAKES_PER_SECOND, async () => {
         const { epoch: producerEpoch, sequence: baseSequence, error } = mistake
-        const answer = await producer.send({ topic, producerId: 1, producerEpoch, baseSequence })
-        if (answer !== error) throw new Error(`the mistake is answered with ${answer}, not ${error}`)
+        const errorName = await producer.send({ topic, producerId: 1, producerEpoch, baseSequence })
+        if (errorName !== error) throw new Error(`the mistake is answered with ${errorName}, not ${error}`)
       })
       producer.close()
     }
@@ -50,8 +50,9 @@ export const clientActs: readonly Act[] = [
       await mustRun(bootstrap, ['topic', 'create', topic, '--config', 'confluent.value.schema.validation=true'])
       const producer = await RawClient.open(bootstrap)
       await steadily(stage.signal, MISTAKES_PER_SECOND, async () => {
-        const answer = await producer.send({ topic })
-        if (answer !== 'INVALID_RECORD') throw new Error(`a record without a schema id is answered with ${answer}`)
+        const errorName = await producer.send({ topic })
+        if (errorName !== 'INVALID_RECORD')
+          throw new Error(`a record without a schema id is answered with ${errorName}`)
       })
       producer.close()
     }

@@ -9,7 +9,7 @@ import type { Act, Stage } from '../act.ts'
 const TOGETHER_MS_MAX = 60_000
 const ALL_VOTE = 'streambus_raft_voters{group="metadata"} 3'
 
-/** They vote on the metadata together: any one of them may end. */
+/** Starts three brokers that are all voters, so that any one of them may fail. */
 async function threeBrokers(stage: Stage): Promise<readonly [SpawnedBroker, SpawnedBroker, SpawnedBroker]> {
   const first = `127.0.0.1:${await freePort()}`
   const open = (nodeId: number, listener: string, join = {}): Promise<SpawnedBroker> =>

@@ -1,4 +1,4 @@
-// Acts that make disk alerts fire: full, slow, unreadable and damaged disks.
+// Acts that make disk alerts fire: full, slow, unreadable and corrupt disks.
 import fs from 'node:fs'
 import path from 'node:path'
 import type { SpawnedBroker } from '@streambus/testkit'
@@ -13,7 +13,7 @@ import { steadily } from '../steady.ts'
 
 const MIB = 1024 * 1024
 const PAGE_BYTES = 4096
-/** Files that a small filesystem has room for. */
+/** The inode limit of a small filesystem. */
 const INODES = 400
 const needsMounts = (): string | null => obstacle(['mount', 'umount'], true)
 const needsStrace = (): string | null => obstacle(['strace'], false)
@@ -23,7 +23,7 @@ async function topicOn({ bootstrap }: SpawnedBroker, name: string, ...more: read
   return RawClient.open(bootstrap)
 }
 
-/** Each sync takes `delayMs` longer; `atOnce` requests wait for one another on one connection. */
+/** Delays each fsync by `delayMs`, while `atOnce` requests are pipelined on one connection. */
 function slowDisk(name: string, alerts: readonly string[], options: { delayMs: number; atOnce: number }): Act {
   return {
     name,
@@ -46,7 +46,7 @@ function slowDisk(name: string, alerts: readonly string[], options: { delayMs: n
   }
 }
 
-/** The same for the log of the metadata alone, while topics are made: each is a record of it. */
+/** Delays only the fsyncs of the metadata log, and creates topics to write to that log. */
 function slowMetadata(name: string, alerts: readonly string[], delayMs: number): Act {
   return {
     name,
@@ -72,17 +72,17 @@ function slowMetadata(name: string, alerts: readonly string[], delayMs: number):
 /** A filesystem of its own for the broker's log directory, mounted until the act ends. */
 async function onSmallDisk(stage: Stage, options: { mib: number; inodes?: number }): Promise<[SpawnedBroker, string]> {
   const disk = mountTmpfs(options.mib * MIB, stage.cleanup, options.inodes)
-  // The disk must be this full before anything happens by itself.
+  // Lower the free-space thresholds, so that the broker reacts only when the disk is almost full.
   const config = { 'log.dir.free.refuse.bytes': String(2 * MIB), 'log.dir.free.warn.bytes': '0' }
   return [await stage.startBroker({ dataDir: path.join(disk, 'data'), config }), disk]
 }
 
 /** Another program writes `pagesPerSecond` to the disk. */
-function fills(name: string, alert: string, options: { mib: number; pagesPerSecond: number }): Act {
+function fillingDiskAct(name: string, alert: string, options: { mib: number; pagesPerSecond: number }): Act {
   return {
     name,
     alerts: [alert],
-    // Its rule wants to have seen the disk for an hour: a minute.
+    // The rule needs an hour of samples, which is a minute in this test.
     whyNot: needsMounts,
     async perform(stage) {
       const [, disk] = await onSmallDisk(stage, options)
@@ -126,7 +126,7 @@ export const diskActs: readonly Act[] = [
       const disk = mountTmpfs(64 * MIB, stage.cleanup)
       const broker = await stage.startBroker({ dataDir: path.join(disk, 'data') })
       const producer = await topicOn(broker, 'refused')
-      // What is refused must be more than all that was ever taken.
+      // The rejected writes must outnumber all accepted ones.
       const sending = steadily(stage.signal, 50, () => producer.send({ topic: 'refused' }))
       await Promise.all([sending, diskScenario.run(drillOn(broker, stage, disk))])
       const resolved = new AbortController()
@@ -151,8 +151,8 @@ export const diskActs: readonly Act[] = [
       fs.rmSync(folder, { recursive: true })
     }
   },
-  fills('a disk that is full tomorrow', 'DiskFullIn24h', { mib: 128, pagesPerSecond: 1 }),
-  fills('a disk that is full in a moment', 'DiskFullIn4h', { mib: 256, pagesPerSecond: 40 }),
+  fillingDiskAct('a disk that is full tomorrow', 'DiskFullIn24h', { mib: 128, pagesPerSecond: 1 }),
+  fillingDiskAct('a disk that is full in a moment', 'DiskFullIn4h', { mib: 256, pagesPerSecond: 40 }),
   {
     name: 'records that nobody syncs',
     alerts: ['UnflushedDataOld'],

@@ -14,7 +14,7 @@ const GROWTH = 200
 const REBALANCE_CYCLE_MS = 1_000
 const MINUTE_MS = 60_000
 
-/** Group `name` has read nothing of a topic of its name, whose `records` say that they are `ageMs` old. */
+/** Creates a topic and a group called `name`. The group lags by `records` records that are `ageMs` old. */
 async function fallBehind(broker: SpawnedBroker, name: string, records: number, ageMs: number): Promise<RawClient> {
   await mustRun(broker.bootstrap, ['topic', 'create', name])
   const producer = await RawClient.open(broker.bootstrap)
@@ -31,7 +31,7 @@ async function deleteGroup({ bootstrap }: SpawnedBroker, group: string): Promise
   await mustRun(bootstrap, ['group', 'delete', group, '--yes', '--if-exists'])
 }
 
-/** A group in front of old records: too many, too old, read by nobody, the same offset committed again and again. */
+/** A group without members lags by many old records, and keeps committing the same offset. */
 async function stayBehind(stage: Stage, ageMs: number): Promise<void> {
   const broker = await stage.startBroker()
   const producer = await fallBehind(broker, 'behind', RECORDS, ageMs)
@@ -44,7 +44,7 @@ export const groupActs: readonly Act[] = [
   {
     name: 'a group that is ten minutes behind',
     alerts: ['HighConsumerLag', 'ConsumerLagSecondsHigh/warning', 'ConsumerGroupStalled', 'ConsumerGroupEmptyWithLag'],
-    // The broker calls it stalled after a minute of commits.
+    // The broker reports the group as stalled after a minute of such commits.
     perform: stage => stayBehind(stage, 10 * MINUTE_MS)
   },
   {

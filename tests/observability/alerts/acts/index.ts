@@ -12,7 +12,7 @@ import { queueActs } from './queues.ts'
 import { securityActs } from './security.ts'
 import { transactionActs } from './transactions.ts'
 
-/** Acts on brokers of their own, several at once; those that take longest first. */
+/** Several acts run concurrently, so the longest come first. */
 export const acts: readonly Act[] = [
   ...budgetActs,
   ...clusterActs,

@@ -16,7 +16,7 @@ import { steadily } from '../steady.ts'
 const MIB = 1024 * 1024
 const HEAP_MIB = 384
 const HEAP_SHARE = 0.905
-/** V8 would end a process that stays this close to its limit. */
+/** Without these flags, V8 would abort a process that stays this close to its heap limit. */
 const HEAP_FLAGS = ['--max-semi-space-size=1', '--no-detect-ineffective-gcs-near-heap-limit']
 /** A starved broker must respond to each scrape within a second, and with current values. */
 const CHEAP_SCRAPES = {
@@ -26,7 +26,7 @@ const CHEAP_SCRAPES = {
   'metrics.cache.ms': '0'
 }
 const HOURS_8_MS = 8 * 3_600_000
-const ASKED_AT_ONCE = 10
+const BURST_REQUESTS = 10
 const DESCRIPTORS = 300
 const FAKETIME = '/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1'
 
@@ -34,7 +34,7 @@ function needsFaketime(): string | null {
   return fs.existsSync(FAKETIME) ? null : `${FAKETIME} not found: install libfaketime`
 }
 
-/** The wall clock of the broker is off by what the file says: '+7200', in seconds; its other clocks are right. */
+/** Skews the broker's wall clock by the seconds in a file, such as '+7200'. Its monotonic clock stays correct. */
 function clockFile(stage: Stage, offset: string): { file: string; environment: Readonly<Record<string, string>> } {
   const home = tempDir('clock')
   stage.cleanup.add('clock', () => home.remove())
@@ -49,31 +49,31 @@ function clockFile(stage: Stage, offset: string): { file: string; environment: R
   return { file, environment }
 }
 
-/** Asks for more than the broker can answer, until the signal is aborted; one request costs it much, and us nothing. */
-async function load(broker: SpawnedBroker, signal: AbortSignal): Promise<void> {
+/** Overloads the broker until the signal is aborted, with requests that are cheap to send and costly to serve. */
+async function overload(broker: SpawnedBroker, signal: AbortSignal): Promise<void> {
   await mustRun(broker.bootstrap, ['topic', 'create', 'load', '--partitions', '500'])
   const { hostname, port } = new URL(`tcp://${broker.bootstrap}`)
   const header = { api: metadataApi, version: 9, correlationId: 0, clientId: 'load' }
   const request = Buffer.concat(encodeRequestFrame({ ...header, body: { topics: null } }))
   const socket = net.connect(Number(port), hostname).on('error', () => {})
-  const ask = (): void => {
-    for (let count = 0; count < ASKED_AT_ONCE; count++) socket.write(request)
+  const sendBurst = (): void => {
+    for (let count = 0; count < BURST_REQUESTS; count++) socket.write(request)
   }
-  let answersBytes = 0
+  let burstBytes = 0
   let missingBytes = 0
   socket.on('data', chunk => {
-    // All answers are alike: the first one says how long those to come are.
-    if (answersBytes === 0) missingBytes = answersBytes = ASKED_AT_ONCE * (4 + chunk.readInt32BE(0))
-    for (missingBytes -= chunk.length; missingBytes <= 0; missingBytes += answersBytes) ask()
+    // All responses have the same size, so the first one gives the response bytes of a burst.
+    if (burstBytes === 0) missingBytes = burstBytes = BURST_REQUESTS * (4 + chunk.readInt32BE(0))
+    for (missingBytes -= chunk.length; missingBytes <= 0; missingBytes += burstBytes) sendBurst()
   })
-  // More than once, so that there is always one to be answered.
-  for (let count = 0; count < 5; count++) ask()
+  // Keep several bursts in flight, so that the broker is never idle.
+  for (let count = 0; count < 5; count++) sendBurst()
   await untilAborted(signal)
   socket.destroy()
 }
 
-/** What the broker says now, past Prometheus, of metrics without labels. */
-async function read({ adminUrl }: SpawnedBroker): Promise<(name: string) => number> {
+/** Reads the current values of unlabelled metrics directly from the broker. */
+async function readMetrics({ adminUrl }: SpawnedBroker): Promise<(name: string) => number> {
   const page = new MetricsPage(await (await fetch(`${adminUrl}/metrics`)).text())
   return name => page.query(name)[0]?.value ?? 0
 }
@@ -86,7 +86,7 @@ export const machineActs: readonly Act[] = [
     async perform(stage) {
       const broker = await stage.startBroker({ config: CHEAP_SCRAPES })
       const group = new ControlGroup(broker, { cores: 0.3 }, stage.cleanup)
-      await load(broker, stage.signal)
+      await overload(broker, stage.signal)
       group.limit({ cores: 2 })
     }
   },
@@ -108,12 +108,12 @@ export const machineActs: readonly Act[] = [
       const nodeArguments = [`--max-old-space-size=${HEAP_MIB}`, ...HEAP_FLAGS]
       const broker = await stage.startBroker({ nodeArguments, config: CHEAP_SCRAPES })
       const hoard = await Hoard.open(broker.bootstrap)
-      // What lives is hardly more after a collection than before it: slowly, and never up to the brim.
+      // Grow the live heap slowly, and never up to its limit.
       while (!stage.signal.aborted) {
-        const now = await read(broker)
+        const now = await readMetrics(broker)
         const share = now('nodejs_heap_size_used_bytes') / now('nodejs_heap_limit_bytes')
         if (share < HEAP_SHARE) await hoard.add()
-        // Time for a collection: it may be garbage that is so much.
+        // Leave time for a GC, because much of the used heap may be garbage.
         await pause(share < HEAP_SHARE - 0.1 ? 0 : 100, stage.signal)
       }
       await hoard.clear()
@@ -125,10 +125,10 @@ export const machineActs: readonly Act[] = [
     async perform(stage) {
       const broker = await stage.startBroker({ descriptorsMax: DESCRIPTORS })
       const held: net.Socket[] = []
-      // Clients alone are refused before that; those of the admin port come on top.
+      // Kafka connections are rejected before descriptors run this low, so also connect to the admin port.
       const urls = [new URL(`tcp://${broker.bootstrap}`), new URL(broker.adminUrl)]
       await steadily(stage.signal, 2, async () => {
-        const open = (await read(broker))('process_open_fds')
+        const open = (await readMetrics(broker))('process_open_fds')
         for (let count = open; count < 0.95 * DESCRIPTORS; count++) {
           const { hostname, port } = urls[count % urls.length] as URL
           held.push(net.connect(Number(port), hostname).on('error', () => {}))
@@ -156,7 +156,7 @@ export const machineActs: readonly Act[] = [
     async perform(stage) {
       const { environment } = clockFile(stage, `-${HOURS_8_MS / 1000}`)
       const timestamp = Date.now() - HOURS_8_MS
-      // The pass that is due takes long; its end is what makes it good.
+      // Throttle the overdue compaction pass. The alert resolves when the pass ends.
       const config = {
         'log.cleaner.io.max.bytes.per.second': '131072',
         'log.segment.bytes': String(MIB),

@@ -15,10 +15,10 @@ const SLOW_MS = 5_500
 const TOPICS_MAX = 2
 const TOPICS_PER_SECOND = 2
 
-/** Something between Prometheus and the broker that takes its time, as long as `isSlow`. */
-async function slowPath(metricsUrl: string, isSlow: () => boolean): Promise<http.Server> {
-  const server = http.createServer((_, response) => void answer(response))
-  const answer = async (response: http.ServerResponse): Promise<void> => {
+/** A proxy between Prometheus and the broker that delays scrapes while `isSlow` returns true. */
+async function startSlowProxy(metricsUrl: string, isSlow: () => boolean): Promise<http.Server> {
+  const server = http.createServer((_, response) => void respond(response))
+  const respond = async (response: http.ServerResponse): Promise<void> => {
     if (isSlow()) await sleep(SLOW_MS)
     const metrics = await fetch(metricsUrl)
     response.setHeader('content-type', metrics.headers.get('content-type') ?? '')
@@ -35,7 +35,7 @@ export const monitoringActs: readonly Act[] = [
     alerts: ['ScrapeSlow'],
     async perform(stage) {
       const { adminUrl } = await stage.startBroker()
-      const path = await slowPath(`${adminUrl}/metrics`, () => !stage.signal.aborted)
+      const path = await startSlowProxy(`${adminUrl}/metrics`, () => !stage.signal.aborted)
       stage.cleanup.add('slow path', () => {
         path.close()
         path.closeAllConnections()
@@ -105,7 +105,7 @@ export const monitoringActs: readonly Act[] = [
   }
 ]
 
-/** Played alone, at the end: nobody else has a target meanwhile. */
+/** Runs alone and last, because it removes the scrape targets of all acts. */
 export const nothingScraped: Act = {
   name: 'nothing is scraped',
   alerts: ['StreamBusTargetsAbsent'],

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { hold, stutter } from '../../../../tools/drill/process.ts'
 import { type Act, drillOn } from '../act.ts'
 
-/** Long enough to be scraped. */
+/** The uptime between restarts, long enough for a scrape. */
 const LIFE_MS = 1_500
 
 export const processActs: readonly Act[] = [

@@ -1,4 +1,4 @@
-// Acts that make security alerts fire: wrong passwords, refused requests, a lost audit log, an old certificate.
+// Acts that make security alerts fire: wrong passwords, denied requests, a lost audit log, an old certificate.
 import fs from 'node:fs'
 import path from 'node:path'
 import { makeCertificate } from '@streambus/base/certificates'
@@ -23,7 +23,7 @@ const wrongPasswords: Act = {
   }
 }
 
-const refusals: Act = {
+const deniedRequests: Act = {
   name: 'a client that may not read',
   alerts: ['AuthorizationDenialsHigh'],
   async perform(stage) {
@@ -31,8 +31,8 @@ const refusals: Act = {
     const { bootstrap } = await stage.startBroker({ config: { 'authorizer.class.name': authorizer } })
     const client = await RawClient.open(bootstrap)
     await steadily(stage.signal, 20, async () => {
-      const answer = await client.fetch('secret')
-      if (answer !== 'TOPIC_AUTHORIZATION_FAILED') throw new Error(`the client is answered with ${answer}`)
+      const errorName = await client.fetch('secret')
+      if (errorName !== 'TOPIC_AUTHORIZATION_FAILED') throw new Error(`the client is answered with ${errorName}`)
     })
     client.close()
   }
@@ -77,4 +77,4 @@ const oldCertificate: Act = {
   }
 }
 
-export const securityActs: readonly Act[] = [oldCertificate, wrongPasswords, refusals, lostAudit]
+export const securityActs: readonly Act[] = [oldCertificate, wrongPasswords, deniedRequests, lostAudit]

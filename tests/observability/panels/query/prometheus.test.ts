@@ -35,8 +35,8 @@ test('a range', async () => {
       ]
     }
   ])
-  const answer = await prometheusAt(url).range('x[5m]', RANGE)
-  expect(answer.series).toEqual([
+  const queryResult = await prometheusAt(url).range('x[5m]', RANGE)
+  expect(queryResult.series).toEqual([
     {
       labels: { api: 'Fetch' },
       points: [

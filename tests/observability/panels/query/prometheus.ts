@@ -15,7 +15,7 @@ interface ApiResponse {
 
 const TIMEOUT_MS = 30_000
 
-/** Prometheus through its HTTP API. `url` without a slash at its end. */
+/** `url` must have no trailing slash. */
 export function prometheusAt(url: string): DataSource {
   return {
     async range(expr, { fromMs, toMs, stepMs }) {

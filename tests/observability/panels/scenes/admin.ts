@@ -5,8 +5,8 @@ import { ask, type Stage } from '../stage.ts'
 
 const STOPPED_MS = 400
 
-/** Everything is logged for a while, also what the admin port is asked. */
-async function logMore(stage: Stage): Promise<void> {
+/** Enables debug logging for a while, which also logs admin requests. */
+async function logAtDebugLevel(stage: Stage): Promise<void> {
   await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"debug"}' })
   await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"loud"}' })
   await Promise.all([
@@ -17,8 +17,8 @@ async function logMore(stage: Stage): Promise<void> {
   await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"info"}' })
 }
 
-/** The process stands still, as under a hypervisor that has no time for it. */
-async function standStill({ broker }: Stage): Promise<void> {
+/** Pauses the process repeatedly, as an overloaded hypervisor would. */
+async function pauseProcess({ broker }: Stage): Promise<void> {
   for (let round = 0; round < 4; round++) {
     process.kill(broker.pid, 'SIGSTOP')
     await sleep(STOPPED_MS)
@@ -27,14 +27,14 @@ async function standStill({ broker }: Stage): Promise<void> {
   }
 }
 
-/** Spans are refused at first, and taken from now on. */
-async function mendCollector({ collector }: Stage): Promise<void> {
+/** The collector has rejected all spans so far, and accepts them from now on. */
+async function repairCollector({ collector }: Stage): Promise<void> {
   collector.isHealthy = true
   await sleep(100)
 }
 
 export const adminScenes: readonly Scene[] = [
-  { name: 'the log at level debug, diagnostics', run: logMore },
-  { name: 'a process that stands still', run: standStill },
-  { name: 'a collector of traces that works again', run: mendCollector }
+  { name: 'the log at level debug, diagnostics', run: logAtDebugLevel },
+  { name: 'a process that stands still', run: pauseProcess },
+  { name: 'a collector of traces that works again', run: repairCollector }
 ]

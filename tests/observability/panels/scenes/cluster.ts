@@ -1,4 +1,4 @@
-// Scenes of the dashboard test: two more brokers join, end and come back, take partitions over, and elect a leader.
+// Scenes of the dashboard test: two more brokers join, crash and restart, take over partitions, and elect a leader.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beginTransaction, freePort, type SpawnedBroker } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
@@ -11,41 +11,40 @@ const MOVED_TOPIC = 'moved'
 const MOVED_BYTES_PER_SECOND = 100_000
 const REPLICAS = 3
 const PAUSE_MS = 50
-/** A few scrapes. */
-const SEEN_MS = 4_000
-/** A leader that is silent for longer than 1.5 s is replaced. */
-const SILENT_MS = 4_000
-/** Together more than the log of the metadata may have before a snapshot takes its place: 1 MiB. */
+const FEW_SCRAPES_MS = 4_000
+/** A leader that is unresponsive for more than 1.5 s is replaced. */
+const LEADER_PAUSE_MS = 4_000
+/** Together these settings exceed 1 MiB, the size at which the metadata log is snapshotted. */
 const LONG_SETTINGS = 40
 const SETTING_ITEMS = 8_000
 
 /** The brokers that have joined each stage's broker. */
 const peers = new WeakMap<Stage, readonly SpawnedBroker[]>()
 
-async function beOneOfThree(stage: Stage): Promise<void> {
+async function runThreeBrokers(stage: Stage): Promise<void> {
   const others = await Promise.all([2, 3].map(nodeId => join(stage, nodeId)))
   peers.set(stage, others)
   await createTopics(stage)
   let isOver = false
   const writing = write(stage, () => isOver)
   try {
-    await sleep(SEEN_MS)
+    await sleep(FEW_SCRAPES_MS)
     await movePartition(stage)
     for (const [round, broker] of [...others, ...others].entries()) {
-      // The scraped broker follows it, so a fetch fails when it is killed.
+      // The scraped broker follows this partition, so its fetch fails when the leader is killed.
       await createPartition(stage, `followed-${round}`, [2 + others.indexOf(broker), 1])
-      await sleep(SEEN_MS)
+      await sleep(FEW_SCRAPES_MS)
       const place = { transactionalId: 'delayed', topic: `${TOPIC}-strictly`, partitions: [0] }
       const transaction = await beginTransaction(stage.broker.bootstrap, place)
       await broker.kill()
-      // Its marker fails while the ISR is below the minimum.
+      // Writing the commit marker fails while the ISR is below the minimum.
       const ended = transaction.end(true).catch(() => {})
       await writeMuchMetadata(stage)
-      await sleep(SEEN_MS)
+      await sleep(FEW_SCRAPES_MS)
       await broker.start()
       await ended
     }
-    await sleep(SEEN_MS)
+    await sleep(FEW_SCRAPES_MS)
   } finally {
     isOver = true
     await writing
@@ -61,7 +60,7 @@ async function join(stage: Stage, nodeId: number): Promise<SpawnedBroker> {
   })
 }
 
-/** Slowly, so that it is seen under way. */
+/** The reassignment is throttled, so that a scrape sees it in progress. */
 async function movePartition({ kafka, broker }: Stage): Promise<void> {
   const producer = kafka.producer()
   await producer.connect()
@@ -71,7 +70,7 @@ async function movePartition({ kafka, broker }: Stage): Promise<void> {
   await mustRun(broker.bootstrap, ['cluster', 'reassign', MOVED_TOPIC, '--brokers', '2,3', '--yes', ...throttle])
 }
 
-/** So much that a broker which was away meanwhile is sent a snapshot. */
+/** Writes so much metadata that a broker which is down needs a snapshot to catch up. */
 async function writeMuchMetadata(stage: Stage): Promise<void> {
   for (let count = 0; count < LONG_SETTINGS; count++) {
     const value = Array.from({ length: SETTING_ITEMS }, () => `0:${count % 2}`).join(',')
@@ -94,12 +93,12 @@ async function replaceLeader(stage: Stage): Promise<void> {
   await producer.disconnect()
   broker.pause()
   for (const other of others) other.resume()
-  await sleep(SILENT_MS)
+  await sleep(LEADER_PAUSE_MS)
   broker.resume()
-  await sleep(SEEN_MS)
+  await sleep(FEW_SCRAPES_MS)
 }
 
-/** Each broker that is gone leaves it below what it asks for. */
+/** The `-strictly` topic falls below `min.insync.replicas` whenever a broker is down. */
 async function createTopics({ kafka }: Stage): Promise<void> {
   const admin = kafka.admin()
   await admin.connect()
@@ -125,14 +124,14 @@ async function write({ kafka }: Stage, isOver: () => boolean): Promise<void> {
   const producer = kafka.producer()
   await producer.connect()
   while (!isOver()) {
-    // Its leader may be gone.
+    // The partition's leader may be down.
     await producer.send({ topic: TOPIC, acks: -1, messages: [{ value: 'a record of three brokers' }] }).catch(() => {})
     await sleep(PAUSE_MS)
   }
   await producer.disconnect()
 }
 
-/** Comes after all others: they would have to wait. */
+/** Runs last, because it pauses the broker and would block the other scenes. */
 export const replacedLeaderScene: Scene = { name: 'a leader that is replaced', run: replaceLeader }
 
-export const clusterScenes: readonly Scene[] = [{ name: 'brokers that join, end and come back', run: beOneOfThree }]
+export const clusterScenes: readonly Scene[] = [{ name: 'brokers that join, end and come back', run: runThreeBrokers }]

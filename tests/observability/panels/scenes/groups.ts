@@ -8,12 +8,12 @@ import type { Stage } from '../stage.ts'
 
 const TOPIC = 'archive'
 const COMMIT_MS = 1_000
-/** Groups are not judged before they were seen for a minute; and a few scrapes. */
-const JUDGED_MS = 70_000
-/** offsets.retention.minutes is at least one; and a few scrapes. */
+/** A group gets a lag status only after a minute of observation. The rest allows a few scrapes. */
+const LAG_STATUS_MS = 70_000
+/** One minute, the minimum of offsets.retention.minutes, plus a few scrapes. */
 const EXPIRED_MS = 64_000
 
-/** As a consumer that is in no group's membership does. */
+/** Commits as a standalone consumer, without joining the group. */
 async function commit(connection: Connection, groupId: string, offset: number, topic = TOPIC): Promise<void> {
   const partitions = [{ partitionIndex: 0, committedOffset: offset, committedMetadata: null }]
   const { topics } = await connection.send(
@@ -32,10 +32,10 @@ async function commit(connection: Connection, groupId: string, offset: number, t
   if (code !== 0 && !retriable) throw new Error(`the commit of group ${groupId} was answered with ${name}`)
 }
 
-/** Commits of each kind that lag is judged by: standing still, falling behind, going back, losing records. */
+/** Commits offsets for groups that stall, fall behind, rewind, and lose records to retention. */
 async function lagBehind(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
-    const untilMs = performance.now() + JUDGED_MS
+    const untilMs = performance.now() + LAG_STATUS_MS
     for (let turn = 1; performance.now() < untilMs; turn++) {
       await commit(connection, 'stalled', 1)
       // Retention deletes these records after 20 s.
@@ -47,8 +47,8 @@ async function lagBehind(stage: Stage): Promise<void> {
   })
 }
 
-/** Joins like a consumer, and is never heard of again. */
-async function fallSilent(stage: Stage): Promise<void> {
+/** Joins a group and never sends a heartbeat. */
+async function letSessionExpire(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
     // With an offset the group outlives its member.
     await commit(connection, 'silent', 1)
@@ -68,7 +68,7 @@ async function fallSilent(stage: Stage): Promise<void> {
   })
 }
 
-/** A third member of a group comes and goes. */
+/** A third member repeatedly joins and leaves a group. */
 async function rebalance(stage: Stage): Promise<void> {
   for (let turn = 0; turn < 3; turn++) {
     const consumer = stage.kafka.consumer({ groupId: 'billing', sessionTimeout: 6000, heartbeatInterval: 300 })
@@ -80,19 +80,19 @@ async function rebalance(stage: Stage): Promise<void> {
   }
 }
 
-/** The offsets of a group that is gone expire a minute later. */
-async function forget(stage: Stage): Promise<void> {
+/** The offsets of an unused group expire after a minute. */
+async function letOffsetsExpire(stage: Stage): Promise<void> {
   await withConnection(stage, connection => commit(connection, 'forgotten', 1))
   await sleep(EXPIRED_MS)
 }
 
-/** Take longer than all the others; no restart must come between, because what is known of groups begins anew then. */
+/** The longest scenes. The broker must not restart during them, because that resets its history of the groups. */
 export const longScenes: readonly Scene[] = [
-  { name: 'a group that nobody commits for again', run: forget },
+  { name: 'a group that nobody commits for again', run: letOffsetsExpire },
   { name: 'groups that stall, fall behind and go back', run: lagBehind }
 ]
 
 export const groupScenes: readonly Scene[] = [
-  { name: 'a member that falls silent', run: fallSilent },
+  { name: 'a member that falls silent', run: letSessionExpire },
   { name: 'members that come and go', run: rebalance }
 ]

@@ -1,4 +1,4 @@
-// Scenes of the dashboard test: refused batches, malformed requests and too many connections.
+// Scenes of the dashboard test: rejected batches, malformed requests and too many connections.
 import net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchApi, produceApi } from '@streambus/protocol'
@@ -9,10 +9,10 @@ import { withConnection } from '../../connect.ts'
 import type { Scene } from '../scene.ts'
 import { CONNECTIONS_PER_IP_MAX, FETCH_SESSIONS_MAX, type Stage } from '../stage.ts'
 
-/** What the admin port holds. */
+/** The connection limit of the admin port. */
 const ADMIN_CONNECTIONS = 256
 const TOPIC = 'archive'
-/** Seconds, so that rates see it. */
+/** Repeating spreads the events over several scrapes, so that rate() sees them. */
 const ROUNDS = 5
 const UNREAD_TOPIC = 'unread'
 const BEHIND_MS = 5_000
@@ -23,30 +23,30 @@ function batch(options: Parameters<RecordBatchBuilder['build']>[0]): Buffer {
   return builder.build(options)
 }
 
-/** Damaged, repeated, out of order and outdated batches, for known and unknown topics. */
-async function sendRefusedBatches(stage: Stage): Promise<void> {
+/** Sends corrupt, duplicate, out-of-order and stale batches, for known and unknown topics. */
+async function sendBadBatches(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
     const send = async (records: Buffer, name = TOPIC): Promise<void> => {
       const topicData = [{ name, partitionData: [{ index: 0, records }] }]
       await connection.send(produceApi, { transactionalId: null, acks: -1, timeoutMs: 5_000, topicData })
     }
     for (let round = 0; round < ROUNDS; round++) {
-      const damaged = batch({})
-      damaged.writeUInt8(damaged.readUInt8(damaged.length - 1) ^ 1, damaged.length - 1)
-      await send(damaged)
+      const corruptBatch = batch({})
+      corruptBatch.writeUInt8(corruptBatch.readUInt8(corruptBatch.length - 1) ^ 1, corruptBatch.length - 1)
+      await send(corruptBatch)
       await send(batch({}), 'no-such-topic')
       const producer = { producerId: 1_000_000 + round, producerEpoch: 1, baseSequence: 0 }
       await send(batch(producer))
       await send(batch(producer))
       await send(batch({ ...producer, baseSequence: 7 }))
       await send(batch({ ...producer, producerEpoch: 0, baseSequence: 1 }))
-      await readBehindTheEnd(connection)
+      await fetchPastLogEnd(connection)
       await sleep(700)
     }
   })
 }
 
-async function readBehindTheEnd(connection: Parameters<Parameters<typeof withConnection>[1]>[0]): Promise<void> {
+async function fetchPastLogEnd(connection: Parameters<Parameters<typeof withConnection>[1]>[0]): Promise<void> {
   const partitions = [{ partition: 0, fetchOffset: 1_000_000_000, partitionMaxBytes: 1024 }]
   const body = { replicaId: -1, maxWaitMs: 0, minBytes: 1, topics: [{ topic: TOPIC, partitions }] }
   await connection.send(fetchApi, { ...body, forgottenTopicsData: [] }, { version: 11 })
@@ -64,8 +64,8 @@ async function openFetchSessions(stage: Stage): Promise<void> {
   }
 }
 
-/** Requests of an age, of a kind or of a length that nobody understands, other protocols, and half a request. */
-async function sendNonsense({ broker }: Stage): Promise<void> {
+/** Sends unsupported versions, unknown APIs, invalid lengths, other protocols, and a truncated request. */
+async function sendMalformed({ broker }: Stage): Promise<void> {
   const frames = ['00000008ffffff0000000001', '0000000a0000000000000001ffff', '000000060003000c0000', '7fffffff']
   const hello = Buffer.from('16030100a5010000a10303', 'hex')
   const all = [...frames.map(hex => Buffer.from(hex, 'hex')), hello, Buffer.from('GET / HTTP/1.1\r\n\r\n')]
@@ -77,7 +77,7 @@ async function sendNonsense({ broker }: Stage): Promise<void> {
   }
 }
 
-/** Until the broker closes the connection, or a while. */
+/** Resolves when the broker closes the connection, or after a timeout. */
 function sendBytes(address: string, bytes: Buffer): Promise<void> {
   const [host = '', port = ''] = address.split(':')
   return new Promise(resolve => {
@@ -88,8 +88,8 @@ function sendBytes(address: string, bytes: Buffer): Promise<void> {
   })
 }
 
-/** More connections than one address may have, and more than the admin port holds. */
-async function crowd({ broker }: Stage): Promise<void> {
+/** Exceeds the per-IP connection limit and that of the admin port. */
+async function exceedConnectionLimits({ broker }: Stage): Promise<void> {
   const [host = '', port = ''] = broker.bootstrap.split(':')
   const adminPort = Number(new URL(broker.adminUrl).port)
   for (let round = 0; round < 3; round++) {
@@ -101,7 +101,7 @@ async function crowd({ broker }: Stage): Promise<void> {
   }
 }
 
-/** Fetches much again and again, and reads none of it. */
+/** Sends many large fetches, and never reads the responses. */
 async function neverRead({ broker, kafka }: Stage): Promise<void> {
   await mustRun(broker.bootstrap, ['topic', 'create', UNREAD_TOPIC, '-p', '1'])
   const producer = kafka.producer()
@@ -118,7 +118,7 @@ async function neverRead({ broker, kafka }: Stage): Promise<void> {
   socket.destroy()
 }
 
-/** Writes that need no sync, behind one that waits for one, on one connection. Shows on a slow disk. */
+/** Pipelines acks=1 writes behind an acks=all write that waits for an fsync. The wait shows on a slow disk. */
 async function writeBehind(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
     const send = (acks: number): Promise<unknown> => {
@@ -130,7 +130,7 @@ async function writeBehind(stage: Stage): Promise<void> {
   })
 }
 
-/** Fetch version 4 of all that the topic has, by hand: a client would wait for its answers. */
+/** Encodes a Fetch v4 of the whole topic directly, because a client would wait for the responses. */
 function fetchFrame(correlationId: number): Buffer {
   const topic = Buffer.from(UNREAD_TOPIC)
   const frame = Buffer.alloc(4 + 10 + 4 + 4 + 4 + 4 + 1 + 4 + 2 + topic.length + 4 + 4 + 8 + 4)
@@ -151,13 +151,13 @@ function fetchFrame(correlationId: number): Buffer {
 
 export const writeBehindScene: Scene = { name: 'answers behind one that waits', run: writeBehind }
 
-export const crowdScene: Scene = { name: 'more connections than are allowed', run: crowd }
+export const crowdScene: Scene = { name: 'more connections than are allowed', run: exceedConnectionLimits }
 
-/** Must play before other brokers join, so that the first one leads its topic. */
+/** Must run before other brokers join, so that the first broker leads the topic. */
 export const neverReadScene: Scene = { name: 'a client that does not read', run: neverRead }
 
 export const hostileScenes: readonly Scene[] = [
-  { name: 'batches that are refused', run: sendRefusedBatches },
+  { name: 'batches that are refused', run: sendBadBatches },
   { name: 'too many fetch sessions', run: openFetchSessions },
-  { name: 'bytes that are no requests', run: sendNonsense }
+  { name: 'bytes that are no requests', run: sendMalformed }
 ]

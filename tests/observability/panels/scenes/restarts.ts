@@ -1,4 +1,4 @@
-// Scenes of the dashboard test: restarts with damaged logs or a missing log directory.
+// Scenes of the dashboard test: restarts with corrupt logs or a missing log directory.
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,40 +9,39 @@ import type { Scene } from '../scene.ts'
 import type { Stage } from '../stage.ts'
 
 const SECTOR_BYTES = 4096
-/** Where a batch says what format it has. */
+/** The position of the magic byte in a batch. */
 const MAGIC_AT = 16
 const READ_OFFSETS = 400
 const SEGMENTS_MIN = 3
 const SEGMENTS_MS_MAX = 20_000
 const CHECKPOINT_MS = 1_500
-/** A few scrapes. */
-const SEEN_MS = 4_000
+const FEW_SCRAPES_MS = 4_000
 
-/** Killed, with the traces of a power cut in a log and without one of its indexes. */
+/** Kills the broker, and restarts it with corrupt batches, a torn write and missing indexes. */
 async function crash(stage: Stage): Promise<void> {
   const { broker } = stage
-  await segmentsOf(stage, ['archive-0', 'rates-0'])
+  await untilEnoughSegments(stage, ['archive-0', 'rates-0'])
   await broker.kill()
   const archive = logFiles(stage, 'archive-0')
-  damageHeader(archive[0] as string)
+  corruptHeader(archive[0] as string)
   for (const file of archive.slice(1, -1)) fs.rmSync(file.replace(/log$/, 'index'))
   tearTail(archive.at(-1) as string)
-  damageHeader(logFiles(stage, 'rates-0')[0] as string)
+  corruptHeader(logFiles(stage, 'rates-0')[0] as string)
   await broker.start()
   await readEverything(stage)
   await configureTopic(stage, 'rates', { 'min.compaction.lag.ms': '0' })
-  await sleep(SEEN_MS)
+  await sleep(FEW_SCRAPES_MS)
 }
 
-/** Of a batch in the middle: its bytes say that it is of a format that there never was. */
-function damageHeader(file: string): void {
+/** Gives a batch in the middle of the file an invalid magic byte. */
+function corruptHeader(file: string): void {
   const bytes = fs.readFileSync(file)
   const all = batchesOf(bytes)
   const { start } = all[Math.floor(all.length / 2)] as Extent
   fs.writeFileSync(file, bytes.fill(0x7f, start + MAGIC_AT, start + MAGIC_AT + 1))
 }
 
-/** From each of the first offsets on: one of them is in a batch that cannot be read. */
+/** Fetches from many of the first offsets, so that one fetch hits the corrupt batch. */
 async function readEverything(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
     for (let fetchOffset = 0; fetchOffset < READ_OFFSETS; fetchOffset += 5) {
@@ -55,7 +54,7 @@ async function readEverything(stage: Stage): Promise<void> {
   })
 }
 
-/** Sectors that were never written, before a batch that was. */
+/** Simulates a torn write: appends zeroed sectors, followed by a batch. */
 function tearTail(file: string): void {
   const bytes = fs.readFileSync(file)
   const { start, end } = batchesOf(bytes).at(-1) ?? { start: 0, end: 0 }
@@ -90,7 +89,7 @@ async function loseDirectory({ broker, smallDir }: Stage): Promise<void> {
   fs.writeFileSync(smallDir, 'no directory')
   try {
     await broker.start()
-    await sleep(SEEN_MS)
+    await sleep(FEW_SCRAPES_MS)
     await broker.terminate()
   } finally {
     fs.rmSync(smallDir)
@@ -106,15 +105,15 @@ function partitionDirectory({ mainDir, smallDir }: Stage, name: string): string 
   return found
 }
 
-/** Waits until each partition has a segment to be damaged, one without an index, and one that is written to. */
-async function segmentsOf(stage: Stage, names: readonly string[]): Promise<void> {
+/** Waits until each partition has three segments: one to corrupt, one to lose its index, and the active one. */
+async function untilEnoughSegments(stage: Stage, names: readonly string[]): Promise<void> {
   const untilMs = performance.now() + SEGMENTS_MS_MAX
   while (names.some(name => logFiles(stage, name).length < SEGMENTS_MIN)) {
     if (performance.now() > untilMs)
       throw new Error(`${names.join(', ')}: the traffic fills no ${SEGMENTS_MIN} segments`)
     await sleep(200)
   }
-  // What is durable is written down once a second: what is damaged must lie before it.
+  // The recovery point is checkpointed once a second, and the corruption must lie below it.
   await sleep(CHECKPOINT_MS)
 }
 

@@ -1,9 +1,9 @@
-// Scenes of the dashboard test: schemas that are registered, refused and looked up, and records that lack one.
+// Scenes of the dashboard test: schemas that are registered, rejected and looked up, and records that lack one.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Scene } from '../scene.ts'
 import { ask, type Stage } from '../stage.ts'
 
-/** A rate needs a counter that moves between two scrapes, also one that did not exist before. */
+/** rate() needs a counter to rise between two scrapes, so the event that creates the series is not enough. */
 const ROUNDS = 6
 const PAUSE_MS = 1_000
 const TOPIC = 'typed'
@@ -20,7 +20,7 @@ async function useSchemas(stage: Stage): Promise<void> {
   await admin.disconnect()
   const producer = kafka.producer({ retry: { retries: 0 } })
   await producer.connect()
-  const isTaken = async (value: Buffer): Promise<boolean> =>
+  const isAccepted = async (value: Buffer): Promise<boolean> =>
     producer.send({ topic: TOPIC, messages: [{ value }] }).then(
       () => true,
       () => false
@@ -33,8 +33,8 @@ async function useSchemas(stage: Stage): Promise<void> {
     for (const schema of ['"string"', '"int"'])
       await send('POST', `/compatibility/subjects/${TOPIC}-value/versions/latest`, { schema })
     for (const id of [1, 999]) await send('GET', `/schemas/ids/${id}`)
-    // The id of the schema, then a text of one letter; and one that has no id.
-    const [good, bad] = [await isTaken(Buffer.from([0, 0, 0, 0, 1, 2, 97])), await isTaken(Buffer.from('a'))]
+    // The first record has a schema id and a one-letter string. The second has no schema id.
+    const [good, bad] = [await isAccepted(Buffer.from([0, 0, 0, 0, 1, 2, 97])), await isAccepted(Buffer.from('a'))]
     if (!good || bad)
       say(`a record with a schema was ${good ? 'taken' : 'refused'}, one without ${bad ? 'taken' : 'refused'}`)
     await sleep(PAUSE_MS)

@@ -1,4 +1,4 @@
-// Scene of the dashboard test: a broker that asks for names lets clients in, refuses them, and slows them down.
+// Scene of the dashboard test: a broker with TLS and SASL authenticates, denies and throttles clients.
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,61 +16,61 @@ import type { Scene } from '../scene.ts'
 import { type Stage, startAnother } from '../stage.ts'
 
 const VISITS_MS = 16_000
-/** A new certificate is taken within 10 s; and a scrape. */
+/** The broker reloads a certificate within 10 s. The rest allows one scrape. */
 const RENEWAL_MS = 11_500
 const REAUTH_MS = 2_000
 const AUDIT_DISK_BYTES = 256 * 1024
-/** Prometheus takes up to 5 s to see a new target; and a few scrapes. */
+/** Prometheus takes up to 5 s to discover a target. The rest allows a few scrapes. */
 const AUDITED_MS = 9_000
 const PAGE = Buffer.alloc(4096)
 const TOPIC = 'diary'
 const ADMIN = { mechanism: 'PLAIN', username: 'admin', password: 'of-the-admin' } as const
-/** Has a quota, and the right to write one topic. */
+/** A user with a quota, and an ACL to write one topic. */
 const ANN = { mechanism: 'scram-sha-256', username: 'ann', password: 'of-ann' } as const
 
-/** A broker that asks for names, and what its clients need to know. */
-interface Guarded {
+/** A broker that requires authentication, and what its clients need to connect. */
+interface SecuredBroker {
   readonly broker: SpawnedBroker
-  /** Who has signed its certificate. */
+  /** The CA of the broker's certificate, as PEM. */
   readonly ca: string
   readonly renewCertificate: () => void
-  /** Where its audit log is: a small disk of its own, if somebody may mount one. */
+  /** The directory of the audit log, on its own small disk if mounting is permitted. */
   readonly auditDir: string
 }
 
-async function beGuarded(stage: Stage): Promise<void> {
-  const guarded = await startGuarded(stage)
+async function runSecuredBroker(stage: Stage): Promise<void> {
+  const secured = await startSecured(stage)
   const administer = (args: readonly string[], stdin?: readonly string[]): Promise<string> => {
-    const settings = { 'security.protocol': 'SASL_SSL', 'sasl.mechanism': ADMIN.mechanism, 'ssl.ca.pem': guarded.ca }
+    const settings = { 'security.protocol': 'SASL_SSL', 'sasl.mechanism': ADMIN.mechanism, 'ssl.ca.pem': secured.ca }
     const login = { 'sasl.username': ADMIN.username, 'sasl.password': ADMIN.password }
     const pairs = Object.entries({ ...settings, ...login }).flatMap(([name, value]) => ['-X', `${name}=${value}`])
-    return mustRun(guarded.broker.bootstrap, [...args, ...pairs], stdin)
+    return mustRun(secured.broker.bootstrap, [...args, ...pairs], stdin)
   }
   await administer(['topic', 'create', TOPIC])
   await administer(['user', 'add', ANN.username], [`${ANN.password}\n`])
   await administer(['acl', 'add', ANN.username, 'write', '--topic', TOPIC])
   await administer(['quota', 'set', '--user', ANN.username, '--produce', '2000'])
-  const { bootstrap, adminUrl, pid } = guarded.broker
+  const { bootstrap, adminUrl, pid } = secured.broker
   const signal = AbortSignal.timeout(VISITS_MS)
   let count = 0
   await Promise.all([
-    renewTwice(guarded),
+    renewTwice(secured),
     passwordScenario.run({ bootstrap, adminUrl, pid, fill: null, signal, say: () => undefined }),
-    writeTooMuch(guarded, signal),
-    steadily(signal, 2, () => askForSecrets(guarded)),
-    steadily(signal, 1, () => overstay(guarded)),
+    exceedQuota(secured, signal),
+    steadily(signal, 2, () => describeDeniedTopic(secured)),
+    steadily(signal, 1, () => letSessionExpire(secured)),
     steadily(signal, 4, () => administer(['acl', 'add', `visitor-${count++}`, 'read', '--topic', TOPIC])),
-    ...(stage.smallDir === null ? [] : [loseAudit(guarded, signal)])
+    ...(stage.smallDir === null ? [] : [loseAudit(secured, signal)])
   ])
 }
 
-async function startGuarded(stage: Stage): Promise<Guarded> {
+async function startSecured(stage: Stage): Promise<SecuredBroker> {
   const { folder, smallDir, cleanup } = stage
-  const wish = { fromMs: Date.now(), days: 2 }
-  const authority = makeCertificate({ ...wish, commonName: 'authority', authority: null })
+  const validity = { fromMs: Date.now(), days: 2 }
+  const authority = makeCertificate({ ...validity, commonName: 'authority', authority: null })
   const keystore = path.join(folder, 'guarded.pem')
   const renewCertificate = (): void => {
-    const made = makeCertificate({ ...wish, commonName: 'broker', authority, hosts: ['127.0.0.1'] })
+    const made = makeCertificate({ ...validity, commonName: 'broker', authority, hosts: ['127.0.0.1'] })
     fs.writeFileSync(`${keystore}.new`, made.key + made.certificate)
     fs.renameSync(`${keystore}.new`, keystore)
   }
@@ -90,16 +90,16 @@ async function startGuarded(stage: Stage): Promise<Guarded> {
   return { broker, ca: authority.certificate, renewCertificate, auditDir }
 }
 
-/** The first certificate may be taken before Prometheus sees this broker. */
-async function renewTwice({ renewCertificate }: Guarded): Promise<void> {
+/** Renews twice, because the first reload may happen before Prometheus scrapes this broker. */
+async function renewTwice({ renewCertificate }: SecuredBroker): Promise<void> {
   for (let count = 0; count < 2; count++) {
     renewCertificate()
     await sleep(RENEWAL_MS)
   }
 }
 
-/** More than the quota allows, on one connection that authenticates again in time. */
-async function writeTooMuch({ broker, ca }: Guarded, signal: AbortSignal): Promise<void> {
+/** Exceeds the produce quota, on one connection that reauthenticates in time. */
+async function exceedQuota({ broker, ca }: SecuredBroker, signal: AbortSignal): Promise<void> {
   const kafka = new Kafka({
     brokers: [broker.bootstrap],
     ssl: { ca },
@@ -113,25 +113,25 @@ async function writeTooMuch({ broker, ca }: Guarded, signal: AbortSignal): Promi
   await producer.disconnect()
 }
 
-function open({ broker, ca }: Guarded, login: ClientLogin): Promise<Connection> {
+function open({ broker, ca }: SecuredBroker, login: ClientLogin): Promise<Connection> {
   const [address] = parseBootstrap(broker.bootstrap)
   if (address === undefined) throw new Error(`no address in '${broker.bootstrap}'`)
   const tls = { ca, checksHostName: true, checksCertificate: true }
-  // It never does again by itself what it has to do in time.
+  // Timers never fire on this clock, so the connection does not reauthenticate by itself.
   const clock = { ...nodeClock, after: () => ({ cancel: () => undefined }) }
   return Connection.open({ address, clientId: 'visitor', security: { tls, login }, clock })
 }
 
-/** A topic that the client may not even know of. */
-async function askForSecrets(guarded: Guarded): Promise<void> {
-  const connection = await open(guarded, { ...ANN, mechanism: 'SCRAM-SHA-256' })
+/** Requests the metadata of a topic that the user may not describe. */
+async function describeDeniedTopic(secured: SecuredBroker): Promise<void> {
+  const connection = await open(secured, { ...ANN, mechanism: 'SCRAM-SHA-256' })
   await connection.send(metadataApi, { topics: [{ name: 'secret' }] })
   connection.destroy()
 }
 
-/** Authenticates again once, and then no more: the broker ends the connection. */
-async function overstay(guarded: Guarded): Promise<void> {
-  const connection = await open(guarded, ADMIN)
+/** Reauthenticates once, and then lets the session expire, so that the broker closes the connection. */
+async function letSessionExpire(secured: SecuredBroker): Promise<void> {
+  const connection = await open(secured, ADMIN)
   const { mechanism, username, password } = ADMIN
   await connection.send(saslHandshakeApi, { mechanism })
   await connection.send(saslAuthenticateApi, { authBytes: Buffer.from(`\0${username}\0${password}`) })
@@ -144,15 +144,15 @@ async function overstay(guarded: Guarded): Promise<void> {
   if (isServed) throw new Error('a client is served whose authentication has run out')
 }
 
-/** The disk of the audit log is full from some moment on, and what happens is told to nobody. */
-async function loseAudit({ auditDir }: Guarded, signal: AbortSignal): Promise<void> {
+/** Fills the audit log's disk after a while, so that audit events are lost. */
+async function loseAudit({ auditDir }: SecuredBroker, signal: AbortSignal): Promise<void> {
   await sleep(AUDITED_MS)
   const other = path.join(auditDir, 'another-program')
   try {
     while (!signal.aborted) fs.appendFileSync(other, PAGE)
   } catch {
-    // There is no room left, as there should be none.
+    // The disk is full, as intended.
   }
 }
 
-export const securityScenes: readonly Scene[] = [{ name: 'a broker that asks for names', run: beGuarded }]
+export const securityScenes: readonly Scene[] = [{ name: 'a broker that asks for names', run: runSecuredBroker }]

@@ -1,4 +1,4 @@
-// Scenes of the dashboard test: full and slow disks, large batches, and topics that come and go.
+// Scenes of the dashboard test: full and slow disks, large batches, and short-lived topics.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -9,15 +9,15 @@ import { configureBrokers } from '../configure.ts'
 import type { Scene } from '../scene.ts'
 import type { Stage } from '../stage.ts'
 
-/** The watch of free space looks once a second. */
+/** The broker checks its free disk space once a second. */
 const FULL_MS = 2_500
 const SLOW_MS = 5_000
 const SYNC_DELAY_US = 30_000
 const BIG_BYTES = 900_000
 
 /**
- * Takes all that the small disk has left, to the last byte: at first writes fail, then the broker refuses producers
- * before they can; in the end they are served again.
+ * Fills the small disk completely. First writes fail, then the broker rejects produce requests before writing, and
+ * finally the space is freed.
  */
 async function fillSmallDisk(stage: Stage): Promise<void> {
   const { smallDir } = stage
@@ -26,7 +26,7 @@ async function fillSmallDisk(stage: Stage): Promise<void> {
   await configureBrokers(stage, { 'log.dir.free.refuse.bytes': '0' })
   try {
     fs.writeFileSync(file, '')
-    // What the broker keeps for such a case goes, too.
+    // Repeat, to also use up the reserved space that the broker releases.
     for (let turn = 0; turn < 10; turn++) {
       const { bsize, bavail } = fs.statfsSync(smallDir)
       const { size } = fs.statSync(file)
@@ -40,7 +40,7 @@ async function fillSmallDisk(stage: Stage): Promise<void> {
   }
 }
 
-/** Each sync takes longer than it may: little, because some of them stop the whole broker. */
+/** Delays each fsync past the warning threshold. The delay is small, because some fsyncs block the whole broker. */
 async function slowDisk(stage: Stage): Promise<void> {
   await configureBrokers(stage, { 'log.dir.stall.warn.ms': '5' })
   const inject = ['trace=fdatasync', `inject=fdatasync:delay_exit=${SYNC_DELAY_US}`].flatMap(text => ['-e', text])
@@ -54,8 +54,8 @@ async function slowDisk(stage: Stage): Promise<void> {
   await configureBrokers(stage, { 'log.dir.stall.warn.ms': null })
 }
 
-/** Batches that the broker has to compress anew with much effort, and the records of one partition deleted. */
-async function handleMuch(stage: Stage): Promise<void> {
+/** Sends batches that are expensive to recompress, and deletes the records of one partition. */
+async function sendLargeBatches(stage: Stage): Promise<void> {
   const producer = stage.kafka.producer()
   await producer.connect()
   for (let round = 0; round < 4; round++) {
@@ -71,7 +71,7 @@ async function handleMuch(stage: Stage): Promise<void> {
   await admin.disconnect()
 }
 
-/** Topics that come and go: more than have series of their own. */
+/** Creates and deletes more topics than the limit of per-topic series allows. */
 async function createTopics(stage: Stage): Promise<void> {
   const admin = stage.kafka.admin()
   await admin.connect()
@@ -88,7 +88,7 @@ async function createTopics(stage: Stage): Promise<void> {
 
 export const storageScenes: readonly Scene[] = [
   { name: 'topics that come and go', run: createTopics },
-  { name: 'big batches, and records deleted', run: handleMuch },
+  { name: 'big batches, and records deleted', run: sendLargeBatches },
   {
     name: 'a full disk',
     whyNot: ({ smallDir }) => (smallDir === null ? 'only root may mount a disk that is small' : null),

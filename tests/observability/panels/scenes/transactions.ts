@@ -1,4 +1,4 @@
-// Scenes of the dashboard test: a transaction that hangs, and a producer that writes behind the end of its own.
+// Scenes of the dashboard test: a hanging transaction, and a producer that writes after its transaction has ended.
 import { beginTransaction } from '@streambus/testkit'
 import { transactionScenarios } from '../../../../tools/drill/transactions.ts'
 import type { Scene } from '../scene.ts'
