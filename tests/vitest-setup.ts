@@ -8,7 +8,7 @@ import { configureGlobal } from 'fast-check'
 const { directory } = enableCompileCache()
 if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= directory
 
-// With one seed, the result of a run depends on the change alone.
+// A fixed seed keeps property tests deterministic, so that only a code change can alter their result.
 configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? 1) })
 
 diskDefaults.platform = (process.env['DISK_PLATFORM'] ?? 'linux') as DiskPlatform

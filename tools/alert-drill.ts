@@ -1,5 +1,5 @@
-// `npm run drill -- [list | <drill>]`: makes alerts fire on purpose on a test broker, and undoes it at the end. With
-// --prometheus it says what becomes of the alerts, and exits with 1 when one does not fire in time.
+// `npm run drill -- [list | <drill>]`: injects a fault that makes alerts fire on a test broker, and then undoes it.
+// With --prometheus it prints the alerts' states, and exits with 1 if an alert does not fire in time.
 import { parseArgs } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
 import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, findAdminPort, onInterrupt } from '@streambus/cli'
@@ -10,8 +10,8 @@ import { DrillError } from './drill/scenario.ts'
 import { scenarios } from './drill/scenarios.ts'
 import { leaveOutWarnings } from './drill/warnings.ts'
 
-/** How long the broker may take to say where its admin port is. */
-const ASK_MS = 5_000
+/** The timeout of the request that discovers the broker's admin port. */
+const DISCOVERY_TIMEOUT_MS = 5_000
 
 const USAGE = `npm run drill -- [list | <drill>] [options]
 
@@ -23,7 +23,7 @@ const USAGE = `npm run drill -- [list | <drill>] [options]
   --fill <directory>             a directory on the filesystem of a log directory
 `
 
-function list(): void {
+function listDrills(): void {
   console.log(USAGE)
   for (const { name, does, alerts, minutes, needs } of scenarios) {
     const options = needs.map(option => ` --${option} …`).join('')
@@ -50,13 +50,13 @@ function optionsOf(args: readonly string[]) {
   }
 }
 
-/** Where the drill plays, in the forms that its scenarios take. Throws DrillError for what cannot be read. */
-async function placeOf(given: { readonly bootstrap?: string; readonly admin?: string }) {
+/** The bootstrap servers and admin URL of the drill's broker. Throws DrillError for an invalid address. */
+async function resolveAddresses(given: { readonly bootstrap?: string; readonly admin?: string }) {
   const named = { ...brokerOf(process.env), ...given }
   try {
     const bootstrap = parseBootstrap(named.bootstrap).map(formatAddress).join()
     const { admin } = named
-    const options = { bootstrap, timeout: ASK_MS, ...(admin !== undefined && { admin }) }
+    const options = { bootstrap, timeout: DISCOVERY_TIMEOUT_MS, ...(admin !== undefined && { admin }) }
     const { address } = await findAdminPort({ options, io: { clock: nodeClock } })
     return { bootstrap, adminUrl: address === null ? null : `http://${formatAddress(address)}` }
   } catch (error) {
@@ -64,12 +64,12 @@ async function placeOf(given: { readonly bootstrap?: string; readonly admin?: st
   }
 }
 
-/** Exit code. Throws DrillError. */
+/** Returns the exit code. Throws DrillError. */
 async function main(args: readonly string[]): Promise<number> {
   const { values, positionals } = optionsOf(args)
   const [name = 'list'] = positionals
   if (name === 'list') {
-    list()
+    listDrills()
     return 0
   }
   const scenario = scenarios.find(({ name: known }) => known === name)
@@ -85,7 +85,7 @@ async function main(args: readonly string[]): Promise<number> {
   return playDrill({
     scenario,
     stage: {
-      ...(await placeOf(values)),
+      ...(await resolveAddresses(values)),
       pid: values.pid === undefined ? null : Number(values.pid),
       fill: values.fill ?? null,
       signal: end.signal,
@@ -96,7 +96,7 @@ async function main(args: readonly string[]): Promise<number> {
   })
 }
 
-// KafkaJS waits for times that are over already, and Node warns of each.
+// KafkaJS sets timers with negative delays, which Node warns about.
 leaveOutWarnings(new Set(['TimeoutNegativeWarning']))
 try {
   process.exitCode = await main(process.argv.slice(2))

@@ -1,6 +1,6 @@
 // Lists which folders of the broker may import each other, and which packages.
 
-/** Arrows between the folders of packages/broker/src. Files directly in src compose the broker and may import all. */
+/** The allowed imports of each folder of packages/broker/src. Files directly in src may import everything. */
 export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   server: [
     'base/certificates',

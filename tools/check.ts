@@ -27,7 +27,7 @@ const STATIC_CHECKS = [
 const failed: string[] = []
 const heading = (name: string, script: string): string => `\n── ${name} (npm run ${script})\n`
 
-/** Returns their output, which would otherwise be lost among that of the tests. */
+/** Returns the checks' output for printing at the end, where the test output cannot bury it. */
 async function runStaticChecks(): Promise<string> {
   let report = ''
   // The type checker and the linter are Go programs, whose heaps would grow to twice their live data.
@@ -52,7 +52,7 @@ async function runTests(): Promise<void> {
   if (!passed) failed.push('tests')
 }
 
-// Run concurrently, the two would need more than 2 GB.
+// Static checks and tests run in sequence, because together they would need more than 2 GB.
 const report = values.full ? '' : await runStaticChecks()
 await runTests()
 console.log(`${report}\n${failed.length === 0 ? 'all checks passed' : `FAILED: ${failed.join(', ')}`}`)

@@ -1,11 +1,11 @@
-// Drives a real Chromium, for tests of what a person sees. Null where none is installed.
+// Finds and launches an installed Chromium for browser tests.
 import { accessSync, constants } from 'node:fs'
 import path from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
 
-/** It looks for nothing in the outside world. */
+/** These flags keep Chromium from making any request outside this machine. */
 const ARGUMENTS = [
   '--disable-gpu',
   '--disable-quic',
@@ -16,13 +16,13 @@ const ARGUMENTS = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'
 ]
 
-/** Of `STREAMBUS_CHROMIUM`, or the first on PATH; null: there is none. */
+/** The executable from `STREAMBUS_CHROMIUM`, or else from PATH. Null if none is installed. */
 export function findChromium(): string | null {
-  const asked = process.env['STREAMBUS_CHROMIUM']
-  if (asked !== undefined) return asked
+  const configuredPath = process.env['STREAMBUS_CHROMIUM']
+  if (configuredPath !== undefined) return configuredPath
   const folders = (process.env['PATH'] ?? '').split(path.delimiter)
   const files = NAMES.flatMap(name => folders.map(folder => path.join(folder, name)))
-  return files.find(isProgram) ?? null
+  return files.find(isExecutable) ?? null
 }
 
 export async function openBrowser(executablePath: string): Promise<Browser> {
@@ -30,15 +30,15 @@ export async function openBrowser(executablePath: string): Promise<Browser> {
   return chromium.launch({ executablePath, args: ARGUMENTS })
 }
 
-/** Everything that the page complains of: errors, and what its policy has blocked. */
+/** The returned array collects uncaught errors and console errors, including Content Security Policy violations. */
 export function complaintsOf(page: Page): string[] {
-  const complaints: string[] = []
-  page.on('pageerror', error => complaints.push(String(error)))
-  page.on('console', message => void (message.type() === 'error' && complaints.push(message.text())))
-  return complaints
+  const errors: string[] = []
+  page.on('pageerror', error => errors.push(String(error)))
+  page.on('console', message => void (message.type() === 'error' && errors.push(message.text())))
+  return errors
 }
 
-function isProgram(file: string): boolean {
+function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK)
     return true

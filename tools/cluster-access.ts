@@ -3,9 +3,9 @@ import path from 'node:path'
 import type { SourceFile } from './source.ts'
 
 const BROKER = 'packages/broker/src/'
-/** These use ClusterView, PartitionReader and PartitionWriter. */
+/** Files that must access partitions through ClusterView, PartitionReader and PartitionWriter. */
 const CLUSTER_WIDE = /^http\/|^server\/wiring\/(http\.|console)|^observability\/.*\blag\b/
-/** Like a coordinator, the registry runs on its partition's leader, whose epoch and log end fence its appends. */
+/** Exempt, because the schema registry runs on its partition's leader, whose epoch and log end fence its appends. */
 const LEADER_SIDE: ReadonlySet<string> = new Set([
   'http/schema-registry/topic-log.ts',
   'http/schema-registry/topic-locator.ts'

@@ -1,4 +1,4 @@
-// Checks that the imports between a package's folders form no cycle, and that the broker's point down its layers.
+// Checks that imports between a package's folders form no cycle, and that broker folders import only lower layers.
 
 /** The broker's folders from top to bottom. A folder may import only those after it. */
 export const BROKER_LAYERS: readonly string[] = [
@@ -30,15 +30,15 @@ export function upwardImports(table: ImportTable, layers: readonly string[]): st
   )
 }
 
-/** One path around each cycle. */
+/** Describes each cycle as a path, such as `a → b → a`. */
 export function cyclesIn(edges: ReadonlyMap<string, readonly string[]>): string[] {
-  const found: string[] = []
-  const done = new Set<string>()
+  const cycles: string[] = []
+  const visited = new Set<string>()
   const visit = (node: string, path: readonly string[]): void => {
-    if (path.includes(node)) found.push([...path.slice(path.indexOf(node)), node].join(' → '))
-    else if (!done.has(node)) for (const target of edges.get(node) ?? []) visit(target, [...path, node])
-    done.add(node)
+    if (path.includes(node)) cycles.push([...path.slice(path.indexOf(node)), node].join(' → '))
+    else if (!visited.has(node)) for (const target of edges.get(node) ?? []) visit(target, [...path, node])
+    visited.add(node)
   }
   for (const node of edges.keys()) visit(node, [])
-  return found
+  return cycles
 }

@@ -13,14 +13,14 @@ const MANIFESTS = 'deploy/kubernetes'
 export const DIGEST_FILE = `${MANIFESTS}/chart.sha256`
 const HEADER = `# Generated from ${CHART} by "npm run kubernetes:manifests". Customize it with a patch.\n`
 
-/** The kustomization sets the registry and `kubectl` the namespace. A `cluster` label would start new series. */
+/** Kustomize sets the registry, `kubectl` the namespace. No `cluster` label: it would start new time series. */
 const VALUES = {
   image: { repository: 'streambus' },
   updates: { allNamespaces: true },
   monitoring: { serviceMonitor: { enabled: true, relabelings: [] } }
 }
 
-/** Each is the output of the template of the same name. */
+/** Each file is rendered from the Helm template of the same name. */
 const RENDERED = [
   'base/service-account.yaml',
   'base/service-headless.yaml',
@@ -32,8 +32,8 @@ const RENDERED = [
   'cluster/update-guard.yaml'
 ]
 const OVERLAY = 'cluster/kustomization.yaml'
-/** The templates of the base that differ in a cluster. */
-const PATCHED = ['statefulset.yaml', 'pod-disruption-budget.yaml']
+/** The templates whose output differs between a single broker and a cluster. */
+const PATCHED_TEMPLATES = ['statefulset.yaml', 'pod-disruption-budget.yaml']
 
 /** The text of every generated file, by its path in the repository. */
 export function renderManifests(helm = 'helm'): Map<string, string> {
@@ -48,7 +48,7 @@ export function renderManifests(helm = 'helm'): Map<string, string> {
       .trimEnd()}\n`
   }
   const files = RENDERED.map(file => [file, render(path.basename(file), file.startsWith('cluster/') ? 3 : 1)] as const)
-  const patches = PATCHED.map(template => patchEntry(parse(render(template, 1)), parse(render(template, 3))))
+  const patches = PATCHED_TEMPLATES.map(template => patchEntry(parse(render(template, 1)), parse(render(template, 3))))
   return new Map([...files, [OVERLAY, overlay(patches)]].map(([file, text]) => [`${MANIFESTS}/${file}`, HEADER + text]))
 }
 

@@ -8,7 +8,7 @@ const RULE_FILES = ['streambus-alerts', 'streambus-recording']
 
 export const RULES_MANIFEST = 'deploy/kubernetes/operator/prometheus-rule.yaml'
 
-/** The manifest's text, made of the rule files as they are, with their comments. */
+/** The manifest's text. It embeds the rule files verbatim, including their comments. */
 export function kubernetesRules(repository = REPOSITORY): string {
   const documents = RULE_FILES.map(name => {
     const file = `alerts/${name}.yml`

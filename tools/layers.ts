@@ -7,8 +7,8 @@ import { LIBRARIES } from './libraries.ts'
 import type { SourceFile } from './source.ts'
 
 /**
- * Arrows between packages; they only point down. Think twice before adding one: a new arrow needs a line in
- * packages/README.md that says why. 'protocol/records' allows that entry point and no other of the package.
+ * The allowed imports of each package; they only point to lower layers. A new dependency needs its reason in
+ * packages/README.md. An entry such as 'protocol/records' allows only that entry point of the package.
  */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -19,9 +19,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'wire-client': ['base', 'base/node', 'protocol'],
   client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
   raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
-  // Knows its topic through an interface, and nothing else of the broker.
+  // Accesses its topic through an interface, and has no other dependency on the broker.
   'schema-registry': [],
-  // Runs over a client, in the CLI or in a broker.
+  // Works through a Kafka client, both in the CLI and in a broker.
   admin: ['base', 'client', 'protocol', 'protocol/records', 'wire-client'],
   // Reads the broker through interfaces of its own.
   console: ['admin/changes', 'admin/lag', 'protocol/records'],
@@ -53,14 +53,14 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // Types only.
     'admin/lag',
     'base',
-    // Loaded by brokers that prove to each other who they are.
+    // Loaded by brokers that authenticate each other with certificates.
     'base/certificates',
     // Loaded by the first listener with TLS.
     'base/keystore',
     'base/node',
     'base/scheduling',
     'base/timers',
-    // Its pages are loaded by the first browser; the history is kept from the start.
+    // The console is loaded on the first browser request, and its metrics history at startup.
     'console',
     'console/history',
     'metrics',
@@ -70,13 +70,13 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'protocol/transaction-records',
     'raft/embedded',
-    // Loaded by a broker that has others beside it.
+    // Loaded by a broker that has peers.
     'raft/network',
-    // Loaded by the first request that needs it; its interface to the topic at once.
+    // The registry is loaded on first use, and its topic interface at startup.
     'schema-registry',
     'schema-registry/log',
     'storage-log',
-    'storage-log/compaction', // In a thread of its own.
+    'storage-log/compaction', // Runs in a worker thread.
     // Loaded if `remote.storage.url` is set.
     'tiered-storage',
     'tiered-storage/open',
@@ -117,9 +117,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/node',
     'broker',
     'broker/audit',
-    // Settings alone, for who starts no broker.
+    // Only the settings, for commands that start no broker.
     'broker/config',
-    // What is restored becomes a broker of its own before it starts.
+    // A restore gives the copied data directory its own identity before the broker starts.
     'broker/copied-metadata',
     'broker/local-cluster',
     // A restore writes the metadata of a new cluster before it starts.
@@ -136,7 +136,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log/verify',
     'wire-client'
   ],
-  // Topics are created as any client does it; the broker's metrics go into a registry of prom-client.
+  // The testkit creates topics through a client, and exposes the broker's metrics in a prom-client registry.
   testkit: [
     'apply',
     'base',
@@ -174,7 +174,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ]
 }
 
-/** Arrows between the folders of packages/raft/src: the algorithm knows nothing of what drives it. */
+/** The allowed imports of each folder of packages/raft/src. The core algorithm depends on no storage or transport. */
 const RAFT_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   core: [],
   node: ['core'],
@@ -189,10 +189,10 @@ const FOLDERS_MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, readon
 
 const LOWEST = ['admin/acl', 'base', 'base/node', 'base/scheduling', 'base/timers']
 
-/** The world: files, sockets, time and chance. Who is not listed gets them as parameters. */
-const WORLD_MODULES =
+/** Sources of side effects: files, sockets, time and randomness. Code outside IO_ALLOWED gets them injected. */
+const IO_MODULES =
   /^(node:)?((fs|timers)(\/promises)?|net|tls|http|https|http2|dgram|dns|child_process|worker_threads|sqlite)$/
-const WORLD_CALLS = new Set([
+const IO_CALLS = new Set([
   'setTimeout',
   'setInterval',
   'setImmediate',
@@ -205,8 +205,8 @@ const WORLD_CALLS = new Set([
   'process.hrtime'
 ])
 
-/** Where the world may be touched, by the longest prefix that fits. */
-const WORLD_ALLOWED = [
+/** The path prefixes that may use IO_MODULES and IO_CALLS. */
+const IO_ALLOWED = [
   // The client of the admin port, and the TLS probe of `doctor`.
   'packages/admin/src/monitoring/admin-http.ts',
   'packages/admin/src/doctor/gather-kafka.ts',
@@ -215,7 +215,7 @@ const WORLD_ALLOWED = [
   'packages/broker/src/http/',
   // The default for a Clock without `nextTurn`.
   'packages/base/src/scheduling/after-turn.ts',
-  // A thread of its own for compaction.
+  // The log cleaner's worker thread.
   'packages/broker/src/replica/log-dirs/cleaner/worker-',
   // Threads that check logs.
   'packages/broker/src/replica/log-dirs/recovery/worker-',
@@ -231,7 +231,7 @@ const WORLD_ALLOWED = [
   'packages/raft/src/start.ts',
   'packages/wire-client/src/connection.ts',
   'packages/tiered-storage/src/stores/',
-  // Files for browsers, and what runs in them.
+  // The console's static files, and its browser code.
   'packages/console/src/assets.ts',
   'packages/console/browser/',
   'packages/apply/src/file/load.ts',
@@ -244,34 +244,34 @@ const WORLD_ALLOWED = [
   'tools/'
 ]
 
-/** Only compositions choose the real clock, disk and chance. */
-const REAL_WORLD_ALLOWED = [
+/** Only these files of the broker may choose the real clock, disk and random generator. */
+const COMPOSITION_ROOTS = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
-  // Another thread's composition.
+  // The entry points of worker threads.
   'packages/broker/src/replica/log-dirs/cleaner/worker-main.ts',
   'packages/broker/src/replica/log-dirs/recovery/worker-main.ts',
   'packages/broker/src/http/schema-registry/worker-main.ts'
 ]
 
-interface Arrow {
+interface ImportEdge {
   readonly from: string
   readonly to: string
   readonly line: number
 }
 
-/** One line per violation, with file and line; empty when the code keeps to the tables. */
+/** One message per violation, with its file and line. */
 export function layerViolations(sources: readonly SourceFile[]): string[] {
   return sources.flatMap(source => [
-    ...arrowViolations(source),
+    ...importViolations(source),
     ...localAccessViolations(source),
-    ...worldViolations(source),
+    ...ioViolations(source),
     ...libraryViolations(source)
   ])
 }
 
-/** Files that import each other in a circle, by a path around it; types count, because a reader follows them, too. */
+/** Import cycles between files. Type-only imports count, because a reader has to follow them too. */
 export function importCircles(sources: readonly SourceFile[]): string[] {
   const targets = new Map(
     sources.map(({ path: file, imports }) => {
@@ -286,10 +286,10 @@ export function importCircles(sources: readonly SourceFile[]): string[] {
 export function folderOrderViolations(tables: typeof FOLDERS_MAY_IMPORT = FOLDERS_MAY_IMPORT): string[] {
   const cycles = Object.values(tables).flatMap(table => cyclesIn(new Map(Object.entries(table))))
   const upward = upwardImports(tables['broker'] ?? {}, BROKER_LAYERS)
-  return [...cycles.map(cycle => `cycle: ${cycle}`), ...upward.map(arrow => `upward: ${arrow}`)]
+  return [...cycles.map(cycle => `cycle: ${cycle}`), ...upward.map(edge => `upward: ${edge}`)]
 }
 
-/** Arrows that the tables allow and nobody uses: a table that allows too much protects nothing. */
+/** Imports that the tables allow but no file uses. Such entries weaken the check. */
 export function unusedArrows(sources: readonly SourceFile[]): string[] {
   const packages = new Set<string>()
   const folders = new Map(Object.keys(FOLDERS_MAY_IMPORT).map(name => [name, new Set<string>()]))
@@ -304,9 +304,9 @@ export function unusedArrows(sources: readonly SourceFile[]): string[] {
     }
   }
   return [
-    ...unused(MAY_IMPORT, packages).map(arrow => `MAY_IMPORT: ${arrow}`),
+    ...unused(MAY_IMPORT, packages).map(edge => `MAY_IMPORT: ${edge}`),
     ...[...folders].flatMap(([name, used]) =>
-      unused(FOLDERS_MAY_IMPORT[name] ?? {}, used).map(arrow => `folders of ${name}: ${arrow}`)
+      unused(FOLDERS_MAY_IMPORT[name] ?? {}, used).map(edge => `folders of ${name}: ${edge}`)
     )
   ]
 }
@@ -314,7 +314,7 @@ export function unusedArrows(sources: readonly SourceFile[]): string[] {
 function unused(table: Readonly<Record<string, readonly string[]>>, used: ReadonlySet<string>): string[] {
   return Object.entries(table)
     .flatMap(([from, targets]) => targets.map(to => `${from} → ${to}`))
-    .filter(arrow => !used.has(arrow))
+    .filter(edge => !used.has(edge))
 }
 
 interface Place {
@@ -337,7 +337,7 @@ function packageTarget(specifier: string): string | null {
   return specifier.startsWith('@streambus/') ? specifier.slice('@streambus/'.length) : null
 }
 
-/** The folder of the same package's src that a relative import enters; null when it stays or leaves the package. */
+/** The other src folder of the same package that a relative import targets. Null for any other import. */
 function localTarget(file: string, specifier: string): string | null {
   if (!specifier.startsWith('.')) return null
   const parts = path.posix.join(path.posix.dirname(file), specifier).split('/')
@@ -347,7 +347,7 @@ function localTarget(file: string, specifier: string): string | null {
     : null
 }
 
-function arrowViolations(source: SourceFile): string[] {
+function importViolations(source: SourceFile): string[] {
   const place = placeOf(source.path)
   const found: string[] = []
   for (const { specifier, line } of source.imports) {
@@ -358,13 +358,13 @@ function arrowViolations(source: SourceFile): string[] {
     const target = packageTarget(specifier)
     if (place === null || place.area === 'test') continue
     if (target !== null && target.split('/')[0] === place.package) say(`imports its own package by name (${specifier})`)
-    else if (target !== null) judge({ from: place.package, to: target, line }, MAY_IMPORT, say)
-    judgeFolder(source.path, place, { specifier, line, say })
+    else if (target !== null) checkEdge({ from: place.package, to: target, line }, MAY_IMPORT, say)
+    checkFolderImport(source.path, place, { specifier, line, say })
   }
   return found
 }
 
-function judgeFolder(
+function checkFolderImport(
   file: string,
   place: Place,
   found: { readonly specifier: string; readonly line: number; say(text: string): void }
@@ -372,7 +372,7 @@ function judgeFolder(
   const table = FOLDERS_MAY_IMPORT[place.package]
   if (place.folder === '' || table === undefined) return
   const to = localTarget(file, found.specifier) ?? packageTarget(found.specifier)
-  if (to !== null && !LOWEST.includes(to)) judge({ from: place.folder, to, line: found.line }, table, found.say)
+  if (to !== null && !LOWEST.includes(to)) checkEdge({ from: place.folder, to, line: found.line }, table, found.say)
   if (to === 'protocol' && /\/replica\/(?!replication\/)/.test(file))
     found.say('imports request types: in replica/, only replication/ sends and serves requests')
   const joined = path.posix.join(path.posix.dirname(file), found.specifier)
@@ -380,17 +380,19 @@ function judgeFolder(
   if (isRoot) found.say(`imports ${joined}: nothing below the composition root imports it`)
 }
 
-function judge(arrow: Arrow, table: Readonly<Record<string, readonly string[]>>, say: (text: string) => void): void {
-  const allowed = table[arrow.from]
-  if (allowed === undefined) say(`'${arrow.from}' is in no layer: give it a row in tools/layers.ts`)
-  else if (!allowed.includes(arrow.to)) {
-    say(
-      `${arrow.from} → ${arrow.to} is not allowed; '${arrow.from}' may import ${allowed.join(', ') || 'none of ours'}`
-    )
+function checkEdge(
+  edge: ImportEdge,
+  table: Readonly<Record<string, readonly string[]>>,
+  say: (text: string) => void
+): void {
+  const allowed = table[edge.from]
+  if (allowed === undefined) say(`'${edge.from}' is in no layer: give it a row in tools/layers.ts`)
+  else if (!allowed.includes(edge.to)) {
+    say(`${edge.from} → ${edge.to} is not allowed; '${edge.from}' may import ${allowed.join(', ') || 'none of ours'}`)
   }
 }
 
-const TEST_DOORS: ReadonlySet<string> = new Set([
+const TEST_FACADES: ReadonlySet<string> = new Set([
   'tests/sim/broker-parts.ts',
   'tests/sim/cluster/parts.ts',
   'tests/remote/parts.ts'
@@ -400,15 +402,15 @@ function leavesPackage(file: string, specifier: string): boolean {
   if (!specifier.startsWith('.')) return false
   const home = packageRoot(file)
   const target = packageRoot(path.posix.join(path.posix.dirname(file), specifier))
-  // By path, because testkit's entry point loads the broker, which loads the package under test.
+  // Tests import the testkit by path, because its entry point loads the broker, and so the package under test.
   if (file.includes('/test/') && target === 'packages/testkit') return false
-  // What several tests and benches drive, such as a browser.
+  // Tests and benchmarks share helpers in tools/, such as the browser launcher.
   if (/\/(test|bench)\//.test(file) && target === 'tools') return false
   // All simulations share one kit, which imports the testkit by path for the same reason.
   if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
   if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false
-  // Simulations and tests outside the packages use the inside of the broker and the CLI through these files only.
-  if (TEST_DOORS.has(file) && ['packages/backup', 'packages/broker', 'packages/cli'].includes(target)) return false
+  // Tests outside the packages may import package internals only through these files.
+  if (TEST_FACADES.has(file) && ['packages/backup', 'packages/broker', 'packages/cli'].includes(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))
 }
 
@@ -417,25 +419,25 @@ function packageRoot(file: string): string {
   return parts[0] === 'packages' ? `packages/${parts[1] ?? ''}` : (parts[0] ?? '')
 }
 
-function mayTouch(file: string, allowed: readonly string[]): boolean {
+function isAllowed(file: string, allowed: readonly string[]): boolean {
   return file.includes('/test/') || allowed.some(prefix => file.startsWith(prefix))
 }
 
-function worldViolations(source: SourceFile): string[] {
+function ioViolations(source: SourceFile): string[] {
   const found: string[] = []
-  const say = (line: number, text: string): void => void found.push(`${source.path}:${line} ${text}`)
-  if (!mayTouch(source.path, WORLD_ALLOWED)) {
+  const report = (line: number, text: string): void => void found.push(`${source.path}:${line} ${text}`)
+  if (!isAllowed(source.path, IO_ALLOWED)) {
     for (const { specifier, line } of source.imports) {
-      if (WORLD_MODULES.test(specifier) || specifier === '@streambus/base/timers')
-        say(line, `imports ${specifier}; take a Disk, Clock or connection as a parameter`)
+      if (IO_MODULES.test(specifier) || specifier === '@streambus/base/timers')
+        report(line, `imports ${specifier}; take a Disk, Clock or connection as a parameter`)
     }
     for (const { name, line } of source.globals) {
-      if (WORLD_CALLS.has(name)) say(line, `calls ${name}; take a Clock or Prng as a parameter`)
+      if (IO_CALLS.has(name)) report(line, `calls ${name}; take a Clock or Prng as a parameter`)
     }
   }
-  if (source.path.startsWith('packages/broker/') && !mayTouch(source.path, REAL_WORLD_ALLOWED)) {
+  if (source.path.startsWith('packages/broker/') && !isAllowed(source.path, COMPOSITION_ROOTS)) {
     const real = source.imports.find(({ specifier }) => specifier === '@streambus/base/node')
-    if (real !== undefined) say(real.line, 'picks the real clock or disk; only the composition root does')
+    if (real !== undefined) report(real.line, 'picks the real clock or disk; only the composition root does')
   }
   return found
 }
@@ -447,7 +449,7 @@ function libraryViolations(source: SourceFile): string[] {
       .slice(0, specifier.startsWith('@') ? 2 : 1)
       .join('/')
     const allowed = Object.hasOwn(LIBRARIES, name) ? LIBRARIES[name] : undefined
-    if (allowed === undefined || mayTouch(source.path, allowed)) return []
+    if (allowed === undefined || isAllowed(source.path, allowed)) return []
     return [`${source.path}:${line} imports ${specifier}, which only ${allowed.join(', ')} may`]
   })
 }

@@ -1,4 +1,4 @@
-// `npm run map`: what each folder and file is for, as their headers say. `npm run map -- packages/raft` prints a part.
+// `npm run map [-- FOLDER]`: prints the purpose of each folder and file, from the file headers.
 import path from 'node:path'
 import { FOLDERS } from './folders.ts'
 import { readSources, type SourceFile } from './source.ts'
@@ -14,14 +14,14 @@ export function headerOf(text: string): string | null {
   return header === '' ? null : header
 }
 
-/** Files of the map: tests say themselves what they are for, and an index that only re-exports has nothing to say. */
+/** The map omits tests, declarations, and index files that only re-export. */
 export function isMapped({ path: file, text }: Pick<SourceFile, 'path' | 'text'>): boolean {
   if (/\.(test|d)\.ts$/.test(file)) return false
   return !file.endsWith('/index.ts') || DECLARATION.test(text)
 }
 
-/** Folder by folder, the files in it, for every path that begins with `from`. */
-function printMap(sources: readonly SourceFile[], from = ''): string {
+/** Lists the files whose path starts with `from`, grouped by folder. */
+function formatMap(sources: readonly SourceFile[], from = ''): string {
   const folders = Map.groupBy(sources.filter(isMapped), source => path.posix.dirname(source.path))
   const lines: string[] = []
   for (const [folder, files] of [...folders].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
@@ -41,10 +41,10 @@ function firstSentence(text: string): string {
 }
 
 if (import.meta.main) {
-  // `npm run map | head` has seen enough.
+  // Ignores EPIPE, as in `npm run map | head`.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error
   })
   const [from = ''] = process.argv.slice(2)
-  process.stdout.write(printMap(readSources(path.join(import.meta.dirname, '..')), from.replace(/^\.\//, '')))
+  process.stdout.write(formatMap(readSources(path.join(import.meta.dirname, '..')), from.replace(/^\.\//, '')))
 }

@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { npmRun } from './npm-run.ts'
 
-/** Besides Node and npm. BusyBox has them all. */
+/** The programs that tests may rely on, besides Node and npm. BusyBox has them all. */
 const REQUIRED_PROGRAMS: readonly string[] = ['sh', 'head', 'mkfifo', 'sleep', 'tar']
 
 /** The status of each test, by test file, as vitest's JSON reporter names it. */
@@ -39,7 +39,7 @@ export function filesWithSkips(statuses: Statuses): string[] {
   return [...statuses].filter(([, tests]) => tests.some(isSkipped)).map(([file]) => file)
 }
 
-/** Like vitest's own, with each test once. The second run replaces the first, unless that had a failure. */
+/** A Vitest-style summary that counts each test once. A file's second run replaces its first, unless that failed. */
 export function summaryLine(first: Statuses, second: Statuses): string {
   const all = [...first].flatMap(([file, tests]) => (tests.includes('failed') ? tests : (second.get(file) ?? tests)))
   const count = (wanted: string): number => all.filter(status => status === wanted).length

@@ -54,7 +54,7 @@ interface Call {
   readonly version: number
 }
 
-/** Lowers the maxima of an ApiVersions answer to ours; other answers pass unchanged. */
+/** Caps the versions in an ApiVersions response at those that StreamBus supports. Other responses are unchanged. */
 function withOurVersions(call: Call, frame: Buffer): Buffer {
   const api = apis.apiVersions
   if (call.apiKey !== api.key || call.version > api.accepted.max) return frame
@@ -67,7 +67,7 @@ function withOurVersions(call: Call, frame: Buffer): Buffer {
   return Buffer.concat(chunks).subarray(FRAME_LENGTH_BYTES)
 }
 
-/** Forwards both ways and reads along. */
+/** Proxies a connection in both directions, and records its frames. */
 function relay(client: Socket, broker: Socket, recorder: Recorder): void {
   const calls = new Map<number, Call>()
   const requests = new Framer(FRAME_BYTES_MAX)
@@ -86,12 +86,12 @@ function relay(client: Socket, broker: Socket, recorder: Recorder): void {
       const correlationId = frame.readInt32BE(0)
       const call = calls.get(correlationId)
       calls.delete(correlationId)
-      const answer = call === undefined ? frame : withOurVersions(call, frame)
-      if (call !== undefined) recorder.keep(call, 'response', answer)
+      const response = call === undefined ? frame : withOurVersions(call, frame)
+      if (call !== undefined) recorder.keep(call, 'response', response)
       const length = Buffer.alloc(FRAME_LENGTH_BYTES)
-      length.writeInt32BE(answer.length)
+      length.writeInt32BE(response.length)
       client.write(length)
-      client.write(answer)
+      client.write(response)
     }
   })
   for (const [from, to] of [

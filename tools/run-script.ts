@@ -15,7 +15,7 @@ if (isUsageError) {
 }
 if (text !== undefined) console.log(text)
 if (run !== undefined) {
-  // In this process, so that signals reach the script's own cleanup.
+  // Runs the script in this process, so that signals reach its cleanup handlers.
   const file = path.join(import.meta.dirname, '..', run.file)
   process.argv = [process.execPath, file, ...run.args]
   await import(pathToFileURL(file).href)

@@ -88,7 +88,7 @@ const BENCHMARKS: readonly Script[] = [
   script('profile', 'bench/profile.ts', 'a CPU profile of the broker under one workload')
 ]
 
-/** By npm script. */
+/** Keyed by npm script name. */
 export const CATALOGS: Readonly<Record<string, Catalog>> = {
   'test:long': { scripts: LONG_TESTS },
   bench: { scripts: BENCHMARKS, fallback: 'broker' }

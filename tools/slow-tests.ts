@@ -42,7 +42,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'tools/test': 'map scripts'
 }
 
-/** As globs. */
+/** Glob patterns for the files in BY_FOLDER. */
 export const SLOW_TESTS: readonly string[] = Object.entries(BY_FOLDER).flatMap(([folder, names]) =>
   names.split(' ').map(name => `${folder}/${name === '**' ? '**/*' : name}.test.ts`)
 )

@@ -24,14 +24,14 @@ export interface StringLiteral {
 }
 
 export interface SourceFile {
-  /** From the repository's root, with slashes. */
+  /** Relative to the repository root, with forward slashes. */
   readonly path: string
   readonly text: string
   readonly imports: readonly Import[]
   readonly functions: readonly FunctionLength[]
-  /** Globals in use: `Date.now`, `setTimeout`, `fetch`, …; only free identifiers and one member behind them. */
+  /** Calls that may target a global, of the form `name()` or `name.member()`: `setTimeout`, `Date.now`, … */
   readonly globals: readonly Occurrence[]
-  /** Syntax that is not wanted: 'default export', 'enum', 'namespace', 'any'. */
+  /** Uses of forbidden syntax: 'default export', 'enum', 'namespace', 'any'. */
   readonly syntax: readonly Occurrence[]
   /** String literals, and the fixed parts of template literals. */
   readonly strings: readonly StringLiteral[]
@@ -118,18 +118,18 @@ function identifier(node: unknown): string | null {
   return isNode(node) && (node.type === 'Identifier' || node.type === 'PrivateIdentifier') ? String(node['name']) : null
 }
 
-/** The name a reader would look for: of the function itself, its property, its variable. */
+/** The function's own name, or else that of the property or variable that it is assigned to. */
 function functionName(node: Node, parent: Node | null): string {
   return identifier(node['id']) ?? identifier(parent?.['key']) ?? identifier(parent?.['id']) ?? '(anonymous)'
 }
 
-/** Calls such as `setTimeout(…)`, `Date.now()` and `new Date()`; a method of one of our objects gives its own name. */
+/** The callee's name in calls such as `setTimeout(…)`, `Date.now()` and `new Date()`. Scopes are not resolved. */
 function globalName(node: Node): string | null {
   if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return null
   const callee = node['callee']
   const name = identifier(callee)
   if (name !== null && node.type === 'CallExpression') return name
-  // With an argument it is a conversion.
+  // `new Date(value)` only converts, and does not read the clock.
   if (name !== null) return (node['arguments'] as readonly unknown[]).length === 0 ? `new ${name}` : null
   if (!isNode(callee) || callee.type !== 'MemberExpression') return null
   const object = identifier(callee['object'])
@@ -156,7 +156,7 @@ function lineAt(starts: readonly number[], offset: number): number {
 
 const SKIPPED = new Set(['node_modules', 'dist', 'data', 'coverage', '.git'])
 
-/** Paths of all files under `folder`, from `root`, sorted. */
+/** The sorted paths of all files under `folder`, relative to `root`. */
 export function listFiles(root: string, folder: string): string[] {
   const start = path.join(root, folder)
   if (!fs.existsSync(start)) return []

@@ -11,7 +11,7 @@ export class SlowFilesFirst extends BaseSequencer {
       SLOW.test(moduleId.slice(project.config.root.length))
     const rank = (file: TestSpecification): number => (file.project.config.isolate ? 0 : isSlow(file) ? 1 : 2)
     const sorted = (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
-    // A worker is replaced when its next file is of another project.
+    // Groups files by project, because Vitest replaces a worker whenever the project changes.
     return [...Map.groupBy(sorted, ({ project }) => project).values()].flat()
   }
 }

@@ -11,13 +11,13 @@ const TEST_FILE_LINES_MAX = 800
 const FUNCTION_LINES_MAX = 70
 const FILE_BYTES_MAX = 1 << 20
 
-/** Files allowed to exceed the limit. Their numbers may only decrease. */
+/** Files that may exceed the line limit, each with its own limit, which may only decrease. */
 const LONG_FILES: ReadonlyMap<string, number> = new Map()
 
 /** The same for functions, by 'path#name'. */
 const LONG_FUNCTIONS: ReadonlyMap<string, number> = new Map()
 
-/** Run by name, not imported. */
+/** Files that are run directly, and so need no importer. */
 const ENTRY_POINT =
   /(^|\/)(index|\w+-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
 
@@ -49,7 +49,7 @@ export function lengthViolations(
   const lines = source.text.split('\n').length - 1
   const linesMax = longFiles.get(source.path) ?? (isTest(source.path) ? TEST_FILE_LINES_MAX : FILE_LINES_MAX)
   if (lines > linesMax) found.push(`${source.path} has ${lines} lines; at most ${linesMax}: split it by responsibility`)
-  // A describe block holds many tests; its length says nothing.
+  // Tests have no function length limit, because one `describe` callback holds many tests.
   if (isTest(source.path)) return found
   for (const { name, line, lines: count } of source.functions) {
     const countMax = longFunctions.get(`${source.path}#${name}`) ?? FUNCTION_LINES_MAX
@@ -85,7 +85,7 @@ const UNWANTED: readonly { readonly pattern: RegExp; readonly message: string }[
 
 export function unwantedText(source: SourceFile): string[] {
   const found: string[] = []
-  // The patterns and their bad samples.
+  // Skips this file and its test, which contain the unwanted patterns.
   if (/^tools\/(test\/)?tidy\./.test(source.path)) return found
   for (const [index, line] of source.text.split('\n').entries()) {
     for (const { pattern, message } of UNWANTED) {
@@ -113,7 +113,7 @@ export function strayFiles(files: readonly string[], folders: readonly string[])
     .map(file => `${file} is a stray file: delete it or move it`)
 }
 
-/** Every file that is committed; none where there is no git. */
+/** The files that git tracks. Empty if git is unavailable. */
 export function committedFiles(root: string): string[] {
   const { status, stdout } = spawnSync('git', ['ls-files'], { cwd: root, encoding: 'utf8', maxBuffer: 1 << 26 })
   return status === 0 ? stdout.split('\n').filter(file => file !== '') : []
@@ -148,20 +148,20 @@ type Text = Pick<SourceFile, 'path' | 'text'>
 /** Every file and folder needs a description, which `npm run map` prints. */
 export function mapViolations(sources: readonly Text[], folders: Readonly<Record<string, string>>): string[] {
   const mapped = sources.filter(isMapped)
-  const headless = mapped
+  const missingHeaders = mapped
     .filter(({ text }) => headerOf(text) === null)
     .map(({ path: file }) => `${file} needs a header comment that states its purpose`)
-  const there = new Set(mapped.map(({ path: file }) => path.posix.dirname(file)))
-  const nameless = [...there]
+  const sourceFolders = new Set(mapped.map(({ path: file }) => path.posix.dirname(file)))
+  const missingDescriptions = [...sourceFolders]
     .filter(folder => !/\/test(\/|$)/.test(folder) && !Object.hasOwn(folders, folder))
     .map(folder => `${folder} needs a description in tools/folders.ts`)
   const stale = Object.keys(folders)
-    .filter(folder => !there.has(folder))
+    .filter(folder => !sourceFolders.has(folder))
     .map(folder => `tools/folders.ts lists ${folder}, which has no source files`)
-  return [...headless, ...nameless, ...stale]
+  return [...missingHeaders, ...missingDescriptions, ...stale]
 }
 
-/** Files that a page names and that do not exist. A name is the end of a path and may group: `{live,ready}.ts`. */
+/** Files that a page names but that do not exist. A name is a path suffix, and may use braces: `{live,ready}.ts`. */
 export function staleNames(page: string, sources: readonly Text[]): string[] {
   const names = [...page.matchAll(/[\w@./*{},-]+\.ts\b/g)].flatMap(([name]) => expandBraces(name))
   return names
@@ -184,7 +184,7 @@ function endOfPath(name: string): RegExp {
 const TEXT_FILE = /\.(ts|mjs|js|json|md|ya?ml|sh|py|java|txt)$|^\.ci\/|^(LICENSE|\.gitignore)$/
 const FOLDERS = ['packages', 'bench', 'dashboards', 'tests', 'tools', '.ci', 'docs']
 
-/** Every text file of the repository with what is in it, apart from lock files and what git ignores. */
+/** The contents of the repository's text files by path, except lock files and generated folders. */
 export function readTexts(root: string): Map<string, string> {
   const top = fs.readdirSync(root, { withFileTypes: true }).filter(entry => entry.isFile())
   const files = [...top.map(entry => entry.name), ...FOLDERS.flatMap(folder => listFiles(root, folder))]

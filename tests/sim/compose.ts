@@ -34,10 +34,10 @@ export interface ComposeOptions {
   readonly clock: Clock
   readonly random: Random
   readonly settings: Partial<ConfigValues>
-  /** Of storage: the process has to end at once. */
+  /** Called on a storage error after which the process must exit at once. */
   readonly onFatal: (error: DiskError) => void
   readonly onBug: (what: string, error: unknown) => void
-  /** A shard of the coordinator has read its log. */
+  /** Called when the coordinator has loaded a partition of the offsets topic. */
   readonly onLoaded: (partition: number) => void
 }
 
@@ -45,13 +45,13 @@ export interface Composition {
   readonly pipeline: Pipeline
   readonly groups: Groups
   readonly controller: Controller
-  /** Looks at the topics again and opens what is missing, then the coordinator's shards. */
+  /** Opens the partitions that are in the metadata but not yet open, then the coordinator's shards. */
   adopt(): void
-  /** An orderly stop after the last answer. */
+  /** Shuts down gracefully. Call after the last response. */
   stop(): Promise<void>
 }
 
-/** A broker from its metadata log to its pipeline, with groups and nothing else, on a disk that may have a past. */
+/** Builds a broker that serves only groups, from metadata log to request pipeline. The disk may already have data. */
 export async function compose(options: ComposeOptions): Promise<Composition> {
   const { disk, clock, random, onFatal } = options
   const { directory, partitions, quorum, controller, registered } = openBareBroker({
@@ -62,14 +62,14 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
     probe: SILENT_PARTITION_PROBE,
     onFatal,
     onStray: path => {
-      // Nobody opens or deletes partitions between starts.
+      // This broker does not delete partitions while it runs, so a deleted topic leaves its directories behind.
       if (path.includes(`/${PASSING_TOPIC}-`)) return
       throw new Error(`${path} belongs to no topic`)
     }
   })
   await completed(disk, registered)
   const settings = (): ConfigValues => ({ ...BROKER_DEFAULTS, ...options.settings })
-  // Loaded now: later it would come in a turn of its own choice.
+  // Preloaded, because a lazy import would complete at a nondeterministic time.
   const patterns = new LazyPatterns()
   await patterns.load()
   const groups = new Groups({

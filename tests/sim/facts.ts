@@ -1,39 +1,39 @@
-// Defines what the simulation's checks see: each request that arrives, and its answer.
+// Defines what the simulation's checks observe: each request that arrives, and its response.
 import type { Input } from '@streambus/protocol'
 import { type ApiSchema, errorByCode } from '@streambus/protocol'
 
-/** One arrival of a request at a living broker; a request that was sent twice arrives twice. */
+/** One arrival of a request at a live broker. A duplicated request arrives twice. */
 export interface Arrival {
   readonly number: number
   readonly boot: number
-  /** Rises in the order in which requests were sent; the same when one arrives twice. */
+  /** The request's sequence number in send order. A duplicate has the same number. */
   readonly sending: number
-  /** Whose request it is. */
+  /** The name of the client that sent the request. */
   readonly from: string
   readonly api: ApiSchema<never, unknown>
   readonly version: number
   readonly body: unknown
 }
 
-/** Looks at everything that arrives at brokers and that they answer, and throws Violation. */
+/** Observes all requests and responses at the broker, and throws Violation if an invariant is broken. */
 export interface Check {
   arrived(arrival: Arrival): void
-  /** The broker has given this answer, whether or not anybody gets it. */
+  /** Called when the broker responds, whether or not the client receives the response. */
   answered(arrival: Arrival, answer: unknown): void
-  /** The broker is gone; there will be no answer. */
+  /** Called when the broker exits without responding. */
   lost?(arrival: Arrival): void
-  /** After each event. */
+  /** Called after each simulated event. */
   look(): void
 }
 
-/** The request as it was sent, when the arrival is one of `api`. */
+/** The typed request body, or null if the request is not for the `wanted` API. */
 export function requestOf<Req, Res>({ api, body }: Arrival, wanted: ApiSchema<Req, Res>): Input<Req> | null {
   return (api as unknown) === wanted ? (body as Input<Req>) : null
 }
 
-/** The answer, when the arrival is one of `api`. */
-export function answerOf<Req, Res>({ api }: Arrival, answer: unknown, wanted: ApiSchema<Req, Res>): Res | null {
-  return (api as unknown) === wanted ? (answer as Res) : null
+/** The typed response, or null if the request is not for the `wanted` API. */
+export function answerOf<Req, Res>({ api }: Arrival, response: unknown, wanted: ApiSchema<Req, Res>): Res | null {
+  return (api as unknown) === wanted ? (response as Res) : null
 }
 
 export function nameOf(errorCode: number): string {

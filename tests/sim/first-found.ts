@@ -1,7 +1,7 @@
 // Finds the first simulation seed that exposes a planted bug.
 import { type Outcome, type SimulationOptions, simulate } from './simulation.ts'
 
-/** As many as `npm test` runs without a bug. */
+/** The number of seeds that `npm test` runs without a planted bug. */
 export const SEEDS_MAX = 60
 
 /** The first seed in which the invariant is violated; null when there is none. */

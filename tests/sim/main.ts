@@ -18,7 +18,6 @@ interface Plan {
   readonly first: number
   readonly count: number
   readonly isShrunk: boolean
-  /** What `simulate` is told beside the seed. */
   readonly options: Omit<SimulationOptions, 'seed'>
 }
 
@@ -47,7 +46,7 @@ function readOptions(): Plan | null {
   return { first, count, isShrunk: values.shrink, options }
 }
 
-function again(seed: number, { protocol }: Plan['options']): string {
+function replayCommand(seed: number, { protocol }: Plan['options']): string {
   return `  npm run test:long groups-sim -- --seed ${seed} --trace${protocol === undefined ? '' : ` --protocol ${protocol}`}`
 }
 
@@ -59,7 +58,7 @@ async function runShrunk({ first: seed, options }: Plan): Promise<number> {
   }
   for (const line of shrunk.outcome.lines) console.log(line)
   console.log(`${shrunk.outcome.violation?.message}, ${shrunk.outcome.events} events`)
-  console.log(`${again(seed, options)} --without ${shrunk.without.join()}`)
+  console.log(`${replayCommand(seed, options)} --without ${shrunk.without.join()}`)
   return 1
 }
 
@@ -75,7 +74,7 @@ async function run({ first, count, options }: Plan): Promise<number> {
     if (outcome.violation === null) continue
     failures++
     console.log(`seed ${seed}: ${outcome.violation.message}`)
-    console.log(again(seed, options))
+    console.log(replayCommand(seed, options))
   }
   const seconds = (performance.now() - beganMs) / 1_000
   console.log(`${count} seeds, ${events} events in ${seconds.toFixed(1)} s, ${failures} failures`)

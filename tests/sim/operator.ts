@@ -26,11 +26,11 @@ export interface OperatorOptions {
   readonly grow: (topic: string, partitionCount: number) => void
 }
 
-/** Somebody with Kafka's tools: looks, deletes groups and offsets, commits offsets of groups that have no members. */
+/** Acts as Kafka's tools do: describes and deletes groups, deletes offsets, and commits offsets for empty groups. */
 export class Operator {
   readonly #options: OperatorOptions
   readonly #random: Surroundings['random']
-  #commits = 0
+  #commitCount = 0
   isTroubled = true
 
   constructor(options: OperatorOptions) {
@@ -42,7 +42,7 @@ export class Operator {
     const { timeline } = this.#options.surroundings
     const turn = (): void => {
       if (!this.isTroubled) return
-      this.#act()
+      this.#sendRandomRequests()
       timeline.after(this.#random.between(200, 3_000), turn)
     }
     timeline.after(1_000, turn)
@@ -53,7 +53,7 @@ export class Operator {
     return this.#options.swarm.protocols.some(protocol => protocol !== 'classic')
   }
 
-  /** The topics that only members of the consumer protocol want come and become larger. */
+  /** Periodically creates or adds partitions to the topics that only KIP-848 members subscribe to. */
   #beginGrowing(): void {
     const { surroundings, swarm, topics, grow } = this.#options
     const random = surroundings.random.fork('growth')
@@ -68,42 +68,42 @@ export class Operator {
     surroundings.timeline.after(5_000, turn)
   }
 
-  /** Everything that a group has committed. */
+  /** Fetches all committed offsets of a group. */
   fetchAll(groupId: string): void {
     this.#send(offsetFetchApi, this.#random.pick([8, 9]), { groups: [{ groupId, topics: null }] })
   }
 
-  #act(): void {
+  #sendRandomRequests(): void {
     const { swarm, groupIds } = this.#options
     const { rates } = swarm
     const groupId = this.#random.pick(groupIds)
-    const { name: topic, partitionCount } = this.#topic()
+    const { name: topic, partitionCount } = this.#pickTopic()
     const partition = this.#random.below(partitionCount)
     const offset = this.#random.below(1_000)
-    const isLook = this.#random.chance(rates.admin)
+    const isDescribe = this.#random.chance(rates.admin)
     const isDeleteGroup = this.#random.chance(0.2 * rates['delete-group'])
     const isDeleteOffset = this.#random.chance(0.3 * rates['delete-offsets'])
     const isCommit = this.#random.chance(0.4 * rates['tool-commit'])
-    if (isLook) this.#look(groupId)
+    if (isDescribe) this.#describe(groupId)
     if (isDeleteGroup) this.#send(deleteGroupsApi, 2, { groupsNames: [groupId] })
     if (isDeleteOffset) {
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition }] }]
       this.#send(offsetDeleteApi, 0, { groupId, topics })
     }
     if (!isCommit) return
-    const committedMetadata = `operator/${++this.#commits}`
+    const committedMetadata = `operator/${++this.#commitCount}`
     const partitions = [{ partitionIndex: partition, committedOffset: offset, committedMetadata }]
     const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: topic, partitions }] }
     this.#send(offsetCommitApi, this.#random.pick([5, 8, 9]), body)
   }
 
-  #topic(): Topic {
+  #pickTopic(): Topic {
     const topics = this.#options.topics.all()
-    // Seeds with one topic draw nothing for it.
+    // With only one topic, no random number is consumed.
     return topics.length === 1 ? (topics[0] as Topic) : this.#random.pick(topics)
   }
 
-  #look(groupId: string): void {
+  #describe(groupId: string): void {
     this.#send(describeGroupsApi, 5, { groups: [groupId], includeAuthorizedOperations: false })
     this.#send(listGroupsApi, 5, { statesFilter: [], typesFilter: [] })
     if (this.#hasConsumers) {

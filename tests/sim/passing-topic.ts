@@ -9,18 +9,17 @@ export const PASSING_GROUPS = ['o0', 'o1', 'o2'] as const
 const PARTITIONS = 3
 const TIMEOUT_MS = 5_000
 
-/** Somebody who makes a topic, commits offsets for it, deletes it, makes it anew. */
 export class PassingTopic {
   readonly #surroundings: Surroundings
   readonly #broker: SimBroker
   readonly #rate: number
-  #commits = 0
+  #commitCount = 0
   isTroubled = true
 
-  constructor(of: { readonly surroundings: Surroundings; readonly broker: SimBroker; readonly swarm: Swarm }) {
-    this.#surroundings = of.surroundings
-    this.#broker = of.broker
-    this.#rate = of.swarm.rates['passing-topic']
+  constructor(options: { readonly surroundings: Surroundings; readonly broker: SimBroker; readonly swarm: Swarm }) {
+    this.#surroundings = options.surroundings
+    this.#broker = options.broker
+    this.#rate = options.swarm.rates['passing-topic']
   }
 
   begin(): void {
@@ -30,7 +29,7 @@ export class PassingTopic {
     const turn = (): void => {
       if (!this.isTroubled) return
       const [groupId, partition] = [random.pick(PASSING_GROUPS), random.below(PARTITIONS)]
-      // Rare, and worth a look: a deletion of what is just being read.
+      // Prefers to delete the topic while the coordinator is loading its offsets, which would otherwise be rare.
       const isChange = random.chance(this.#broker.isLoaded(groupId) ? 0.3 * this.#rate : 0.9)
       const version = random.pick([5, 8, 9])
       if (!this.#broker.hasTopic(PASSING_TOPIC)) this.#broker.grow(PASSING_TOPIC, PARTITIONS)
@@ -42,11 +41,11 @@ export class PassingTopic {
   }
 
   #commit(groupId: string, partitionIndex: number, version: number): void {
-    const committedMetadata = `passing/${++this.#commits}`
-    const partitions = [{ partitionIndex, committedOffset: this.#commits, committedMetadata }]
+    const committedMetadata = `passing/${++this.#commitCount}`
+    const partitions = [{ partitionIndex, committedOffset: this.#commitCount, committedMetadata }]
     const topics = [{ name: PASSING_TOPIC, partitions }]
     const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics }
-    const wish = { from: 'passing', api: offsetCommitApi, version, body, timeoutMs: TIMEOUT_MS, done: () => {} }
-    this.#surroundings.network.send(wish)
+    const request = { from: 'passing', api: offsetCommitApi, version, body, timeoutMs: TIMEOUT_MS, done: () => {} }
+    this.#surroundings.network.send(request)
   }
 }

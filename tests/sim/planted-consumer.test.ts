@@ -6,7 +6,7 @@ import type { Belief } from './members/actor.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
 import type { SimulationOptions } from './simulation.ts'
 
-// What a checker has never caught, it may not be able to catch: bugs in groups of the consumer protocol.
+// Plants bugs in KIP-848 groups, to prove that the simulation's checks detect them.
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -15,7 +15,7 @@ async function expectFound(invariant: string, options: Omit<SimulationOptions, '
   expect(found, `${invariant} in ${SEEDS_MAX} seeds`).not.toBeNull()
 }
 
-/** What a broker reads of its log at the start is not what was written to it. */
+/** Changes or drops records while the coordinator replays its log at startup. */
 function whileLoading(change: (record: GroupRecord) => GroupRecord | null): void {
   const { replay, loaded } = GroupShard.prototype
   const isLoaded = new WeakSet<GroupShard>()

@@ -6,7 +6,7 @@ import { ClassicMemberActor } from './members/classic-member.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 
-// What a checker has never caught, it may not be able to catch.
+// Plants bugs, to prove that the simulation's checks detect them.
 
 type Put = Parameters<OffsetStore['put']>
 
@@ -87,7 +87,7 @@ test('a leader that gives one partition to two members', async () => {
 
 test('a member that the leader does not hear of', async () => {
   const { beginGeneration } = ClassicGroup.prototype
-  // Joins after the others were counted.
+  // Simulates a member that joins after the generation's members were counted.
   vi.spyOn(ClassicGroup.prototype, 'beginGeneration').mockImplementation(function (this: ClassicGroup, nowMs) {
     beginGeneration.call(this, nowMs)
     const { members } = this

@@ -4,14 +4,11 @@ import { FAULT_KINDS, type FaultKind } from './swarm.ts'
 
 export interface Shrunk {
   readonly outcome: Outcome
-  /** Kinds of trouble that the violation does not need. */
+  /** The fault kinds that can be disabled while the violation still occurs. */
   readonly without: readonly FaultKind[]
 }
 
-/**
- * Switches off one kind of trouble after the other, as long as the same invariant is violated. Null when the seed has
- * no violation.
- */
+/** Disables fault kinds one by one while the same invariant is still violated. Null if the seed has no violation. */
 export async function shrink(options: SimulationOptions): Promise<Shrunk | null> {
   let without = options.without ?? []
   let outcome = await simulate(options)

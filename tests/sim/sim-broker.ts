@@ -12,12 +12,12 @@ import { Violation } from './kit/violation.ts'
 import { PASSING_TOPIC, Topics } from './topics.ts'
 import type { Trace } from './trace.ts'
 
-/** The topic that all members want. */
+/** The main topic, which members of both protocols subscribe to. */
 export const TOPIC = 't'
-/** The one that only some want who speak the consumer protocol. */
+/** A topic that only some KIP-848 members subscribe to. */
 export const OTHER_TOPIC = 'u'
 
-/** How a broker ends: orderly; without its memory; without what the disk had not taken for good. */
+/** A graceful shutdown, a kill (loses memory), or a power loss (also loses writes that were not fsynced). */
 export type End = 'stop' | 'kill' | 'power-cut'
 
 export interface SimBrokerOptions {
@@ -25,21 +25,21 @@ export interface SimBrokerOptions {
   readonly random: Random
   readonly trace: Trace
   readonly check: Check
-  /** What must not be was seen, perhaps within a promise: to be thrown after this event. */
+  /** Reports a violation, possibly from within a promise. The simulation throws it after the current event. */
   readonly onViolation: (error: unknown) => void
   readonly settings: Partial<ConfigValues>
-  /** The topics of the first start, by name: how many partitions they have. */
+  /** The partition count of each topic that is created at the first start. */
   readonly partitionCounts: Readonly<Record<string, number>>
-  /** How long the next sync takes. */
+  /** Returns the duration of the next fsync. */
   readonly syncMs: () => number
-  /** How slow the next start is. */
+  /** Returns the simulated overload of the next broker process. */
   readonly slowness: () => ProcessClock['slow']
 }
 
-interface Life {
+interface Incarnation {
   readonly boot: number
   readonly clock: ProcessClock
-  /** Partitions whose shards are active. */
+  /** The partitions of the offsets topic that the coordinator has loaded. */
   readonly loaded: Set<number>
   readonly shards: Map<number, GroupShard>
   readonly partitionOf: Map<string, number>
@@ -47,17 +47,15 @@ interface Life {
   composition: Composition | null
 }
 
-/** One broker with many lives on one disk. */
 export class SimBroker {
   readonly disk: TimedDisk
   readonly topics = new Topics()
   readonly #options: SimBrokerOptions
-  #life: Life | null = null
-  #boots = 0
-  #arrivals = 0
+  #incarnation: Incarnation | null = null
+  #bootCount = 0
+  #arrivalCount = 0
   #topicsVersion = -1
-  /** Why the process must end: a disk that failed. */
-  #fatal: string | null = null
+  #fatalError: string | null = null
 
   constructor(options: SimBrokerOptions) {
     this.#options = options
@@ -65,46 +63,46 @@ export class SimBroker {
   }
 
   get isUp(): boolean {
-    return this.#life?.composition != null
+    return this.#incarnation?.composition != null
   }
 
   get boot(): number {
-    return this.#boots
+    return this.#bootCount
   }
 
-  /** Whether the broker has to be taken down, and why. */
+  /** The disk error for which the broker must exit, or null. */
   get fatal(): string | null {
-    return this.#fatal
+    return this.#fatalError
   }
 
-  /** Requests that this life of the broker has not answered. */
+  /** The requests to which the current broker process has not responded. */
   get unanswered(): readonly Arrival[] {
-    return [...(this.#life?.unanswered.keys() ?? [])]
+    return [...(this.#incarnation?.unanswered.keys() ?? [])]
   }
 
   /** The shard that a group belongs to; null while it is not active. */
   shardOf(groupId: string): GroupShard | null {
-    const life = this.#life
+    const life = this.#incarnation
     if (life?.composition == null) return null
     if (life.shards.size < life.loaded.size) {
-      // The runtime lists them in the order of their partitions, those that are not active left out.
+      // The runtime lists only active shards, in partition order.
       const active = [...life.loaded].sort((a, b) => a - b).values()
       for (const shard of life.composition.groups.runtime.shards()) life.shards.set(active.next().value ?? -1, shard)
     }
     return life.shards.get(this.#partitionOf(life, groupId)) ?? null
   }
 
-  /** The group's part of the log was read in this life. */
+  /** Whether the current process has loaded the group's partition of the offsets topic. */
   isLoaded(groupId: string): boolean {
-    const life = this.#life
+    const life = this.#incarnation
     return life !== null && life.loaded.has(this.#partitionOf(life, groupId))
   }
 
   async start(): Promise<void> {
     const { timeline, trace, random, settings } = this.#options
-    const boot = ++this.#boots
+    const boot = ++this.#bootCount
     const clock = new ProcessClock(timeline, timeline.nowMs)
-    const life: Life = {
+    const life: Incarnation = {
       boot,
       clock,
       loaded: new Set(),
@@ -113,8 +111,8 @@ export class SimBroker {
       unanswered: new Map(),
       composition: null
     }
-    this.#life = life
-    this.#fatal = null
+    this.#incarnation = life
+    this.#fatalError = null
     this.disk.forgetScheduledSyncs()
     const composition = await compose({
       disk: this.disk,
@@ -122,10 +120,11 @@ export class SimBroker {
       random: random.fork(`boot ${boot}`),
       settings,
       onFatal: error => {
-        if (this.#life === life) this.#fatal = error.message
+        if (this.#incarnation === life) this.#fatalError = error.message
       },
       onBug: (what, error) => {
-        if (this.#life === life) this.#report('bug', `${what}: ${String((error as Error | null)?.stack ?? error)}`)
+        if (this.#incarnation === life)
+          this.#report('bug', `${what}: ${String((error as Error | null)?.stack ?? error)}`)
       },
       onLoaded: partition => {
         life.loaded.add(partition)
@@ -143,12 +142,12 @@ export class SimBroker {
   }
 
   async end(how: End): Promise<void> {
-    const life = this.#life
+    const life = this.#incarnation
     if (life === null) return
     const { trace, random, check } = this.#options
     trace.add(`broker ${life.boot} ends: ${how}`)
     if (how === 'stop' && life.composition !== null) await this.#stop(life.composition)
-    this.#life = null
+    this.#incarnation = null
     life.clock.isOver = true
     if (how === 'power-cut') {
       this.disk.crash({ choice: { kind: 'random', index: random.fork(`cut ${life.boot}`).u32() } })
@@ -161,24 +160,24 @@ export class SimBroker {
     await letRun()
   }
 
-  /** `done` gets the answer, or null when there will be none. */
+  /** `done` receives the response, or null if there will be none. */
   execute(frame: Buffer, request: Omit<Arrival, 'number' | 'boot'>, done: (answer: unknown) => void): void {
-    const life = this.#life
+    const life = this.#incarnation
     const { trace, check } = this.#options
     if (life?.composition == null) {
       trace.add(`${request.from} finds no broker`)
       return done(null)
     }
-    const arrival: Arrival = { ...request, number: ++this.#arrivals, boot: life.boot }
+    const arrival: Arrival = { ...request, number: ++this.#arrivalCount, boot: life.boot }
     trace.add(`${arrival.from} → #${arrival.number} ${arrival.api.name} v${arrival.version} ${brief(arrival.body)}`)
     check.arrived(arrival)
     life.unanswered.set(arrival, () => done(null))
-    const answered = (answer: unknown): void => {
-      if (this.#life !== life || !life.unanswered.delete(arrival)) return
-      trace.add(`#${arrival.number} → ${arrival.from} ${arrival.api.name} ${brief(answer)}`)
+    const onResponse = (response: unknown): void => {
+      if (this.#incarnation !== life || !life.unanswered.delete(arrival)) return
+      trace.add(`#${arrival.number} → ${arrival.from} ${arrival.api.name} ${brief(response)}`)
       try {
-        check.answered(arrival, answer)
-        done(answer)
+        check.answered(arrival, response)
+        done(response)
       } catch (error) {
         this.#options.onViolation(error)
       }
@@ -195,27 +194,27 @@ export class SimBroker {
       listener: 'PLAINTEXT',
       advertised
     }
-    life.composition.pipeline.execute(Buffer.from(frame), peer, exchangeOf(arrival, answered, closed))
+    life.composition.pipeline.execute(Buffer.from(frame), peer, exchangeOf(arrival, onResponse, closed))
   }
 
-  /** Somebody makes a topic, or gives it more partitions; a broker that ends meanwhile has done so or not. */
+  /** Creates the topic or adds partitions. If the broker exits meanwhile, the change may be lost. */
   grow(name: string, partitionCount: number): void {
-    const composition = this.#life?.composition
+    const composition = this.#incarnation?.composition
     if (composition == null) return
     this.#options.trace.add(`${name} shall have ${partitionCount} partitions`)
     const { controller } = composition
     const isKnown = controller.image.topicByName(name) !== undefined
-    const wish = { name, partitionCount, assignments: null }
-    if (isKnown) void controller.createPartitions({ ...wish, validateOnly: false })
+    const request = { name, partitionCount, assignments: null }
+    if (isKnown) void controller.createPartitions({ ...request, validateOnly: false })
     else {
-      const topic = { ...wish, replicationFactor: 1, configs: new Map<string, string>() }
+      const topic = { ...request, replicationFactor: 1, configs: new Map<string, string>() }
       void controller.createTopics([topic], { validateOnly: false })
     }
   }
 
-  /** Somebody deletes a topic; a broker that ends meanwhile has done so or not. */
+  /** Deletes the topic. If the broker exits meanwhile, the change may be lost. */
   drop(name: string): void {
-    const controller = this.#life?.composition?.controller
+    const controller = this.#incarnation?.composition?.controller
     const id = controller?.image.topicByName(name)?.id
     if (controller === undefined || id === undefined) return
     this.#options.trace.add(`${name} shall be deleted`)
@@ -223,12 +222,12 @@ export class SimBroker {
   }
 
   hasTopic(name: string): boolean {
-    return this.#life?.composition?.controller.image.topicByName(name) !== undefined
+    return this.#incarnation?.composition?.controller.image.topicByName(name) !== undefined
   }
 
-  /** After each event: what topics there are now, for members. */
+  /** Updates the members' view of the topics. Called after each event. */
   lookAtTopics(): void {
-    const image = this.#life?.composition?.controller.image
+    const image = this.#incarnation?.composition?.controller.image
     if (image === undefined || image.topicsVersion === this.#topicsVersion) return
     this.#topicsVersion = image.topicsVersion
     for (const { name, id, partitions } of image.topics()) {
@@ -242,7 +241,7 @@ export class SimBroker {
     this.disk.scheduleSyncs()
   }
 
-  #partitionOf(life: Life, groupId: string): number {
+  #partitionOf(life: Incarnation, groupId: string): number {
     let partition = life.partitionOf.get(groupId)
     if (partition === undefined) {
       partition = life.composition?.groups.runtime.partitionOf(groupId) ?? -1
@@ -251,7 +250,7 @@ export class SimBroker {
     return partition
   }
 
-  /** A disk that fails meanwhile makes it the end of a process like any other. */
+  /** Shuts down gracefully. A disk error during the shutdown turns it into a crash. */
   async #stop({ groups, stop }: Composition): Promise<void> {
     groups.close('COORDINATOR_NOT_AVAILABLE')
     await letRun()
@@ -270,12 +269,12 @@ export class SimBroker {
 
   async #createTopics({ controller, groups }: Composition): Promise<void> {
     const topic = { replicationFactor: 1, assignments: null, configs: new Map<string, string>() }
-    const wishes = Object.entries(this.#options.partitionCounts).map(([name, partitionCount]) => {
+    const requests = Object.entries(this.#options.partitionCounts).map(([name, partitionCount]) => {
       return { ...topic, name, partitionCount }
     })
     await completed(
       this.disk,
-      Promise.all([controller.createTopics(wishes, { validateOnly: false }), groups.topic.ensure()])
+      Promise.all([controller.createTopics(requests, { validateOnly: false }), groups.topic.ensure()])
     )
     this.lookAtTopics()
   }
@@ -283,7 +282,7 @@ export class SimBroker {
 
 function exchangeOf(
   { api, version }: Arrival,
-  answered: (answer: unknown) => void,
+  onResponse: (answer: unknown) => void,
   closed: (detail: string) => void
 ): Exchange {
   const exchange: Exchange = {
@@ -295,7 +294,7 @@ function exchangeOf(
     onSent: null,
     respond(chunks) {
       const bytes = Buffer.from(Buffer.concat(chunks as readonly Buffer[]).subarray(4))
-      answered(decodeResponse(api, version, bytes).body)
+      onResponse(decodeResponse(api, version, bytes).body)
       exchange.afterWrite?.()
     },
     close: (_reason, detail) => closed(detail)
@@ -303,14 +302,14 @@ function exchangeOf(
   return exchange
 }
 
-/** For people: bytes as hexadecimal, nothing that is empty. */
+/** Formats a message as JSON for the trace, with bytes in hexadecimal and without empty fields. */
 export function brief(value: unknown): string {
   return JSON.stringify(value, (key, each: unknown) => {
     if (each !== null && typeof each === 'object' && (each as { type?: unknown }).type === 'Buffer') {
       return Buffer.from((each as { data: number[] }).data).toString('hex')
     }
     if (typeof each === 'bigint') return Number(each)
-    // In heartbeats an empty list says that nothing is owned, none that it is as before.
+    // In a heartbeat, an empty list means that no partitions are owned, and null means unchanged.
     if (key === 'topicPartitions') return each ?? undefined
     return each === '' || each === null || (Array.isArray(each) && each.length === 0) ? undefined : each
   })

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { simulate } from './simulation.ts'
 
 const SEEDS = 60
-/** Of a machine that is busy: alone they take 6 s. */
+/** Allows for a busy machine. On an idle one, the seeds take 6 s. */
 const TIMEOUT_MS = 120_000
 
 test(

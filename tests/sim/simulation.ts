@@ -25,42 +25,42 @@ import { drawSwarm, type FaultKind, type GroupProtocol, REBALANCE_MS_MAX, SESSIO
 import { Trace } from './trace.ts'
 import { Trouble } from './trouble.ts'
 
-/** The shortest that the setting, which is in minutes, allows. */
+/** The lowest value of `offsets.retention.minutes`. */
 const RETENTION_MS = 60_000
-/** Beside session and rebalance timeout: what a group has to settle in. */
+/** The time that a group gets to become stable, in addition to its session and rebalance timeouts. */
 const SETTLING_MS = 10_000
 
 export interface SimulationOptions {
   readonly seed: number
-  /** Kinds of trouble that are switched off. */
+  /** The fault kinds to disable. */
   readonly without?: readonly FaultKind[]
   /** How many of the last lines of the trace are kept. Default 0. */
   readonly linesMax?: number
-  /** Of all groups; left out, each seed draws one for each of its groups. */
+  /** The protocol of all groups. By default, each group gets a random one. */
   readonly protocol?: GroupProtocol
-  /** Other members than the usual ones. */
+  /** Replaces the default member implementations. */
   readonly make?: MakeMember
-  /** Called once the first broker is up; tests put their bugs in here. */
+  /** Called after the broker's first start. Tests plant their bugs here. */
   readonly prepare?: (broker: SimBroker) => void
 }
 
 export interface Outcome {
   readonly seed: number
-  /** The same seed gives the same hash. */
+  /** The hash of the trace. The same seed always gives the same hash. */
   readonly hash: string
   readonly events: number
   readonly virtualMs: number
   readonly violation: Violation | null
   readonly lines: readonly string[]
   readonly swarm: Swarm
-  /** What has happened how often: answers by API and error, ends of brokers. */
+  /** Counts responses by API and error, and broker exits. */
   readonly counts: ReadonlyMap<string, number>
 }
 
-const makeMember: MakeMember = (of, around, protocol) =>
-  protocol === 'classic' ? new ClassicMemberActor(of, around) : new ConsumerMemberActor(of, around)
+const makeMember: MakeMember = (of, env, protocol) =>
+  protocol === 'classic' ? new ClassicMemberActor(of, env) : new ConsumerMemberActor(of, env)
 
-/** One seed, from the first start of the broker to the last look. Rejects with what is a bug of the simulation. */
+/** Runs one seed. A violation is part of the result; the promise rejects only for a bug in the simulation. */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const run = new Run(options)
   let violation: Violation | null = null
@@ -94,15 +94,15 @@ class Run {
   readonly #network: BrokerClient
   readonly #crew: Crew
   readonly #operator: Operator
-  readonly #passing: PassingTopic
-  readonly #trouble: Trouble
+  readonly #transientTopic: PassingTopic
+  readonly #brokerFaults: Trouble
   readonly #world: World
   readonly #holdings: HoldingsCheck
   readonly #orphans: OrphansCheck
   readonly #checks: readonly Check[]
   readonly #groupIds: readonly string[]
-  /** Of the present event. */
-  readonly #answers: { readonly arrival: Arrival; readonly answer: unknown }[] = []
+  /** The responses sent during the current event. */
+  readonly #responses: { readonly arrival: Arrival; readonly answer: unknown }[] = []
   #failure: { readonly error: unknown } | null = null
   #restartMs: number | null = null
   events = 0
@@ -117,12 +117,12 @@ class Run {
     this.swarm = drawSwarm(random, { without: new Set(options.without), protocol: options.protocol ?? null })
     const { swarm } = this
     this.#groupIds = Array.from({ length: swarm.groupCount }, (_, i) => `g${i}`)
-    this.#trouble = new Trouble({ random, swarm, timeline })
+    this.#brokerFaults = new Trouble({ random, swarm, timeline })
     this.#broker = new SimBroker({
       timeline,
       random,
       trace,
-      check: this.#everyCheck(),
+      check: this.#combinedCheck(),
       onViolation: error => {
         this.#failure ??= { error }
       },
@@ -138,8 +138,8 @@ class Run {
         [TOPIC]: swarm.partitionCount,
         ...(swarm.otherPartitionCount > 0 ? { [OTHER_TOPIC]: swarm.otherPartitionCount } : {})
       },
-      syncMs: this.#trouble.syncMs,
-      slowness: this.#trouble.slowness
+      syncMs: this.#brokerFaults.syncMs,
+      slowness: this.#brokerFaults.slowness
     })
     const groupIds = this.#groupIds
     this.#world = new World({ timeline, broker: this.#broker, retentionMs: RETENTION_MS, groupIds })
@@ -162,7 +162,7 @@ class Run {
     this.#crew = new Crew({ surroundings, swarm, groupIds, topics, topic: TOPIC, retentionMs: RETENTION_MS, make })
     const grow = (name: string, partitionCount: number): void => this.#broker.grow(name, partitionCount)
     this.#operator = new Operator({ surroundings, swarm, groupIds, topics, grow })
-    this.#passing = new PassingTopic({ surroundings, broker: this.#broker, swarm })
+    this.#transientTopic = new PassingTopic({ surroundings, broker: this.#broker, swarm })
   }
 
   async play(): Promise<void> {
@@ -172,8 +172,8 @@ class Run {
     this.#options.prepare?.(this.#broker)
     this.#crew.begin()
     this.#operator.begin()
-    this.#passing.begin()
-    this.#trouble.begin(this.#broker)
+    this.#transientTopic.begin()
+    this.#brokerFaults.begin(this.#broker)
     await this.#until(timeline.nowMs + swarm.troubleMs)
     await this.#heal()
     const settleMs = SESSION_MS_MAX + REBALANCE_MS_MAX + SETTLING_MS
@@ -194,8 +194,8 @@ class Run {
   async #heal(): Promise<void> {
     this.trace.add('the trouble ends')
     this.#network.heal()
-    for (const each of [this.#crew, this.#operator, this.#passing, this.#trouble]) each.isTroubled = false
-    this.#trouble.next = null
+    for (const each of [this.#crew, this.#operator, this.#transientTopic, this.#brokerFaults]) each.isTroubled = false
+    this.#brokerFaults.next = null
     if (!this.#broker.isUp) await this.#start()
     this.#crew.heal(({ belief }) => this.#holdings.isMisled(belief.memberId))
   }
@@ -205,11 +205,11 @@ class Run {
     while (timeline.step(untilMs)) {
       this.events++
       await letRun()
-      this.#look()
+      this.#runChecks()
       this.#broker.watchSyncs()
       const { fatal } = this.#broker
-      const end = fatal === null ? this.#trouble.next : 'kill'
-      this.#trouble.next = null
+      const end = fatal === null ? this.#brokerFaults.next : 'kill'
+      this.#brokerFaults.next = null
       if (end !== null && this.#broker.isUp) await this.#end(end, fatal)
       if (this.#restartMs !== null && timeline.nowMs >= this.#restartMs) await this.#start()
     }
@@ -219,8 +219,8 @@ class Run {
     if (fatal !== null) this.trace.add(`the disk has failed: ${fatal}`)
     this.counting.count(fatal === null ? how : 'disk failure')
     await this.#broker.end(how)
-    this.#look()
-    const pauseMs = this.#trouble.pauseMs()
+    this.#runChecks()
+    const pauseMs = this.#brokerFaults.pauseMs()
     this.#restartMs = this.timeline.nowMs + pauseMs
     this.timeline.after(pauseMs, () => {})
   }
@@ -229,14 +229,14 @@ class Run {
     this.#restartMs = null
     await this.#broker.start()
     await letRun()
-    this.#look()
+    this.#runChecks()
     this.#broker.watchSyncs()
   }
 
-  #look(): void {
+  #runChecks(): void {
     if (this.#failure !== null) throw this.#failure.error
     this.#broker.lookAtTopics()
-    this.#checkAnswers()
+    this.#checkResponses()
     this.#world.look()
     for (const groupId of this.#groupIds) {
       const group = this.#world.group(groupId)
@@ -245,23 +245,23 @@ class Run {
     for (const check of this.#checks) check.look()
   }
 
-  /** What became true at the same moment is told in any order; it was decided in the order in which it arrived. */
-  #checkAnswers(): void {
-    const answers = this.#answers.splice(0).sort((a, b) => a.arrival.number - b.arrival.number)
-    for (const { arrival, answer } of answers) {
+  /** Simultaneous responses come in any order, so they are sorted by arrival, the order in which they were decided. */
+  #checkResponses(): void {
+    const responses = this.#responses.splice(0).sort((a, b) => a.arrival.number - b.arrival.number)
+    for (const { arrival, answer } of responses) {
       for (const check of this.#checks) check.answered(arrival, answer)
     }
   }
 
-  #everyCheck(): Check {
+  #combinedCheck(): Check {
     return {
       arrived: arrival => {
         for (const check of this.#checks) check.arrived(arrival)
       },
-      answered: (arrival, answer) => void this.#answers.push({ arrival, answer }),
+      answered: (arrival, answer) => void this.#responses.push({ arrival, answer }),
       lost: arrival => {
         this.#broker.lookAtTopics()
-        this.#checkAnswers()
+        this.#checkResponses()
         for (const check of this.#checks) check.lost?.(arrival)
       },
       look() {}

@@ -25,7 +25,7 @@ const GENERAL_KINDS = [
   'idle-group'
 ] as const
 
-/** What only groups with members of the consumer protocol are troubled by. */
+/** Faults that apply only to groups with KIP-848 members. */
 const CONSUMER_KINDS = [
   'old-version',
   'regex',
@@ -38,43 +38,43 @@ const CONSUMER_KINDS = [
   'new-partitions'
 ] as const
 
-/** What was added later, so that it draws from a branch of its own. */
-const LATER_KINDS = ['passing-topic'] as const
+/** These use a separate random generator, so that they do not change the other faults of a seed. */
+const TOPIC_KINDS = ['passing-topic'] as const
 
-/** Kinds of trouble. Each seed has its own choice and its own rates. */
-export const FAULT_KINDS = [...GENERAL_KINDS, ...CONSUMER_KINDS, ...LATER_KINDS] as const
+/** Each seed enables a random subset of these faults, at random rates (swarm testing). */
+export const FAULT_KINDS = [...GENERAL_KINDS, ...CONSUMER_KINDS, ...TOPIC_KINDS] as const
 
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
 export const SESSION_MS_MAX = 10_000
 export const REBALANCE_MS_MAX = 12_000
 
-/** Which protocol the members of a group speak; mixed: now this one, now the other, as in a migration. */
+/** A `mixed` group switches between the two protocols, as in a migration. */
 export const GROUP_PROTOCOLS = ['classic', 'consumer', 'mixed'] as const
 export type GroupProtocol = (typeof GROUP_PROTOCOLS)[number]
 
 export interface Swarm {
-  /** 0: this kind is off; 1: as often as it gets. */
+  /** The rate of each fault, from 0 (disabled) to 1 (the maximum). */
   readonly rates: Readonly<Record<FaultKind, number>>
   readonly groupCount: number
   readonly membersPerGroup: number
   readonly partitionCount: number
   readonly offsetsPartitionCount: number
   readonly initialRebalanceDelayMs: number
-  /** How long the trouble lasts. */
+  /** The duration of the fault phase. */
   readonly troubleMs: number
-  /** Of each group. */
+  /** The protocol of each group. */
   readonly protocols: readonly GroupProtocol[]
   readonly consumerSessionTimeoutMs: number
   readonly consumerHeartbeatMs: number
-  /** Of the topic that only members of the consumer protocol want; 0: there is none. */
+  /** The partition count of the topic that only KIP-848 members subscribe to. With 0, the topic does not exist. */
   readonly otherPartitionCount: number
 }
 
 export interface SwarmLimits {
-  /** Kinds that are switched off, which changes nothing about what the others draw. */
+  /** The fault kinds to disable. This does not change the random numbers of the others. */
   readonly without: ReadonlySet<FaultKind>
-  /** Of all groups, whatever is drawn; null: as it is drawn. */
+  /** Forces the protocol of all groups. With null, each group gets a random one. */
   readonly protocol: GroupProtocol | null
 }
 
@@ -98,10 +98,10 @@ export function drawSwarm(root: Random, { without, protocol }: SwarmLimits): Swa
     initialRebalanceDelayMs: random.pick([0, 500, 3_000]),
     troubleMs: random.between(40_000, 100_000)
   }
-  // A branch of its own: seeds with classic groups alone are what they were before there was anything else.
+  // A separate generator, so that the KIP-848 choices do not affect seeds that have only classic groups.
   const consumer = root.fork('swarm of the consumer protocol')
   drawRates(CONSUMER_KINDS, consumer)
-  drawRates(LATER_KINDS, root.fork('swarm of what came later'))
+  drawRates(TOPIC_KINDS, root.fork('swarm of what came later'))
   const isClassic = consumer.chance(0.2)
   const protocols = Array.from({ length: general.groupCount }, () => {
     const drawn = consumer.pick(['classic', 'consumer', 'consumer', 'mixed', 'mixed'] as const)

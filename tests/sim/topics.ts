@@ -1,5 +1,5 @@
 // The topics of a simulation, with conversions between partition names and topic ids.
-/** Comes and goes. Only groups without members commit offsets for it; no pattern of a member matches it. */
+/** Repeatedly created and deleted. Only empty groups commit offsets for it, and no subscription pattern matches it. */
 export const PASSING_TOPIC = '_passing'
 
 export interface Topic {
@@ -8,12 +8,11 @@ export interface Topic {
   readonly partitionCount: number
 }
 
-/** A partition as it is called everywhere here. */
 export function partitionName(topic: string, index: number): string {
   return `${topic}-${index}`
 }
 
-/** The topics that there are, as clients know them from metadata that is never out of date. */
+/** The clients' topic metadata, which in this simulation is never stale. */
 export class Topics {
   readonly #byName = new Map<string, Topic>()
   readonly #byId = new Map<string, Topic>()
@@ -37,12 +36,11 @@ export class Topics {
     return topic
   }
 
-  /** All partitions of a topic. */
   partitionsOf(name: string): string[] {
     return Array.from({ length: this.get(name).partitionCount }, (_, index) => partitionName(name, index))
   }
 
-  /** Partitions as requests of the consumer protocol list them. */
+  /** Groups partition names by topic id, as KIP-848 requests list them. */
   toWire(partitions: Iterable<string>): { topicId: string; partitions: number[] }[] {
     const byTopic = new Map<string, number[]>()
     for (const partition of [...partitions].sort()) {
@@ -54,7 +52,7 @@ export class Topics {
     return [...byTopic].map(([topic, indexes]) => ({ topicId: this.get(topic).id, partitions: indexes }))
   }
 
-  /** Throws Error for a topic that there is not. */
+  /** Throws for an unknown topic id. */
   fromWire(lists: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]): string[] {
     return lists.flatMap(({ topicId, partitions }) => {
       const topic = this.#byId.get(topicId)

@@ -2,14 +2,13 @@
 import { createHash } from 'node:crypto'
 import type { Timeline } from './kit/timeline.ts'
 
-/** What has happened, as lines; all of them go into the hash, the last ones are kept for whoever has to understand. */
+/** Hashes every line, and keeps the last `linesMax` lines for debugging. */
 export class Trace {
   readonly #hash = createHash('sha256')
   readonly #timeline: Timeline
   readonly #linesMax: number
   #lines: string[] = []
 
-  /** `linesMax`: how many of the last lines are kept. */
   constructor(timeline: Timeline, linesMax: number) {
     this.#timeline = timeline
     this.#linesMax = linesMax
@@ -26,7 +25,7 @@ export class Trace {
     return this.#linesMax === 0 ? [] : this.#lines.slice(-this.#linesMax)
   }
 
-  /** Of all lines up to now. */
+  /** The hash of all lines so far. */
   digest(): string {
     return this.#hash.copy().digest('hex').slice(0, 16)
   }

@@ -5,7 +5,7 @@ export interface BrokerSample {
   readonly residentMib: number
   readonly heapMib: number
   readonly descriptors: number
-  /** The remaining fields count from the broker's start. */
+  /** This field and the following ones are cumulative since the broker's start. */
   readonly raftTerm: number
   readonly leaderChanges: number
   readonly isrChanges: number

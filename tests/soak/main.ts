@@ -95,7 +95,7 @@ async function measureMaximumRate(workload: Workload): Promise<number> {
   return maximum
 }
 
-/** Segments, and with them descriptors and memory, grow until size retention begins. */
+/** Writes until size retention begins. Before that, segments, file descriptors and memory are expected to grow. */
 async function fillLogs(workload: Workload): Promise<void> {
   workload.rate = Number.MAX_SAFE_INTEGER
   await eventually(async () => {
@@ -126,7 +126,7 @@ async function monitor(brokers: readonly BrokerProcess[], workload: Workload): P
   }
 }
 
-/** After a signal, errors are consequences of the shutdown. */
+/** Prints a problem, except after a signal, when errors are only consequences of the shutdown. */
 function report(problem: string): undefined {
   if (cleanup.isOver || ++problemCount > PROBLEMS_PRINTED_MAX) return
   console.log(`${new Date().toISOString()} PROBLEM: ${problem}`)

@@ -47,7 +47,7 @@ function bytesIn(directory: string): number {
     .reduce((sum, name) => sum + (fs.statSync(path.join(directory, name), { throwIfNoEntry: false })?.size ?? 0), 0)
 }
 
-/** The rate is that since `previous`; the events are those since `first`. */
+/** Shows the rate since `previous`, and the event counts since `first`. */
 export function progressLine(first: Sample, previous: Sample, last: Sample): string {
   const each = (field: keyof BrokerSample): string => last.brokers.map(broker => broker[field].toFixed(0)).join('/')
   const { elections, leaderChanges, isrChanges, compactions, commits, aborts } = eventsBetween(first, last)

@@ -119,7 +119,7 @@ export class Workload {
     let lastMs = performance.now()
     while (this.#isProducing) {
       const nowMs = performance.now()
-      // After a stall, the producer catches up on at most five seconds.
+      // After a stall, the producer sends at most five seconds' worth of missed records.
       due = Math.min(due + (this.rate * (nowMs - lastMs)) / 1000, 5 * this.rate)
       lastMs = nowMs
       for (; due >= 1 && this.service.lag < LAG_RECORDS_MAX; due--) {

@@ -7,13 +7,13 @@ import { inRepository } from './files.ts'
 
 const BROKERS = ['broker-1', 'broker-2', 'broker-3']
 const TOPIC = 'updates'
-/** The first build installs packages. */
+/** Long, because the first build installs packages. */
 const STEP_MS_MAX = 900_000
 const PAUSE_MS = 20
-/** On this machine, as cluster.yaml publishes them. */
+/** The CLI on the host, with the ports that cluster.yaml publishes. */
 const CLIENT = [inRepository('packages/cli/bin/streambus.js'), '-b', 'localhost:9092,localhost:9192,localhost:9292']
 
-/** A file that the variable names is put over cluster.yaml, such as for lower limits. */
+/** `COMPOSE_FILE` may name an override file for cluster.yaml, for example with lower limits. */
 const FILES = [inRepository('docker/cluster.yaml'), process.env['COMPOSE_FILE'] ?? []].flat()
 const ENVIRONMENT = {
   ...process.env,
@@ -31,8 +31,8 @@ export function whyNoEngine(): string | null {
 }
 
 /**
- * Each broker gets a new container, one after the other, as in an update, and then all of them at once. Throws when a
- * record is refused, or gone. Needs the ports of cluster.yaml, and builds the image `streambus:latest`.
+ * Recreates the containers one by one, as in a rolling upgrade, and then all at once. Throws if a record is rejected or
+ * lost. Needs the ports of cluster.yaml to be free, and builds the image `streambus:latest`.
  */
 export async function checkComposeCluster(): Promise<string> {
   try {
@@ -43,9 +43,9 @@ export async function checkComposeCluster(): Promise<string> {
     const count = await endWriting()
     await compose('down')
     await compose('up', '--wait', ...BROKERS)
-    // Inside, where other addresses count than for the client that has written.
-    const found = new Set((await compose('exec', '-T', 'broker-1', 'streambus', 'consume', TOPIC)).split('\n'))
-    const missing = Array.from({ length: count }, (_, i) => String(i)).filter(number => !found.has(number))
+    // Consumes inside a container, which uses different advertised addresses than the producer on the host.
+    const consumed = new Set((await compose('exec', '-T', 'broker-1', 'streambus', 'consume', TOPIC)).split('\n'))
+    const missing = Array.from({ length: count }, (_, i) => String(i)).filter(number => !consumed.has(number))
     if (missing.length > 0) throw new Error(`${missing.length} of ${count} records are gone, such as ${missing[0]}`)
     return `${count} records written while each broker was replaced; all are there, also after down and up`
   } finally {
@@ -53,7 +53,7 @@ export async function checkComposeCluster(): Promise<string> {
   }
 }
 
-/** Writes numbers from 0 on. What it returns ends that and says how many there are, all of them acknowledged. */
+/** Produces the numbers from 0 up. The returned function stops it, and returns the count once all are acknowledged. */
 function beginWriting(): () => Promise<number> {
   const child = spawn(process.execPath, [...CLIENT, 'produce', TOPIC], { stdio: ['pipe', 'ignore', 'inherit'] })
   const exited = once(child, 'exit')
@@ -78,7 +78,7 @@ function composeCommand(): readonly string[] | null {
   return commands.find(([program = '', ...first]) => spawnSync(program, [...first, 'version']).status === 0) ?? null
 }
 
-/** Its output. Throws with what it said when it fails. */
+/** Returns the program's stdout. Throws with its output if it fails. */
 async function run(program: string, args: readonly string[]): Promise<string> {
   const options = { env: ENVIRONMENT, timeout: STEP_MS_MAX, maxBuffer: 64 * 1024 * 1024 }
   const { stdout } = await promisify(execFile)(program, args, options)

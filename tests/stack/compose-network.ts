@@ -3,7 +3,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Service } from './kafka-environments.ts'
 
-/** Holds a namespace until its standard input closes, and forwards the given ports as `docker-proxy` does. */
+/** A script that keeps a namespace alive until its stdin closes, and forwards ports as `docker-proxy` does. */
 const HOLDER = `
   const net = require('node:net')
   for (const [published, host, port] of JSON.parse(process.argv[1])) {
@@ -15,7 +15,7 @@ const HOLDER = `
   process.stdin.on('end', () => process.exit()).resume()
   console.log('ready')`
 
-/** Nothing in it is connected to the machine's network. */
+/** A network that is isolated from the host's. */
 export class ComposeNetwork implements Disposable {
   readonly #holders = new Map<string, ChildProcess>()
   /** The content of /etc/hosts. */
@@ -29,10 +29,10 @@ export class ComposeNetwork implements Disposable {
       ip: `10.0.0.${at + 2}`
     }))
     const published = members.flatMap(({ ports, ip }) => Object.entries(ports).map(([from, to]) => [+from, ip, to]))
-    await network.#hold('host', published)
+    await network.#createNamespace('host', published)
     network.#ip('host', 'link add hub type bridge', 'addr add 10.0.0.1/24 dev hub', 'link set hub up')
     for (const { name, ip } of members) {
-      const pid = await network.#hold(name, [])
+      const pid = await network.#createNamespace(name, [])
       network.#ip('host', `link add ${name} type veth peer name eth0 netns ${pid}`, `link set ${name} master hub up`)
       network.#ip(name, `addr add ${ip}/24 dev eth0`, 'link set eth0 up')
       network.hosts += `${ip} ${name}\n`
@@ -49,7 +49,7 @@ export class ComposeNetwork implements Disposable {
     for (const holder of this.#holders.values()) holder.kill()
   }
 
-  async #hold(name: string, published: readonly unknown[]): Promise<number | undefined> {
+  async #createNamespace(name: string, published: readonly unknown[]): Promise<number | undefined> {
     const args = ['--net', process.execPath, '--input-type=commonjs', '-e', HOLDER, JSON.stringify(published)]
     const holder = spawn('unshare', args, { stdio: ['pipe', 'pipe', 'inherit'] })
     this.#holders.set(name, holder)

@@ -192,14 +192,14 @@ describe('Grafana', () => {
   test('asks only for metrics that exist', () => {
     const names = new Set(Object.values(catalogue).map(({ name }) => name))
     const text = readText('docker/grafana/datasources/streambus.yml')
-    const asked = [...text.matchAll(/\bstreambus_\w+/g)].map(([name]) => name.replace(/_(bucket|count|sum)$/, ''))
-    expect(asked.length).toBeGreaterThan(0)
-    for (const name of asked) expect(names).toContain(name)
+    const metrics = [...text.matchAll(/\bstreambus_\w+/g)].map(([name]) => name.replace(/_(bucket|count|sum)$/, ''))
+    expect(metrics.length).toBeGreaterThan(0)
+    for (const name of metrics) expect(names).toContain(name)
   })
 
   test('finds the dashboards where the stack mounts them, each uid once', () => {
     const { providers } = readYaml<{ providers: { options: { path: string } }[] }>('dashboards/provider.yml')
-    // A second one would load everything twice, and Grafana takes neither.
+    // A second provider file would load each dashboard twice, and Grafana would reject both copies.
     expect(fs.readdirSync(inRepository('dashboards')).filter(file => /\.ya?ml$/.test(file))).toHaveLength(1)
     expect(providers).toHaveLength(1)
     const mounted = '/etc/grafana/provisioning/dashboards'
@@ -207,7 +207,7 @@ describe('Grafana', () => {
     expect(folder.startsWith(`${mounted}/`)).toBe(true)
     const below = folder.replace(mounted, 'dashboards')
     expect(service('grafana').volumes).toContain(`../dashboards:${mounted}:ro`)
-    // Grafana looks into folders below, too, and loads none of two with the same uid.
+    // Grafana also searches subfolders, and loads neither of two dashboards with the same uid.
     const files = fs
       .readdirSync(inRepository(below), { recursive: true, encoding: 'utf8' })
       .filter(file => file.endsWith('.json'))

@@ -7,12 +7,12 @@ import type { Image } from './dockerfile-steps.ts'
 
 export interface ContainerChecks {
   readonly image: Image
-  /** For data directories. */
+  /** The host folder in which the checks create data directories. */
   readonly folder: string
   readonly report: (line: string) => void
 }
 
-/** Everything a container of the image has to do, in the three ways it is started. Throws at the first that fails. */
+/** Checks the image's contents and each supported way to start it. Throws at the first failure. */
 export async function checkContainers(checks: ContainerChecks): Promise<void> {
   checkContents(checks)
   await checkBindMount(checks)
@@ -21,7 +21,7 @@ export async function checkContainers(checks: ContainerChecks): Promise<void> {
   await checkMountedFile(checks)
 }
 
-/** No sources, no development packages, and nothing of the program that the broker could change. */
+/** The image must have no sources, no development packages, and no program file that the broker could modify. */
 function checkContents({ image, report }: ContainerChecks): void {
   const program = image.root.locate('/opt/streambus')
   const files = fs.readdirSync(program, { recursive: true, encoding: 'utf8' })
@@ -58,7 +58,7 @@ async function checkBindMount({ image, folder, report }: ContainerChecks): Promi
   report('bind mount made by root: node is process 1 as user 1000, healthy, ready; a record survives stop and start')
 }
 
-/** As deploy/kubernetes and docker/compose.yaml start it: another user, no capability, a root file system read-only. */
+/** Runs as in deploy/kubernetes and docker/compose.yaml: non-root, no capabilities, a read-only root file system. */
 async function checkRestricted({ image, folder, report }: ContainerChecks): Promise<void> {
   const data = path.join(folder, 'volume')
   fs.mkdirSync(data)
@@ -76,7 +76,7 @@ async function checkRestricted({ image, folder, report }: ContainerChecks): Prom
   report('user 1000, no capabilities, read-only root: healthy, ready, stops cleanly')
 }
 
-/** The health check follows the setting, and the packages that only tracing needs are there. */
+/** The health check must find a non-default admin listener, and the packages for tracing must be installed. */
 async function checkOtherSettings({ image, folder, report }: ContainerChecks): Promise<void> {
   const data = path.join(folder, 'other settings')
   fs.mkdirSync(data)
@@ -84,12 +84,12 @@ async function checkOtherSettings({ image, folder, report }: ContainerChecks): P
     ['STREAMBUS_ADMIN_LISTENER', '127.0.0.1:9999'],
     ['STREAMBUS_TRACING_OTLP_ENDPOINT', 'http://127.0.0.1:4318']
   ])
-  // It is healthy when `run` returns.
+  // Nothing more to check: `Container.run` waits for the health check.
   await inContainer(image, { environment, mounts: new Map([['data', data]]) }, () => {})
   report('another admin port, tracing on: the health check finds it, the packages for tracing are there')
 }
 
-/** A mounted file wins over what the image brings along, and the health check reads it, too. */
+/** A mounted configuration file overrides the image's defaults, for the health check too. */
 async function checkMountedFile({ image, folder, report }: ContainerChecks): Promise<void> {
   const data = path.join(folder, 'mounted file')
   fs.mkdirSync(data)
@@ -103,12 +103,12 @@ async function checkMountedFile({ image, folder, report }: ContainerChecks): Pro
   report('a mounted file: its listeners and directories count, healthy without an admin port')
 }
 
-/** Runs one, looks at it, and stops it as `docker stop` does. */
-async function inContainer(image: Image, options: EnterOptions, look: (container: Container) => void): Promise<void> {
+/** Starts a container, calls `check`, and stops the container as `docker stop` does. */
+async function inContainer(image: Image, options: EnterOptions, check: (container: Container) => void): Promise<void> {
   const container = await Container.run(image, options)
   try {
     await container.waitFor([...imageCommand(image, 'HEALTHCHECK').slice(0, -1), 'ready'])
-    look(container)
+    check(container)
     const code = await container.stop()
     expect(code === 0, `SIGTERM to process 1 ended with ${code ?? 'SIGKILL'}; it printed:\n${container.output}`)
   } finally {
@@ -117,8 +117,8 @@ async function inContainer(image: Image, options: EnterOptions, look: (container
 }
 
 function expectReady(container: Container): void {
-  const ask = 'fetch("http://127.0.0.1:8080/health/ready").then(r => process.exit(r.status === 200 ? 0 : 1))'
-  expectOk(container.exec(['node', '-e', ask]), '/health/ready')
+  const script = 'fetch("http://127.0.0.1:8080/health/ready").then(r => process.exit(r.status === 200 ? 0 : 1))'
+  expectOk(container.exec(['node', '-e', script]), '/health/ready')
 }
 
 function expectOk(result: { readonly status: number | null; readonly text: string }, what: string): void {

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 
-/** The base image's own user. */
+/** The uid of the base image's `node` user. */
 export const NODE_UID = 1000
 
 /** Why containers cannot be imitated here; null when they can. */
@@ -17,8 +17,8 @@ export function whyNoContainers(): string | null {
   return status === 0 ? null : `namespaces are not allowed here: ${stderr.trim()}`
 }
 
-/** What a root file system borrows from the machine instead of having a copy. */
-interface Borrowed {
+/** Host paths that are bind-mounted into the root file system instead of being copied. */
+interface HostPaths {
   readonly node: string
   readonly npm: string
 }
@@ -29,16 +29,16 @@ interface Borrowed {
  */
 export class ContainerRoot {
   readonly folder: string
-  readonly #borrowed: Borrowed
+  readonly #hostPaths: HostPaths
 
-  private constructor(folder: string, borrowed: Borrowed) {
+  private constructor(folder: string, hostPaths: HostPaths) {
     this.folder = folder
-    this.#borrowed = borrowed
+    this.#hostPaths = hostPaths
   }
 
   static createBase(folder: string): ContainerRoot {
-    const borrowed = { node: fs.realpathSync(process.execPath), npm: npmFolder() }
-    const root = new ContainerRoot(folder, borrowed)
+    const hostPaths = { node: fs.realpathSync(process.execPath), npm: npmFolder() }
+    const root = new ContainerRoot(folder, hostPaths)
     for (const name of ['usr', 'proc', 'dev', 'root', 'etc/ssl', 'local/bin', 'local/lib/node_modules/npm', 'tmp']) {
       fs.mkdirSync(path.join(folder, name), { recursive: true })
     }
@@ -61,14 +61,14 @@ export class ContainerRoot {
     return root
   }
 
-  /** A copy in another folder: what a stage of a build begins with. */
+  /** Copies the root file system to `folder`, as the starting point of a build stage. */
   copyTo(folder: string): ContainerRoot {
     fs.mkdirSync(path.dirname(folder), { recursive: true })
     execFileSync('cp', ['-a', '--reflink=auto', this.folder, folder])
-    return new ContainerRoot(folder, this.#borrowed)
+    return new ContainerRoot(folder, this.#hostPaths)
   }
 
-  /** Where a path of the container lies on the machine. */
+  /** Maps a path in the container to its path on the host. */
   locate(inside: string): string {
     const absolute = path.posix.resolve('/', inside)
     const local = absolute === '/usr/local' || absolute.startsWith('/usr/local/')
@@ -76,8 +76,8 @@ export class ContainerRoot {
   }
 
   /**
-   * The command line that runs `command` in here, as process 1 of a pid namespace of its own. Without a network but the
-   * loopback interface unless `hasNetwork`.
+   * The command line that runs `command` in this root file system, as PID 1 of a new PID namespace. By default it has
+   * only a loopback interface.
    */
   enter(command: readonly string[], options: EnterOptions): readonly string[] {
     const { environment = new Map<string, string>(), workingDirectory = '/', user = null, mounts = new Map() } = options
@@ -98,13 +98,13 @@ export class ContainerRoot {
     const bind = (from: string, inside: string): string => `mount --bind ${quote(from)} ${at(inside)}`
     const lines = [
       'set -e',
-      // A mount of its own, so that it can be made read-only without its sub-mounts.
+      // Bind-mounts the root onto itself, so that it can be made read-only while its sub-mounts stay writable.
       `mount --bind ${quote(this.folder)} ${quote(this.folder)}`,
       bind('/usr', 'usr'),
       `mount -o remount,ro,bind ${at('usr')}`,
       bind(path.join(this.folder, 'local'), 'usr/local'),
-      bind(this.#borrowed.node, 'usr/local/bin/node'),
-      bind(this.#borrowed.npm, 'usr/local/lib/node_modules/npm'),
+      bind(this.#hostPaths.node, 'usr/local/bin/node'),
+      bind(this.#hostPaths.npm, 'usr/local/lib/node_modules/npm'),
       bind('/etc/ssl', 'etc/ssl'),
       ...['null', 'zero', 'random', 'urandom'].map(name => bind(`/dev/${name}`, `dev/${name}`)),
       `mount -t proc proc ${at('proc')}`,
@@ -121,14 +121,14 @@ export class ContainerRoot {
 export interface EnterOptions {
   readonly environment?: ReadonlyMap<string, string>
   readonly workingDirectory?: string
-  /** Null: root. A number: that user, without any capability. */
+  /** The uid to run as, without capabilities. Null means root. */
   readonly user?: number | null
   /** Default: the same number as `user`. */
   readonly group?: number
-  /** Folders of the machine by where they appear inside; empty: a fresh tmpfs. */
+  /** Host folders by their path in the container. An empty string mounts a new tmpfs. */
   readonly mounts?: ReadonlyMap<string, string>
   readonly isReadOnly?: boolean
-  /** The machine's network instead of none. */
+  /** Whether to use the host's network. */
   readonly hasNetwork?: boolean
   /** The path of a network namespace to join. */
   readonly network?: string

@@ -11,7 +11,7 @@ const START_MS_MAX = 60_000
 const STOP_MS_MAX = 30_000
 const OUTPUT_CHARACTERS_MAX = 64 * 1024
 
-/** What the last instruction of that name says, in the form without a shell. Throws when it starts one. */
+/** The arguments of the image's last `name` instruction. Throws if it is missing or not in exec form. */
 export function imageCommand(
   image: Pick<Image, 'stages'>,
   name: 'ENTRYPOINT' | 'CMD' | 'HEALTHCHECK'
@@ -45,7 +45,7 @@ export class Container {
     this.#environment = new Map([...image.environment, ...(options.environment ?? [])])
     const command = [...imageCommand(image, 'ENTRYPOINT'), ...(options.command ?? imageCommand(image, 'CMD'))]
     const { workingDirectory } = image
-    // Whoever USER names, unless `docker run --user` names another.
+    // The image's USER applies, unless it is overridden as by `docker run --user`.
     const user = options.user === undefined ? image.user : options.user
     const [file = '', ...args] = image.root.enter(command, {
       ...options,
@@ -54,14 +54,14 @@ export class Container {
       user
     })
     this.#child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-    const note = (chunk: Buffer): void => {
+    const appendOutput = (chunk: Buffer): void => {
       this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_CHARACTERS_MAX)
     }
-    this.#child.stdout?.on('data', note)
-    this.#child.stderr?.on('data', note)
+    this.#child.stdout?.on('data', appendOutput)
+    this.#child.stderr?.on('data', appendOutput)
   }
 
-  /** Waits until the image's own health check says yes. Throws with the output when it does not. */
+  /** Starts a container and waits until its HEALTHCHECK passes. Throws with its output otherwise. */
   static async run(image: Image, options: RunOptions): Promise<Container> {
     const container = new Container(image, options)
     await container.#until('the health check of the image', () => container.checkHealth())
@@ -83,12 +83,12 @@ export class Container {
     throw new Error(`${what} did not pass; the container printed:\n${this.output}`)
   }
 
-  /** The end of what it printed. */
+  /** The tail of the container's output. */
   get output(): string {
     return this.#output
   }
 
-  /** What /proc says of process 1: its name and its user. */
+  /** The executable name and uid of the container's PID 1, from /proc. */
   get init(): { readonly name: string; readonly uid: number; readonly isProcess1: boolean } {
     const status = fs.readFileSync(`/proc/${this.#initPid}/status`, 'latin1')
     const field = (name: string): string => new RegExp(`^${name}:\\s+(.*)$`, 'm').exec(status)?.[1] ?? ''
@@ -115,7 +115,7 @@ export class Container {
     return { status, text: `${stdout}${stderr}` }
   }
 
-  /** `docker stop`: SIGTERM to process 1. Returns the exit code; null if it had ended or had to be killed. */
+  /** Sends SIGTERM, as `docker stop` does. Returns the exit code, or null if it had exited or had to be killed. */
   async stop(): Promise<number | null> {
     if (!this.#isRunning || this.#child.killed) return null
     const exited = once(this.#child, 'exit') as Promise<[number | null]>
@@ -126,7 +126,6 @@ export class Container {
     return code
   }
 
-  /** Ends it at once, if it still runs. */
   kill(): void {
     if (this.#isRunning) this.#child.kill('SIGKILL')
   }
@@ -135,7 +134,7 @@ export class Container {
     return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
-  /** On the machine. Throws while unshare has not forked yet. */
+  /** The host PID of the container's PID 1. Throws if `unshare` has not forked yet. */
   get #initPid(): number {
     const pid = this.#child.pid ?? 0
     const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim()

@@ -19,7 +19,7 @@ test('docs/DEPLOY.md names the versions of docker/compose.yaml and docker/Docker
   expect(versions).toHaveLength(7)
   const list = /^Versions, looked up on [^]*?\n\n/m.exec(guide)?.[0].replaceAll('\n', ' ')
   for (const version of versions) expect(list).toContain(` ${version}`)
-  // Commands for single containers.
+  // The images that the guide's commands for single containers use.
   const used = [...guide.matchAll(/\b(?:prom|grafana|jaegertracing)\/[\w-]+:v?[\d.]+\d/g)].map(([image]) => image)
   expect(used.length).toBeGreaterThan(3)
   for (const image of used) expect(images).toContain(image)

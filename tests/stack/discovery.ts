@@ -10,18 +10,18 @@ import {
 } from './manifests.ts'
 import type { RelabelConfig, ScrapeConfig } from './scrape-config.ts'
 
-/** A target with what discovery knows of it, as a file of Prometheus's file discovery has it. */
+/** A target with its discovery labels, in the format of Prometheus's file-based discovery. */
 export interface DiscoveredTarget {
   readonly targets: readonly [string]
   readonly labels: Labels
 }
 
-/** Where a container port of a pod listens here. */
+/** Returns the local address that stands in for a pod's container port. */
 export type AddressOf = (podIndex: number, portName: string) => string
 
 const NAMESPACE = 'streambus'
 
-/** What Prometheus's pod discovery says of these pods: a target for each container port. */
+/** The targets of Prometheus's pod discovery: one for each container port. */
 export function discoverPods(broker: StatefulSet, podCount: number, addressOf: AddressOf): DiscoveredTarget[] {
   const { metadata, spec } = broker.spec.template
   const ports = spec.containers.flatMap(container => container.ports.map(port => ({ ...port, container })))
@@ -41,7 +41,7 @@ export function discoverPods(broker: StatefulSet, podCount: number, addressOf: A
   )
 }
 
-/** What its endpoints discovery says of the Services before these pods: a target for each port of each Service. */
+/** The targets of Prometheus's endpoints discovery: one for each pod and each port of the Services that select it. */
 export function discoverEndpoints(
   manifests: readonly Manifest[],
   podCount: number,
@@ -67,18 +67,18 @@ export function discoverEndpoints(
     )
 }
 
-/** What the Prometheus operator makes of a ServiceMonitor: the parts that choose targets and name the job. */
+/** The scrape job that the Prometheus Operator generates from a ServiceMonitor: only target selection and job name. */
 export function operatorJob({ metadata, spec }: ServiceMonitor): ScrapeConfig {
   const [endpoint] = spec.endpoints
   const selected = Object.entries(spec.selector.matchLabels).map(([name, value]): RelabelConfig => {
-    return { source_labels: [`__meta_kubernetes_service_label_${safe(name)}`], action: 'keep', regex: value }
+    return { source_labels: [`__meta_kubernetes_service_label_${sanitize(name)}`], action: 'keep', regex: value }
   })
   const jobLabel: RelabelConfig[] =
     spec.jobLabel === undefined
       ? []
       : [
           {
-            source_labels: [`__meta_kubernetes_service_label_${safe(spec.jobLabel)}`],
+            source_labels: [`__meta_kubernetes_service_label_${sanitize(spec.jobLabel)}`],
             regex: '(.+)',
             target_label: 'job',
             replacement: '${1}'
@@ -102,14 +102,14 @@ export function operatorJob({ metadata, spec }: ServiceMonitor): ScrapeConfig {
 
 function metaLabels(prefix: string, labels: Labels): Labels {
   const entries = Object.entries(labels).flatMap(([name, value]) => [
-    [`${prefix}_label_${safe(name)}`, value],
-    [`${prefix}_labelpresent_${safe(name)}`, 'true']
+    [`${prefix}_label_${sanitize(name)}`, value],
+    [`${prefix}_labelpresent_${sanitize(name)}`, 'true']
   ])
   return Object.fromEntries(entries) as Labels
 }
 
-/** A label's name as discovery writes it. */
-function safe(name: string): string {
+/** Sanitizes a label name as Prometheus's discovery does. */
+function sanitize(name: string): string {
   return name.replaceAll(/[^a-zA-Z0-9_]/g, '_')
 }
 

@@ -7,7 +7,7 @@ interface Rule {
   readonly isException: boolean
 }
 
-/** Rules of a .dockerignore, as Docker reads them: the last one that fits a path, or a folder above it, decides. */
+/** Returns whether a file is ignored. As in Docker, the last rule that matches the path or a parent folder wins. */
 export function parseDockerIgnore(text: string): (file: string) => boolean {
   const rules: Rule[] = text
     .split('\n')
@@ -30,7 +30,7 @@ export function contextFiles(root: string): readonly string[] {
   const walk = (folder: string): void => {
     for (const entry of fs.readdirSync(path.join(root, folder), { withFileTypes: true })) {
       const file = folder === '' ? entry.name : `${folder}/${entry.name}`
-      // These two are never let in again by an exception, and the one is large.
+      // No `!` rule includes these two folders again, so the slow walk through them is skipped.
       if (entry.name === 'node_modules' || entry.name === '.git') continue
       if (entry.isDirectory()) walk(file)
       else if (!isIgnored(file)) found.push(file)

@@ -12,24 +12,23 @@ export interface BuildOptions {
   /** The build context. */
   readonly repository: string
   readonly dockerfile: string
-  /** An empty folder; one below it for each stage. */
+  /** An empty folder, which gets a subfolder for each stage. */
   readonly folder: string
   readonly report: (line: string) => void
 }
 
-/** What a build leaves behind. */
 export interface Image {
   readonly root: ContainerRoot
   readonly stages: readonly Stage[]
   readonly environment: ReadonlyMap<string, string>
   readonly workingDirectory: string
-  /** Null: root. */
+  /** The uid from USER. Null means root. */
   readonly user: number | null
 }
 
 type StageState = Omit<Image, 'stages'>
 
-/** Runs the steps of every stage one by one, in root file systems that hold nothing else. Throws at a failure. */
+/** Runs the instructions of each stage in a separate root file system. Throws at the first failure. */
 export function buildImage(options: BuildOptions): Image {
   const stages = parseDockerfile(fs.readFileSync(options.dockerfile, 'utf8'))
   const files = contextFiles(options.repository)
@@ -82,7 +81,7 @@ function runStep(instruction: Instruction, state: StageState, context: StepConte
     if (Number.isNaN(user)) throw new Error(`line ${instruction.line}: the base image has no user ${text}`)
     return { ...state, user: user === 0 ? null : user }
   } else if (name === 'VOLUME') fs.mkdirSync(state.root.locate(text), { recursive: true })
-  // The rest describes the image and runs nothing.
+  // The other instructions only set image metadata.
   return state
 }
 
@@ -117,7 +116,7 @@ function copy({ flags, text, line }: Instruction, state: StageState, context: St
   if (mode !== undefined) execFileSync('chmod', [mode, target])
 }
 
-/** A file to `target`, or what is in a folder into `target`; owned by root, as COPY does. */
+/** Copies a file, or a folder's contents, from the build context to `target`. As with COPY, root owns the copies. */
 function copyContext(word: string, target: string, { repository, files }: StepContext): void {
   const chosen = files.filter(file => file === word || file.startsWith(`${word}/`))
   if (chosen.length === 0) throw new Error(`COPY ${word}: not in the build context; see .dockerignore`)
@@ -130,7 +129,7 @@ function copyContext(word: string, target: string, { repository, files }: StepCo
   }
 }
 
-/** How this machine reaches its package registry; a build elsewhere has its own way. */
+/** The host's npm registry and proxy variables, which RUN needs to install packages. */
 function networkSettings(): [string, string][] {
   const registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
   const names = [

@@ -30,7 +30,7 @@ describe('the image', () => {
     expect(listeners).toEqual([{ name: 'PLAINTEXT', host: '', port: 9092 }])
     expect(advertised).toEqual([{ host: 'localhost', port: 9092 }])
     expect(adminListener).toEqual({ host: '', port: 8080, isTls: false })
-    // Who has the port already keeps it: nobody asked for it.
+    // The address is only a default (`isPreset`), so the broker tolerates that the port is in use.
     expect(schemaRegistryListener).toEqual({ host: '', port: 8081, isTls: false, isPreset: true })
     expect(textsOf('EXPOSE')).toEqual(['9092 8080 8081'])
     expect(textsOf('VOLUME')).toEqual(values['log.dirs'])
@@ -39,7 +39,7 @@ describe('the image', () => {
   test('starts no shell that would keep signals to itself', () => {
     expect(imageCommand({ stages }, 'ENTRYPOINT')).toEqual(['streambus-entrypoint'])
     expect(imageCommand({ stages }, 'CMD')).toEqual(['streambus', 'start'])
-    // The last thing that the entry point does, as root and as anybody else, is to become the broker.
+    // The entrypoint must finish by replacing itself with the broker (`exec`), whether or not it runs as root.
     const lines = readText('docker/entrypoint.sh').split('\n')
     expect(lines.filter(line => line.endsWith('"$@"')).every(line => line.trim().startsWith('exec '))).toBe(true)
     expect(lines.findLast(line => line !== '')).toMatch(/^exec setpriv --reuid=node .*--no-new-privs -- "\$@"$/)

@@ -1,18 +1,18 @@
-// Parses a Dockerfile into stages and instructions, and refuses syntax that it does not know.
+// Parses a Dockerfile into stages and instructions, and rejects unsupported syntax.
 export interface Instruction {
-  /** In capitals. */
+  /** The instruction's keyword, in uppercase. */
   readonly name: string
-  /** `--from=base` as from → base. */
+  /** For example, `--from=base` is stored as the key `from` with the value `base`. */
   readonly flags: ReadonlyMap<string, string>
-  /** What follows the flags, continuation lines joined. */
+  /** The text after the flags, with continuation lines joined. */
   readonly text: string
   readonly line: number
 }
 
 export interface Stage {
-  /** Its name after AS; its number when it has none. */
+  /** The name after AS, or the stage's index if it has none. */
   readonly name: string
-  /** What it begins with: an image, or the name of an earlier stage. */
+  /** The base image, or the name of an earlier stage. */
   readonly from: string
   readonly instructions: readonly Instruction[]
 }
@@ -21,7 +21,7 @@ const KNOWN = new Set(
   'FROM RUN COPY ENV WORKDIR USER LABEL VOLUME EXPOSE HEALTHCHECK ENTRYPOINT CMD STOPSIGNAL'.split(' ')
 )
 
-/** Throws, with the line, for what this project's Dockerfile does not use. */
+/** Supports only the syntax that this project's Dockerfile uses. Throws with the line number otherwise. */
 export function parseDockerfile(text: string): readonly Stage[] {
   const stages: { name: string; from: string; instructions: Instruction[] }[] = []
   for (const { text: line, number } of logicalLines(text)) {
@@ -39,13 +39,13 @@ export function parseDockerfile(text: string): readonly Stage[] {
   return stages
 }
 
-/** Instructions of a stage and of the stages it begins with, the earliest first: what the image is made of. */
+/** The instructions of a stage, preceded by those of the stages that it is based on. */
 export function lineage(stages: readonly Stage[], name: string): readonly Instruction[] {
   const stage = stages.find(each => each.name === name)
   return stage === undefined ? [] : [...lineage(stages, stage.from), ...stage.instructions]
 }
 
-/** The words of ENTRYPOINT, CMD or HEALTHCHECK in the form that starts no shell; null for the other form. */
+/** The arguments of ENTRYPOINT, CMD or HEALTHCHECK in exec form (a JSON array). Null for the shell form. */
 export function execForm(text: string): readonly string[] | null {
   const start = text.indexOf('[')
   if (start === -1) return null
@@ -59,16 +59,16 @@ export function execForm(text: string): readonly string[] | null {
 
 /** Variables that the ENV instructions set, in order. */
 export function environmentOf(instructions: readonly Instruction[]): ReadonlyMap<string, string> {
-  const found = new Map<string, string>()
+  const variables = new Map<string, string>()
   for (const { name, text, line } of instructions) {
     if (name !== 'ENV') continue
     for (const pair of text.split(/\s+/)) {
       const at = pair.indexOf('=')
       if (at < 1 || /["'$]/.test(pair)) throw new Error(`line ${line}: ENV takes NAME=value without quotes and $ here`)
-      found.set(pair.slice(0, at), pair.slice(at + 1))
+      variables.set(pair.slice(0, at), pair.slice(at + 1))
     }
   }
-  return found
+  return variables
 }
 
 function parseInstruction(line: string, number: number): Instruction {

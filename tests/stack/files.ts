@@ -14,7 +14,7 @@ export function readText(file: string): string {
   return fs.readFileSync(inRepository(file), 'utf8')
 }
 
-/** One YAML document, anchors and merge keys resolved. Its shape is the caller's word. */
+/** Reads one YAML document, resolving anchors and merge keys. The type `T` is not validated. */
 export function readYaml<T>(file: string): T {
   return parse(readText(file), { merge: true }) as T
 }

@@ -9,7 +9,7 @@ interface FluentBit {
   readonly pipeline: Readonly<Record<'inputs' | 'filters' | 'outputs', readonly Plugin[]>>
 }
 
-/** The formats of strptime that are used, as a line of the broker's log must match them. */
+/** A regular expression for each strptime directive, to match against the broker's log timestamps. */
 const FORMATS: Readonly<Record<string, string>> = {
   '%Y': '\\d{4}',
   '%m': '\\d\\d',
@@ -30,7 +30,7 @@ test('the example for Fluent Bit holds together, and reads times as the broker w
     .replaceAll('.', '\\.')
     .replaceAll(/%[A-Z]/gi, part => FORMATS[part] ?? 'unknown')
   expect(new Date(0).toISOString()).toMatch(new RegExp(`^${pattern}$`))
-  // The field's name, from the documented query that reads the same lines.
+  // Alloy's configuration reads the same log lines, so it must use the same field name.
   expect(key).toBe('timestamp')
   expect(readText('docker/alloy/config.alloy')).toContain(`source = "${key}"`)
 })

@@ -15,7 +15,7 @@ export function imageConfig(
   return startConfig({
     environment: { ...Object.fromEntries(imageEnvironment(image)), ...environment },
     readFile(path) {
-      // COPY keeps the places of files.
+      // Files have the same relative paths in the image as in the repository.
       if (path.startsWith(PROGRAM)) return fs.readFileSync(inRepository(path.replace(PROGRAM, '')))
       if (mounted[path] === undefined) throw Object.assign(new Error(`${path} is not mounted`), { code: 'ENOENT' })
       return Buffer.from(mounted[path])

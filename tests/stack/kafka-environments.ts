@@ -5,11 +5,11 @@ import { makeCertificate } from '@streambus/base/certificates'
 export interface Service {
   readonly environment: Readonly<Record<string, string>>
   readonly command?: readonly string[]
-  /** Container ports by the port that is published on the host. */
+  /** Maps each published host port to its container port. */
   readonly ports?: Readonly<Record<number, number>>
 }
 
-/** A client of one listener. `settings`: those of `client.properties`. */
+/** A client of one listener. `settings` are lines as in `client.properties`. */
 export interface Client {
   readonly bootstrap: string
   readonly settings?: readonly string[]
@@ -19,7 +19,7 @@ export interface Client {
 
 export interface KafkaEnvironment {
   readonly name: string
-  /** By host name. */
+  /** The Compose services, by host name. */
   readonly services: Readonly<Record<string, Service>>
   /** Where each service mounts its data volume, and the log directory that must result. */
   readonly volume: readonly [mountPoint: string, logDirectory: string]
@@ -31,7 +31,7 @@ export interface KafkaEnvironment {
   readonly clients: readonly Client[]
 }
 
-/** Every password of these environments contains it. */
+/** A substring of every password in these environments. */
 export const SECRET = 's3cret'
 
 const validity = { fromMs: Date.now() - 60_000, days: 2 }
@@ -53,8 +53,8 @@ function login(mechanism: string, user: string, password: string): readonly stri
   return [`sasl.mechanism=${mechanism}`, `sasl.username=${user}`, `sasl.password=${password}`]
 }
 
-/** The variables of a node with both roles. */
-function combined(prefix: 'KAFKA' | 'KAFKA_CFG', id = 1, voters = '1@kafka:9093'): Record<string, string> {
+/** The variables of a KRaft node in combined mode (broker and controller). */
+function combinedNode(prefix: 'KAFKA' | 'KAFKA_CFG', id = 1, voters = '1@kafka:9093'): Record<string, string> {
   return {
     [`${prefix}_NODE_ID`]: String(id),
     [`${prefix}_PROCESS_ROLES`]: 'broker,controller',
@@ -63,7 +63,7 @@ function combined(prefix: 'KAFKA' | 'KAFKA_CFG', id = 1, voters = '1@kafka:9093'
   }
 }
 
-function three(service: (id: number) => Service): Record<string, Service> {
+function threeNodes(service: (id: number) => Service): Record<string, Service> {
   return Object.fromEntries([1, 2, 3].map(id => [`kafka-${id}`, service(id)]))
 }
 
@@ -73,7 +73,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
     services: {
       kafka: {
         environment: {
-          ...combined('KAFKA', 1, '1@localhost:9093'),
+          ...combinedNode('KAFKA', 1, '1@localhost:9093'),
           KAFKA_LISTENERS: 'DOCKER://:19092,HOST://:9092,CONTROLLER://:9093',
           KAFKA_ADVERTISED_LISTENERS: 'DOCKER://kafka:19092,HOST://localhost:9092',
           KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'CONTROLLER:PLAINTEXT,DOCKER:PLAINTEXT,HOST:PLAINTEXT',
@@ -104,9 +104,9 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
   },
   {
     name: 'Apache, three nodes',
-    services: three(id => ({
+    services: threeNodes(id => ({
       environment: {
-        ...combined('KAFKA', id, VOTERS),
+        ...combinedNode('KAFKA', id, VOTERS),
         CLUSTER_ID: 'q1Sh-9_ISia_zwGINzRvyQ',
         KAFKA_LISTENERS: 'PLAINTEXT://:19092,CONTROLLER://:9093,PLAINTEXT_HOST://:9092',
         KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://kafka-${id}:19092,PLAINTEXT_HOST://localhost:${id}9094`,
@@ -150,7 +150,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
     services: {
       kafka: {
         environment: {
-          ...combined('KAFKA'),
+          ...combinedNode('KAFKA'),
           CLUSTER_ID: 'NjQxYmE3ZDAxZTc0NDU1Yg',
           KAFKA_LISTENERS: 'SASL_PLAINTEXT://kafka:9092,CONTROLLER://kafka:9093',
           KAFKA_ADVERTISED_LISTENERS: 'SASL_PLAINTEXT://kafka:9092',
@@ -182,7 +182,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
     services: {
       kafka: {
         environment: {
-          ...combined('KAFKA'),
+          ...combinedNode('KAFKA'),
           KAFKA_LISTENERS: 'SSL://:9092,CONTROLLER://:9093,SASL_HOST://:9094',
           KAFKA_ADVERTISED_LISTENERS: 'SSL://kafka:9092,SASL_HOST://localhost:9094',
           KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'SSL:SSL,CONTROLLER:PLAINTEXT,SASL_HOST:SASL_SSL',
@@ -219,7 +219,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
     services: {
       kafka: {
         environment: {
-          ...combined('KAFKA_CFG', 0, '0@kafka:9093'),
+          ...combinedNode('KAFKA_CFG', 0, '0@kafka:9093'),
           KAFKA_ENABLE_KRAFT: 'yes',
           ALLOW_PLAINTEXT_LISTENER: 'yes',
           KAFKA_CFG_LISTENERS: 'PLAINTEXT://:9092,CONTROLLER://:9093',
@@ -240,9 +240,9 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
   },
   {
     name: 'Bitnami, three nodes with SASL users for clients',
-    services: three(id => ({
+    services: threeNodes(id => ({
       environment: {
-        ...combined('KAFKA_CFG', id, VOTERS),
+        ...combinedNode('KAFKA_CFG', id, VOTERS),
         KAFKA_KRAFT_CLUSTER_ID: 'abcdefghijklmnopqrstuv',
         KAFKA_CFG_LISTENERS: 'INTERNAL://:9092,CONTROLLER://:9093,CLIENT://:9094',
         KAFKA_CFG_ADVERTISED_LISTENERS: `INTERNAL://:9092,CLIENT://kafka-${id}:9094`,
@@ -267,7 +267,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
     services: {
       kafka: {
         environment: {
-          ...combined('KAFKA_CFG'),
+          ...combinedNode('KAFKA_CFG'),
           KAFKA_CFG_LISTENERS: 'SECURE://:9092,CONTROLLER://:9093',
           KAFKA_CFG_ADVERTISED_LISTENERS: 'SECURE://kafka:9092',
           KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'SECURE:SSL,CONTROLLER:SSL',
@@ -292,7 +292,7 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
   },
   {
     name: 'Confluent, three brokers beside ZooKeeper, with the one variable that they need',
-    services: three(id => ({
+    services: threeNodes(id => ({
       environment: {
         KAFKA_BROKER_ID: String(id),
         KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
@@ -307,9 +307,9 @@ export const KAFKA_ENVIRONMENTS: readonly KafkaEnvironment[] = [
   },
   {
     name: 'Confluent, three nodes that bind to their host names',
-    services: three(id => ({
+    services: threeNodes(id => ({
       environment: {
-        ...combined('KAFKA', id, VOTERS),
+        ...combinedNode('KAFKA', id, VOTERS),
         CLUSTER_ID: 'NjQxYmE3ZDAxZTc0NDU1Yg==',
         KAFKA_LISTENERS: `PLAINTEXT://kafka-${id}:29092,CONTROLLER://kafka-${id}:9093,EXTERNAL://0.0.0.0:9092`,
         KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://kafka-${id}:29092,EXTERNAL://localhost:909${id}`,

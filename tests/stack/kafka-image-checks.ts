@@ -73,7 +73,7 @@ async function checkEnvironment({ image, folder }: ContainerChecks, environment:
   })
 }
 
-/** Runs the image's command line in a container of its own. */
+/** Returns a function that runs the image's `streambus` CLI in a separate container. */
 function clientOf(image: Image, options: EnterOptions) {
   return (client: KafkaEnvironment['clients'][number] | undefined, args: readonly string[], input = '') => {
     const settings = (client?.settings ?? []).flatMap(setting => ['-X', setting])
@@ -104,7 +104,7 @@ function placeFiles(image: Image, files: Readonly<Record<string, string>>): Disp
   return undo
 }
 
-/** A volume that Kafka has used fails startup, and keeps its files and their owner. */
+/** With a volume that has Kafka's data, startup must fail without changing the files or their owner. */
 async function checkKafkaData({ image, folder, report }: ContainerChecks): Promise<void> {
   const volume = newVolume(image, folder, '/bitnami/kafka')
   const data = path.join(volume, 'data')

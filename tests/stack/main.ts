@@ -22,7 +22,7 @@ const counts = { passed: 0, failed: 0, skipped: 0 }
 await check('docker/Dockerfile, step by step', whyNoContainers, async () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-image-'))
   try {
-    // The container's user has to get through.
+    // The container's non-root user must be able to traverse this folder.
     fs.chmodSync(folder, 0o755)
     const report = (line: string): void => console.log(`   ${line}`)
     const image = buildImage({ repository: REPOSITORY, dockerfile: inRepository('docker/Dockerfile'), folder, report })

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { inRepository, readYaml, readYamls } from './files.ts'
 
-/** What the checks read of a Kubernetes object. */
+/** The fields of a Kubernetes object that the checks read. */
 export interface Manifest {
   readonly apiVersion: string
   readonly kind: string
@@ -74,7 +74,7 @@ export interface ServiceMonitor extends Manifest {
 
 export const KUBERNETES = 'deploy/kubernetes'
 
-/** Files that a kustomization names, relative to the repository; those of the kustomizations it includes as well. */
+/** The resource files of a kustomization and of those that it includes, relative to the repository. */
 export function kustomizedFiles(folder: string): string[] {
   const { resources } = readYaml<{ resources: string[] }>(`${folder}/kustomization.yaml`)
   return resources.flatMap(resource => {
@@ -88,12 +88,12 @@ export function readManifests(): readonly Manifest[] {
   return kustomizedFiles(`${KUBERNETES}/operator`).flatMap(file => readYamls<Manifest>(file))
 }
 
-/** The objects of one kind; the caller names the type that goes with it. */
+/** The objects of one kind. The type `T` is not validated. */
 export function ofKind<T extends Manifest>(manifests: readonly Manifest[], kind: string): T[] {
   return manifests.filter(manifest => manifest.kind === kind) as T[]
 }
 
-/** Whether all labels that a selector asks for are there. */
+/** Whether `labels` match the label selector. */
 export function isSelected(selector: Labels, labels: Labels | undefined): boolean {
   return Object.entries(selector).every(([name, value]) => labels?.[name] === value)
 }

@@ -1,7 +1,7 @@
 // Reads the shipped Prometheus configurations for the checks of the deployment files.
 import { readYaml } from './files.ts'
 
-/** What the checks read of a Prometheus configuration. */
+/** The fields of a Prometheus configuration that the checks read. */
 export interface PrometheusConfig {
   readonly global: { readonly scrape_interval: string; readonly scrape_timeout: string }
   readonly rule_files?: readonly string[]

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const UNIT = path.join(ROOT, 'deploy/systemd/streambus.service')
 /** Where docs/DEPLOY.md puts the clone. */
-const INSTALLED = '/opt/streambus'
+const INSTALL_DIR = '/opt/streambus'
 const text = fs.readFileSync(UNIT, 'utf8')
 
 /** All values of a setting of the unit, in order. */
@@ -29,11 +29,11 @@ const environment = Object.fromEntries(
 
 test('what the unit starts is in a clone after npm ci, and starts a broker', () => {
   const words = valueOf('ExecStart').split(' ')
-  const here = words.map(word => word.replace(INSTALLED, ROOT))
+  const here = words.map(word => word.replace(INSTALL_DIR, ROOT))
   for (const file of here.filter(word => word.startsWith('/'))) expect(fs.existsSync(file), file).toBe(true)
   const help = execFileSync(here[0] as string, [...here.slice(1), '--help'], { encoding: 'utf8' })
   expect(help).toMatch(/^Usage: streambus start /)
-  expect(fs.existsSync(valueOf('Documentation').replace('file:', '').replace(INSTALLED, ROOT))).toBe(true)
+  expect(fs.existsSync(valueOf('Documentation').replace('file:', '').replace(INSTALL_DIR, ROOT))).toBe(true)
 })
 
 test('its settings exist, and the data is where systemd makes a directory for it', async () => {
@@ -48,8 +48,8 @@ test('its settings exist, and the data is where systemd makes a directory for it
 test('it restarts after every exit code but that of a wrong setting', () => {
   expect(valueOf('Restart')).toBe('on-failure')
   expect(valueOf('RestartPreventExitStatus').split(' ').map(Number)).toEqual([ExitCode.config])
-  const told = fs.readFileSync(path.join(ROOT, 'docs/OPERATIONS.md'), 'utf8').matchAll(/^\| (\d+) \| /gm)
-  expect(new Set([...told].map(([, code]) => Number(code)))).toEqual(new Set(Object.values(ExitCode)))
+  const rows = fs.readFileSync(path.join(ROOT, 'docs/OPERATIONS.md'), 'utf8').matchAll(/^\| (\d+) \| /gm)
+  expect(new Set([...rows].map(([, code]) => Number(code)))).toEqual(new Set(Object.values(ExitCode)))
 })
 
 const hasAnalyze = spawnSync('systemd-analyze', ['--version']).status === 0
@@ -57,10 +57,10 @@ const hasAnalyze = spawnSync('systemd-analyze', ['--version']).status === 0
 test.skipIf(!hasAnalyze)('systemd finds nothing wrong with it', () => {
   const directory = tempDir('systemd')
   onTestFinished(() => directory.remove())
-  // The programs that it names are looked for.
+  // `systemd-analyze` checks that the unit's executables exist, so the copy points at this clone.
   const copy = path.join(directory.path, 'streambus.service')
-  fs.writeFileSync(copy, text.replaceAll(INSTALLED, ROOT))
+  fs.writeFileSync(copy, text.replaceAll(INSTALL_DIR, ROOT))
   const { status, stdout, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', copy], { encoding: 'utf8' })
-  const said = (stdout + stderr).split('\n').filter(line => line.includes('streambus'))
-  expect([said, status]).toEqual([[], 0])
+  const warnings = (stdout + stderr).split('\n').filter(line => line.includes('streambus'))
+  expect([warnings, status]).toEqual([[], 0])
 })

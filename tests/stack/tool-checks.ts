@@ -7,26 +7,26 @@ import { hasProgram, inRepository } from './files.ts'
 import { KUBERNETES } from './manifests.ts'
 import { PROMETHEUS_FILES } from './scrape-config.ts'
 
-/** A check by a program that may be missing. */
+/** A check that runs an external program, which may not be installed. */
 export interface ToolCheck {
   readonly name: string
-  /** Returns a sentence on what was found. Throws with the program's output when it refuses. */
+  /** Returns a one-line summary. Throws with the program's output if the check fails. */
   run(): string
-  /** Why it cannot be run here; null when it can. */
+  /** Why the check must be skipped here. Null if it can run. */
   whyNot(): string | null
 }
 
 const COMPOSE_FILES = ['docker/compose.yaml', 'docker/cluster.yaml', 'docker/minimal/compose.yaml']
 const SCHEMAS = 'STREAMBUS_TEST_SCHEMAS'
 
-/** The files of the stack as the programs that read them see them. */
+/** Validates each deployment file with the program that reads it. */
 export function toolChecks(): readonly ToolCheck[] {
   return [
     ...[['docker', 'compose'], ['docker-compose'], ['podman-compose']].map(composeCheck),
     ...Object.values(PROMETHEUS_FILES).map(prometheusCheck),
     {
       name: 'amtool check-config alerts/alertmanager.yml',
-      whyNot: () => missing('amtool'),
+      whyNot: () => missingProgram('amtool'),
       run() {
         run('amtool', ['check-config', inRepository('alerts/alertmanager.yml')])
         return 'valid'
@@ -40,12 +40,12 @@ export function toolChecks(): readonly ToolCheck[] {
     lokiCheck(),
     {
       name: 'alloy validate docker/alloy/config.alloy',
-      whyNot: () => missing('alloy'),
+      whyNot: () => missingProgram('alloy'),
       run: () => run('alloy', ['validate', inRepository('docker/alloy/config.alloy')]) || 'valid'
     },
     {
       name: 'hadolint docker/Dockerfile',
-      whyNot: () => missing('hadolint'),
+      whyNot: () => missingProgram('hadolint'),
       run: () => run('hadolint', [inRepository('docker/Dockerfile')]) || 'nothing to say'
     }
   ]
@@ -72,7 +72,7 @@ function prometheusCheck(file: string): ToolCheck {
   return {
     name: `promtool check config ${file}`,
     whyNot() {
-      if (!hasProgram('promtool')) return missing('promtool')
+      if (!hasProgram('promtool')) return missingProgram('promtool')
       const { stdout, stderr } = spawnSync('promtool', args, { encoding: 'utf8' })
       const isUnknown = /field (\w+)_sd_configs not found/.exec(`${stdout}${stderr}`)
       return isUnknown === null ? null : `this promtool is built without ${isUnknown[1]} discovery`
@@ -87,7 +87,7 @@ function prometheusCheck(file: string): ToolCheck {
 function kustomizeCheck(folder: string): ToolCheck {
   return {
     name: `kubectl kustomize ${folder}`,
-    whyNot: () => missing('kubectl'),
+    whyNot: () => missingProgram('kubectl'),
     run() {
       const kinds = [...kustomize(folder).matchAll(/^kind: (\w+)$/gm)].map(([, kind]) => kind)
       return kinds.join(', ')
@@ -95,27 +95,27 @@ function kustomizeCheck(folder: string): ToolCheck {
   }
 }
 
-/** Against the published schemas of Kubernetes, no unknown field allowed. */
+/** Validates the manifests against the published Kubernetes schemas, rejecting unknown fields. */
 function schemaCheck(folder: string): ToolCheck {
   return {
     name: `kubernetes-validate --strict ${folder}`,
-    whyNot: () => missing('kubectl') ?? missing('kubernetes-validate'),
+    whyNot: () => missingProgram('kubectl') ?? missingProgram('kubernetes-validate'),
     run: () =>
-      withFile(builtIn(kustomize(folder)), file => {
+      withFile(builtInResources(kustomize(folder)), file => {
         const output = run('kubernetes-validate', ['--strict', file])
         return `${[...output.matchAll(/ passed /g)].length} objects are valid; ${lastLine(output).replace(/^.* against /, '')}`
       })
   }
 }
 
-/** The operator's own kinds, whose schemas come with the operator and not with Kubernetes. */
+/** Validates the Prometheus Operator's custom resources, whose schemas are not part of Kubernetes. */
 function customResourceCheck(): ToolCheck {
   return {
     name: `kubeconform -strict ${KUBERNETES}/operator`,
     whyNot() {
       const location = process.env[SCHEMAS]
       const noSchemas = `${SCHEMAS} has to say where JSON schemas of ServiceMonitor and PrometheusRule are`
-      return missing('kubeconform') ?? (location === undefined ? noSchemas : null)
+      return missingProgram('kubeconform') ?? (location === undefined ? noSchemas : null)
     },
     run() {
       const files = ['service-monitor.yaml', 'prometheus-rule.yaml'].map(file =>
@@ -131,8 +131,8 @@ function lokiCheck(): ToolCheck {
   return {
     name: 'loki -verify-config docker/loki/loki.yml',
     whyNot() {
-      if (!hasProgram('loki')) return missing('loki')
-      // Debian has a program of that name that is about genes.
+      if (!hasProgram('loki')) return missingProgram('loki')
+      // Debian's `loki` is an unrelated genetics program.
       const { stdout, stderr } = spawnSync('loki', ['--version'], { encoding: 'utf8', timeout: 10_000 })
       return /^loki, version/m.test(`${stdout}${stderr}`) ? null : 'the loki on the PATH is not Grafana Loki'
     },
@@ -147,8 +147,8 @@ function kustomize(folder: string): string {
   return run('kubectl', ['kustomize', inRepository(folder)])
 }
 
-/** Only what every cluster knows. */
-function builtIn(manifests: string): string {
+/** Removes the Prometheus Operator's custom resources. */
+function builtInResources(manifests: string): string {
   return manifests
     .split(/^---$/m)
     .filter(document => !document.includes('apiVersion: monitoring.coreos.com/'))
@@ -166,14 +166,14 @@ function withFile<T>(text: string, use: (file: string) => T): T {
   }
 }
 
-/** Both streams. Throws with them when the program says no. */
+/** Returns stdout and stderr. Throws with both if the program fails. */
 function run(program: string, args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8', timeout: 60_000 })
   if (status === 0) return `${stdout}${stderr}`.trim()
   throw new Error(`${program} ended with ${status ?? error?.message}:\n${stdout}${stderr}`)
 }
 
-function missing(program: string): string | null {
+function missingProgram(program: string): string | null {
   return hasProgram(program) ? null : `${program} is not on the PATH`
 }
 

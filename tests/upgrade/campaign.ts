@@ -44,7 +44,7 @@ export interface CampaignOptions {
   readonly log: (line: string) => void
 }
 
-/** Throws the first Violation. One that a background client finds is an unhandled rejection. */
+/** Throws the first Violation. A violation in a background client becomes an unhandled rejection. */
 export async function runUpgrade(options: CampaignOptions): Promise<void> {
   const { directory, level } = options
   fs.mkdirSync(path.join(directory, 'store'), { recursive: true })
@@ -100,16 +100,16 @@ class Campaign {
     const { cluster, release, level, rollbacks, directory, log } = this.#context
     await this.#phase('first writes', async () => (level < STORE_LEVEL ? undefined : this.#startQueuesAndTiering()))
     for (let round = 0; round < rollbacks; round++) {
-      await this.#phase('upgrade', () => this.#roll(WORKING_TREE))
-      await this.#phase('rollback', () => this.#roll(release))
+      await this.#phase('upgrade', () => this.#rollingRestart(WORKING_TREE))
+      await this.#phase('rollback', () => this.#rollingRestart(release))
     }
     for (const { settings } of cluster.brokers) Object.assign(settings, allSettings(directory))
     await this.#phase('final upgrade', async () => {
-      await this.#roll(WORKING_TREE)
+      await this.#rollingRestart(WORKING_TREE)
       log(`metadata.version is ${(await cluster.finalize()) ?? level}`)
       if (level < STORE_LEVEL) await this.#startQueuesAndTiering()
     })
-    await this.#phase('kill -9 of each broker', () => this.#roll(WORKING_TREE, 'kill'))
+    await this.#phase('kill -9 of each broker', () => this.#rollingRestart(WORKING_TREE, 'kill'))
     const counts = await withTimeout((this.#queues as QueueLoad).finish(), 'the queues to drain', PHASE_MS_MAX)
     log(`queues: ${[...counts].map(([name, count]) => `${count} ${name}`).join(', ')}`)
   }
@@ -133,7 +133,7 @@ class Campaign {
     log(`${name}: verified ${count} records, ${commits} pipeline commits and ${this.#remoteSegments} remote segments`)
   }
 
-  async #roll(to: Release, how: 'stop' | 'kill' = 'stop'): Promise<void> {
+  async #rollingRestart(to: Release, how: 'stop' | 'kill' = 'stop'): Promise<void> {
     const { cluster, session, release, level, log } = this.#context
     for (const broker of shuffled(session.random, cluster.brokers)) {
       await this.#untilProgress()
@@ -167,7 +167,7 @@ class Campaign {
 
   async #startQueuesAndTiering(): Promise<void> {
     await enableTiering(this.#context.session)
-    // Adding a job to a topic with one replica fails while its broker restarts.
+    // Logs to a file, because errors are expected: a topic with one replica rejects jobs while its broker restarts.
     const log = (line: string): void => fs.appendFileSync(path.join(this.#context.directory, 'queues.log'), `${line}\n`)
     this.#queues = new QueueLoad({ ...this.#context, log, rate: JOBS_PER_SECOND })
     await this.#queues.start([0, 1])

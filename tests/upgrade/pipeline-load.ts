@@ -1,4 +1,4 @@
-// The exactly-once pipeline of the disaster campaign as a load, and the checks of its tiered topic and of the backup.
+// Runs the disaster recovery test's exactly-once pipeline as a load, and checks its tiered topic and the backup.
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic } from '@streambus/client'
@@ -52,7 +52,7 @@ export async function verifyPipeline({ client }: Session, pipeline: Pipeline): P
 function checkPipeline(contents: Contents, pipeline: Pipeline): void {
   checkOffsets(contents, pipeline.received)
   checkWhole(contents)
-  // A cut in the future allows no loss.
+  // With a restore point in the future, `checkLoss` tolerates no lost record.
   const laterMs = Date.now() + 1
   checkLoss(contents, pipeline.acknowledged, { cutMs: laterMs, killMs: laterMs })
   for (const partition of PARTITIONS) {
@@ -72,8 +72,8 @@ export function untilTiered(directory: string): Promise<void> {
 }
 
 /**
- * Waits for a new cut of the continuous backup with more than `segmentsBefore` remote segments. The CLI of `release`
- * must find no damage in any cut that it reads. Resolves with the number of remote segments.
+ * Waits for a new cut (restore point) of the continuous backup with more than `segmentsBefore` remote segments, and
+ * returns their number. The CLI of `release` must find no corruption in any cut that it reads.
  */
 export async function verifyBackup(url: string, release: Release, segmentsBefore: number): Promise<number> {
   for (const sinceMs = Date.now(); ; ) {

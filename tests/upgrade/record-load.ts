@@ -34,16 +34,16 @@ const TOPICS: readonly NewTopic[] = [
 export class RecordLoad {
   readonly #session: Session
   readonly #replicas = new Map<PartitionLedger, readonly number[]>()
-  /** Each writes one batch or transaction. The producers keep their ids and sequence numbers across all releases. */
+  /** Each function writes one batch or transaction. Producers keep their ids and sequence numbers across releases. */
   readonly #writers: (() => Promise<void>)[] = []
-  readonly #spanning: readonly (readonly ['commit' | 'abort', TransactionalProducer])[]
-  #waiting = new Set<unknown>()
+  readonly #spanningTxns: readonly (readonly ['commit' | 'abort', TransactionalProducer])[]
+  #pendingWriters = new Set<unknown>()
   #isWriting = false
 
   constructor(session: Session) {
     const patient = { ...session, transactionTimeoutMs: SPANNING_TIMEOUT_MS }
     this.#session = session
-    this.#spanning = (['commit', 'abort'] as const).map(end => [end, new TransactionalProducer(patient, end)])
+    this.#spanningTxns = (['commit', 'abort'] as const).map(end => [end, new TransactionalProducer(patient, end)])
   }
 
   ledgersOf(name: string): PartitionLedger[] {
@@ -80,23 +80,23 @@ export class RecordLoad {
   async during(restarts: () => Promise<void>): Promise<void> {
     const [ledger] = this.ledgersOf('spanning') as [PartitionLedger]
     const expected = ledger.committed().length + 2
-    for (const [, producer] of this.#spanning) await producer.write(ledger, 1)
+    for (const [, producer] of this.#spanningTxns) await producer.write(ledger, 1)
     this.#isWriting = true
     const loops = this.#writers.map(write => this.#repeat(write))
     await restarts()
     this.#isWriting = false
     await Promise.all(loops)
-    for (const [end, producer] of this.#spanning) await producer.write(ledger, 1).then(() => producer.end(end))
+    for (const [end, producer] of this.#spanningTxns) await producer.write(ledger, 1).then(() => producer.end(end))
     holds(ledger.committed().length === expected, 'REJECTED', () => 'an open transaction did not survive the restarts')
   }
 
   /** Waits until every producer has completed another write. */
   untilProgress(): Promise<void> {
-    this.#waiting = new Set(this.#writers)
-    return until(() => this.#waiting.size === 0, 'every producer has written', WAIT_MS_MAX)
+    this.#pendingWriters = new Set(this.#writers)
+    return until(() => this.#pendingWriters.size === 0, 'every producer has written', WAIT_MS_MAX)
   }
 
-  /** Throws Violation. Resolves with the number of committed records. */
+  /** Checks every replica, and throws Violation on a mismatch. Resolves with the number of committed records. */
   async verify(): Promise<number> {
     const deadlineMs = performance.now() + WAIT_MS_MAX
     for (const [ledger, ids] of this.#replicas) {
@@ -114,7 +114,7 @@ export class RecordLoad {
   async #repeat(write: () => Promise<void>): Promise<void> {
     while (this.#isWriting) {
       await write()
-      this.#waiting.delete(write)
+      this.#pendingWriters.delete(write)
       await sleep(this.#session.random.below(PAUSE_MS_MAX))
     }
   }

@@ -14,7 +14,7 @@ export type Settings = Record<string, string | number>
 
 interface ClusterOptions {
   readonly release: Release
-  /** Consecutive, starting at 1. */
+  /** The broker ids, which must be consecutive from 1. */
   readonly ids: readonly number[]
   readonly settings: Settings
   readonly directory: string
@@ -37,7 +37,7 @@ class ReleaseBroker {
     this.#options = options
   }
 
-  /** Resumes the broker if it is paused. */
+  /** Starts the broker, or resumes it if it is paused. */
   async start(): Promise<void> {
     if (this.#program?.isRunning) return this.#program.signal('SIGCONT')
     const { cleanup, onOutput } = this.#options
@@ -103,7 +103,7 @@ export class ReleaseCluster {
         listeners: `PLAINTEXT://${await address()}`,
         'admin.listener': await address(),
         'schema.registry.listener': 'none',
-        // A release without clusters rejects these settings.
+        // A release without cluster support rejects these settings.
         ...(ids.length > 1 && membership)
       }
       brokers.push(new ReleaseBroker(id, own, options))

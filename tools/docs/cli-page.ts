@@ -2,7 +2,7 @@
 /** Where `npm run docs:cli` writes the page. */
 export const CLI_PAGE = 'docs/CLI.md'
 
-/** What `streambus … --help` prints for a command, `[]` for the program itself, when stdout is not a terminal. */
+/** Returns a command's `--help` output, as printed to a pipe. `[]` stands for `streambus` itself. */
 export type Help = (command: readonly string[]) => Promise<string>
 
 const INTRODUCTION = `# Command line
@@ -35,19 +35,19 @@ name the unreachable voters and the remedy. This diagnosis requires Describe per
 `
 
 export async function cliPage(help: Help): Promise<string> {
-  const parts = [INTRODUCTION, `## streambus\n\n${block(await help([]))}`]
-  for (const command of await leaves(help, [])) {
-    parts.push(`## streambus ${command.join(' ')}\n\n${block(ownPart(await help(command)))}`)
+  const parts = [INTRODUCTION, `## streambus\n\n${codeBlock(await help([]))}`]
+  for (const command of await leafCommands(help, [])) {
+    parts.push(`## streambus ${command.join(' ')}\n\n${codeBlock(withoutGlobalOptions(await help(command)))}`)
   }
   return parts.join('\n')
 }
 
 /** The commands without subcommands, in the order of the help text. */
-async function leaves(help: Help, command: readonly string[]): Promise<readonly (readonly string[])[]> {
+async function leafCommands(help: Help, command: readonly string[]): Promise<readonly (readonly string[])[]> {
   const names = commandsIn(await help(command))
   if (names.length === 0) return [command]
   const found: (readonly string[])[] = []
-  for (const name of names) found.push(...(await leaves(help, [...command, name])))
+  for (const name of names) found.push(...(await leafCommands(help, [...command, name])))
   return found
 }
 
@@ -58,11 +58,10 @@ function commandsIn(text: string): readonly string[] {
   return names.filter(name => name !== 'help')
 }
 
-/** Removes the global options, which all commands share. */
-function ownPart(text: string): string {
+function withoutGlobalOptions(text: string): string {
   return text.replace(/^Global Options:\n(?: .*\n)+\n?/m, '')
 }
 
-function block(text: string): string {
+function codeBlock(text: string): string {
   return `\`\`\`text\n${text.trim()}\n\`\`\`\n`
 }

@@ -39,7 +39,6 @@ const BUCKETS: Record<BucketSet, string> = {
 
 const INTRODUCTION = fs.readFileSync(path.join(import.meta.dirname, 'metrics-introduction.md'), 'utf8').trim()
 
-/** The whole page. */
 export function metricsPage(): string {
   const parts = sections.map(({ title, metrics }) => `## ${title}\n\n${table(Object.values(metrics))}`)
   return `${[INTRODUCTION, ...parts, bucketTable(), sourceTable()].join('\n\n')}\n`
@@ -68,7 +67,7 @@ function labelsOf({ labels }: Definition): string {
   return labels.map(label => `\`${label}\``).join(' ')
 }
 
-/** Angle brackets and bars would be read as markup. */
+/** Escapes `<` and `|`, which a Markdown table would read as markup. */
 function helpOf({ help, owner }: Definition): string {
   const { awaits } = owners[owner]
   const text = help.replaceAll('|', '\\|').replaceAll('<', '&lt;')

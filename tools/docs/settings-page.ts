@@ -38,7 +38,7 @@ function brokerTable(rows: readonly ReferenceRow[]): string {
       defaultOf(row),
       rangeOf(row),
       row.isDynamic ? 'yes' : 'no',
-      cell(row.doc)
+      escapeCell(row.doc)
     ])
   )
 }
@@ -49,7 +49,7 @@ function ownTable(title: string, rows: readonly ReferenceRow[]): string {
     rows.map(row => {
       const { name, ancestors, doc } = row
       const inherited = ancestors.map(ancestor => `\`${ancestor}\``).join(', ')
-      return [`\`${name}\``, typeOf(row), inherited === '' ? defaultOf(row) : inherited, rangeOf(row), cell(doc)]
+      return [`\`${name}\``, typeOf(row), inherited === '' ? defaultOf(row) : inherited, rangeOf(row), escapeCell(doc)]
     })
   )
 }
@@ -58,8 +58,8 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/** Bars and angle brackets would be read as markup. */
-function cell(text: string): string {
+/** Escapes `<` and `|`, which a Markdown table would read as markup. */
+function escapeCell(text: string): string {
   return text.replaceAll('|', '\\|').replaceAll('<', '&lt;')
 }
 
@@ -72,11 +72,11 @@ function defaultOf({ name, default: text }: ReferenceRow): string {
   if (text === null) return 'not set'
   if (text === '') return 'empty'
   if (isWithoutLimit(text)) return 'no limit'
-  const readable = spokenTime(name, Number(text)) ?? spokenSize(name, Number(text))
+  const readable = formatDuration(name, Number(text)) ?? formatSize(name, Number(text))
   return readable === null ? `\`${text}\`` : `\`${text}\` (${readable})`
 }
 
-/** The greatest number of each type. */
+/** The maximum value of an int, long or double means "no limit". */
 function isWithoutLimit(text: string): boolean {
   return ['2147483647', '9223372036854775807', String(Number.MAX_VALUE)].includes(text)
 }
@@ -94,18 +94,18 @@ const UNITS_OF_SIZE = [
   [2 ** 10, 'KiB']
 ] as const
 
-function spokenTime(name: string, value: number): string | null {
+function formatDuration(name: string, value: number): string | null {
   const [, ending = ''] = /\.(ms|minutes|hours)$/.exec(name) ?? []
   const unitMs = { ms: 1, minutes: 60_000, hours: 3_600_000 }[ending]
-  return unitMs === undefined || value * unitMs < 1_000 ? null : spoken(value * unitMs, UNITS_OF_TIME)
+  return unitMs === undefined || value * unitMs < 1_000 ? null : formatWithUnit(value * unitMs, UNITS_OF_TIME)
 }
 
-function spokenSize(name: string, value: number): string | null {
-  return /(bytes|bytes\.max|\.size)$/.test(name) && value >= 1024 ? spoken(value, UNITS_OF_SIZE) : null
+function formatSize(name: string, value: number): string | null {
+  return /(bytes|bytes\.max|\.size)$/.test(name) && value >= 1024 ? formatWithUnit(value, UNITS_OF_SIZE) : null
 }
 
 /** Formats a value in the largest unit that divides it; null if none does. */
-function spoken(value: number, units: readonly (readonly [size: number, unit: string])[]): string | null {
+function formatWithUnit(value: number, units: readonly (readonly [size: number, unit: string])[]): string | null {
   const [size, unit] = units.find(([each]) => value % each === 0) ?? []
   return size === undefined ? null : `${value / size} ${unit}`
 }
@@ -115,5 +115,5 @@ function rangeOf({ kind, allowed }: ReferenceRow): string {
   const [, min = '', max = '', except = ''] = /^a (?:whole )?number from (\S+) to ([^\s,]+)(.*)$/.exec(allowed) ?? []
   if (min !== '') return `${isWithoutLimit(max) ? `≥ ${min}` : `${min} to ${max}`}${except}`
   if (kind === 'boolean' || allowed === 'text' || allowed === 'a comma-separated list') return ''
-  return cell(allowed.replace(/^one of /, ''))
+  return escapeCell(allowed.replace(/^one of /, ''))
 }

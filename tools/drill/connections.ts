@@ -3,23 +3,23 @@ import net from 'node:net'
 import { type Address, parseBootstrap } from '@streambus/wire-client'
 import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
 
-/** More than ConnectionChurnHigh allows in a second, and more than HighNetworkErrors does. */
+/** Above the thresholds of the alerts ConnectionChurnHigh and HighNetworkErrors, respectively. */
 const CHURN_PER_SECOND = 70
 const ERRORS_PER_SECOND = 20
-/** What one process may hold without asking anybody for more descriptors. */
-const HELD_MAX = 900
-/** The length of a frame that nobody can want. */
-const ABSURD_LENGTH = Buffer.from([0x7f, 0xff, 0xff, 0xff])
+/** The most connections that one process can open without raising its file descriptor limit. */
+const CONNECTIONS_MAX = 900
+/** A frame length prefix of 2 GiB, which the broker rejects. */
+const OVERSIZED_LENGTH = Buffer.from([0x7f, 0xff, 0xff, 0xff])
 
 function open({ bootstrap }: Stage): net.Socket {
   const [address] = parseBootstrap(bootstrap)
   const socket = net.connect({ ...(address as Address) })
-  // Being refused or reset is what some of them are for.
+  // Some drills expect their connections to be refused or reset.
   socket.on('error', () => {})
   return socket
 }
 
-/** Opens `perSecond` connections until the end; each does `use` once it is there and is closed afterwards. */
+/** Opens `perSecond` connections a second until the drill ends, and calls `use` on each once it is connected. */
 async function openSteadily(stage: Stage, perSecond: number, use: (socket: net.Socket) => void): Promise<void> {
   const { signal } = stage
   while (!signal.aborted) {
@@ -30,11 +30,11 @@ async function openSteadily(stage: Stage, perSecond: number, use: (socket: net.S
   }
 }
 
-async function takeAll(stage: Stage): Promise<void> {
+async function exhaustConnections(stage: Stage): Promise<void> {
   const limit = await connectionLimit(stage)
-  if (limit > HELD_MAX) {
+  if (limit > CONNECTIONS_MAX) {
     throw new DrillError(
-      `the broker accepts ${limit} connections, this holds at most ${HELD_MAX}: start it with --set max.connections=200`
+      `the broker accepts ${limit} connections, this holds at most ${CONNECTIONS_MAX}: start it with --set max.connections=200`
     )
   }
   const held = new Set<net.Socket>()
@@ -68,7 +68,7 @@ export const connectionScenarios: readonly Scenario[] = [
     does: `sends ${ERRORS_PER_SECOND} unreadable requests a second, each on a connection of its own`,
     needs: [],
     minutes: 12,
-    run: stage => openSteadily(stage, ERRORS_PER_SECOND, socket => void socket.write(ABSURD_LENGTH))
+    run: stage => openSteadily(stage, ERRORS_PER_SECOND, socket => void socket.write(OVERSIZED_LENGTH))
   },
   {
     name: 'churn',
@@ -84,6 +84,6 @@ export const connectionScenarios: readonly Scenario[] = [
     does: 'takes every connection that the broker accepts, and asks for more',
     needs: [],
     minutes: 12,
-    run: takeAll
+    run: exhaustConnections
   }
 ]

@@ -4,9 +4,9 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { DrillError, type Scenario, type Stage, untilAborted } from './scenario.ts'
 
-/** StorageCritical is below 10 %; producers are refused below 5 %. */
+/** StorageCritical fires below 10 % free space, and the broker rejects writes below 5 %. */
 const FREE_SHARE = 0.03
-/** Filling more than that on purpose is never a drill. */
+/** A safety limit: the drill does not fill a file system larger than this. */
 const TOTAL_BYTES_MAX = 20 * 1024 ** 3
 
 async function fillUp(stage: Stage): Promise<void> {

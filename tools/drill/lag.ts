@@ -4,18 +4,18 @@ import { pause, type Scenario, type Stage } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 const GROUP = 'alert-drill'
-/** One more than HighConsumerLag allows. */
+/** One above the threshold of the HighConsumerLag alert. */
 const RECORDS = 10_001
 const GROWTH_PER_SECOND = 100
 const COMMIT_MS = 5_000
 
-/** As a consumer does that cannot get over a record. */
+/** Commits the earliest offset, like a consumer that is stuck on one record. */
 async function commitStart({ bootstrap }: Stage): Promise<void> {
   await mustRun(bootstrap, ['group', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-earliest', '--execute'])
 }
 
-/** A group in front of unread records that reads none of them. */
-async function leaveBehind(stage: Stage, topicConfig: readonly string[]): Promise<void> {
+/** Creates a topic with records, and a group that consumes none of them. */
+async function createLag(stage: Stage, topicConfig: readonly string[]): Promise<void> {
   const { bootstrap, say } = stage
   const configs = topicConfig.flatMap(setting => ['--config', setting])
   await mustRun(bootstrap, ['topic', 'create', TOPIC, '--if-not-exists', ...configs])
@@ -24,7 +24,7 @@ async function leaveBehind(stage: Stage, topicConfig: readonly string[]): Promis
   say(`group ${GROUP} has ${RECORDS} records of topic ${TOPIC} to read, and nobody reads`)
 }
 
-async function clearAway({ bootstrap, say }: Stage): Promise<void> {
+async function cleanUp({ bootstrap, say }: Stage): Promise<void> {
   await mustRun(bootstrap, ['group', 'delete', GROUP, '--yes', '--if-exists'])
   await mustRun(bootstrap, ['topic', 'delete', TOPIC, '--if-exists'])
   say(`group and topic ${TOPIC} are deleted`)
@@ -34,7 +34,7 @@ function* lines(count: number): Generator<string> {
   for (let index = 0; index < count; index++) yield `drill ${index}\n`
 }
 
-function lagging(
+function lagScenario(
   shape: Pick<Scenario, 'name' | 'alerts' | 'does' | 'minutes'>,
   options: { readonly topicConfig?: readonly string[]; readonly isGrowing?: boolean } = {}
 ): Scenario {
@@ -43,27 +43,27 @@ function lagging(
     needs: [],
     async run(stage) {
       try {
-        await leaveBehind(stage, options.topicConfig ?? [])
+        await createLag(stage, options.topicConfig ?? [])
         while (!stage.signal.aborted) {
           if (options.isGrowing === true) await mustRun(stage.bootstrap, ['produce', TOPIC], lines(GROWTH_PER_SECOND))
           else await commitStart(stage)
           await pause(options.isGrowing === true ? 1_000 : COMMIT_MS, stage.signal)
         }
       } finally {
-        await clearAway(stage)
+        await cleanUp(stage)
       }
     }
   }
 }
 
 export const lagScenarios: readonly Scenario[] = [
-  lagging({
+  lagScenario({
     name: 'lag',
     alerts: ['HighConsumerLag', 'ConsumerLagSecondsHigh', 'ConsumerGroupStalled', 'ConsumerGroupEmptyWithLag'],
     does: `makes a group with ${RECORDS} unread records and no members, which commits the same offset again and again`,
     minutes: 18
   }),
-  lagging(
+  lagScenario(
     {
       name: 'growing-lag',
       alerts: ['HighConsumerLag', 'ConsumerLagGrowing'],
@@ -72,7 +72,7 @@ export const lagScenarios: readonly Scenario[] = [
     },
     { isGrowing: true }
   ),
-  lagging(
+  lagScenario(
     {
       name: 'data-loss',
       alerts: ['HighConsumerLag', 'ConsumerDataLossRisk'],

@@ -2,25 +2,25 @@
 import fs from 'node:fs'
 import type { Scenario } from './scenario.ts'
 
-/** Options as they were typed. */
+/** The unparsed command-line options. */
 export type GivenOptions = Readonly<Partial<Record<Scenario['needs'][number], string>>>
 
 const CHECKS: Readonly<Record<Scenario['needs'][number], (value: string) => string | null>> = {
   pid: pidProblem,
   fill: fillProblem
 }
-const WAYS_OUT: Readonly<Record<Scenario['needs'][number], string>> = {
+const HINTS: Readonly<Record<Scenario['needs'][number], string>> = {
   pid: "the broker's process on this machine; ss -ltnp 'sport = :8080' shows it (that of npm start is npm's own)",
   fill: 'a directory on the filesystem of a log directory'
 }
 
-/** What a drill needs and was not given, or what is wrong with it, in a sentence with the way out; null: nothing. */
+/** Describes the first required option that is missing or invalid, with a hint. Null if all are valid. */
 export function missingOption({ name, needs }: Pick<Scenario, 'name' | 'needs'>, given: GivenOptions): string | null {
   for (const option of needs) {
     const value = given[option]
-    if (value === undefined) return `${name} needs --${option}, ${WAYS_OUT[option]}`
+    if (value === undefined) return `${name} needs --${option}, ${HINTS[option]}`
     const problem = CHECKS[option](value)
-    if (problem !== null) return `--${option} is ${value}: ${problem}; ${name} needs ${WAYS_OUT[option]}`
+    if (problem !== null) return `--${option} is ${value}: ${problem}; ${name} needs ${HINTS[option]}`
   }
   return null
 }

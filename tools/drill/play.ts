@@ -5,21 +5,21 @@ import { alertStates, watchAlerts } from './watch.ts'
 export interface PlayOptions {
   readonly scenario: Scenario
   readonly stage: Stage
-  /** How long at most. */
+  /** The maximum duration of the drill. */
   readonly limitMs: number
-  /** Null: plays until the limit, and nobody looks. */
+  /** With null, the drill runs until `limitMs` without checking the alerts. */
   readonly prometheusUrl: string | null
-  /** How often Prometheus is asked. */
+  /** The interval at which Prometheus is polled. */
   readonly everyMs?: number
 }
 
 /**
- * Plays a scenario until its alerts fire, the limit is reached or `stage.signal` is aborted, and undoes it. Resolves to
- * an exit code: 1 when one of them does not fire. Throws DrillError when it cannot be played.
+ * Runs a scenario until its alerts fire, the limit is reached or `stage.signal` is aborted, and then undoes it. Returns
+ * the exit code, which is 1 if an alert did not fire. Throws DrillError if the scenario cannot run.
  */
 export async function playDrill({ scenario, stage, limitMs, ...watch }: PlayOptions): Promise<number> {
   const { alerts, does } = scenario
-  // Before anything is made that must be undone.
+  // Fails early if Prometheus is unreachable, before there is anything to undo.
   if (watch.prometheusUrl !== null) await alertStates(watch.prometheusUrl)
   const end = new AbortController()
   const signal = AbortSignal.any([end.signal, stage.signal])
@@ -27,11 +27,11 @@ export async function playDrill({ scenario, stage, limitMs, ...watch }: PlayOpti
   const playing = scenario.run({ ...stage, signal })
   const watched = watching()
   try {
-    // A scenario that ends before it is told to has failed.
-    const silent = await Promise.race([watched, playing.then(() => (signal.aborted ? watched : alerts))])
-    if (silent.length === 0) return 0
+    // A scenario that finishes before its signal is aborted has failed.
+    const unfired = await Promise.race([watched, playing.then(() => (signal.aborted ? watched : alerts))])
+    if (unfired.length === 0) return 0
     const why = stage.signal.aborted ? 'when it was interrupted' : `within ${Math.round(limitMs / 6_000) / 10} minutes`
-    stage.say(`${silent.length} of ${alerts.length} did not fire ${why}: ${silent.join(', ')}`)
+    stage.say(`${unfired.length} of ${alerts.length} did not fire ${why}: ${unfired.join(', ')}`)
     return 1
   } finally {
     end.abort()

@@ -4,10 +4,10 @@ import { mustRun } from './run-cli.ts'
 import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
-/** Longer than EventLoopBlocked calls critical, and short enough for health checks and sessions. */
+/** Above the critical threshold of EventLoopBlocked, but below the health check and session timeouts. */
 const PAUSE_MS = 800
 const RUN_MS = 700
-/** Longer than ProduceLatencyCritical allows for one sync. */
+/** The delay of each fsync, above the threshold of ProduceLatencyCritical. */
 const SYNC_DELAY_US = 600_000
 
 function pidOf({ pid }: Stage): number {
@@ -15,7 +15,7 @@ function pidOf({ pid }: Stage): number {
   return pid
 }
 
-function send(pid: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
+function sendSignal(pid: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
   try {
     process.kill(pid, signal)
   } catch (error) {
@@ -23,33 +23,33 @@ function send(pid: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
   }
 }
 
-/** Stops the process for `pauseMs` and lets it run for `runMs`, in turns. */
+/** Alternately pauses the broker for `pauseMs` and lets it run for `runMs`. */
 export async function stutter(stage: Stage, pauseMs: number, runMs: number): Promise<void> {
   const pid = pidOf(stage)
   try {
     while (!stage.signal.aborted) {
-      send(pid, 'SIGSTOP')
+      sendSignal(pid, 'SIGSTOP')
       await pause(pauseMs, stage.signal)
-      send(pid, 'SIGCONT')
+      sendSignal(pid, 'SIGCONT')
       await pause(runMs, stage.signal)
     }
   } finally {
-    send(pid, 'SIGCONT')
+    sendSignal(pid, 'SIGCONT')
   }
 }
 
-/** Stops the process until the end. */
+/** Pauses the broker with SIGSTOP until the drill ends. */
 export async function hold(stage: Stage): Promise<void> {
   const pid = pidOf(stage)
-  send(pid, 'SIGSTOP')
+  sendSignal(pid, 'SIGSTOP')
   try {
     await pause(2 ** 31 - 1, stage.signal)
   } finally {
-    send(pid, 'SIGCONT')
+    sendSignal(pid, 'SIGCONT')
   }
 }
 
-/** Produced all the while, or there would be no syncs. */
+/** Keeps producing, because an idle broker does not fsync. */
 async function slowDisk(stage: Stage): Promise<void> {
   const { kill, ended } = injectInto(stage, 'fdatasync', `delay_exit=${SYNC_DELAY_US}`)
   try {
@@ -65,33 +65,32 @@ async function slowDisk(stage: Stage): Promise<void> {
 }
 
 export interface Injection {
-  /** Rejects when strace ends before it is told to. */
+  /** Rejects when strace exits or fails to start. */
   readonly ended: Promise<never>
   kill(): void
 }
 
 /**
- * What strace calls a fault, in each call of the process to `call` from now on: 'error=EIO', 'delay_exit=9' (µs). With
- * `path` only in those for that file.
+ * Uses strace to inject `fault`, such as 'error=EIO' or 'delay_exit=9' (µs), into every `call` syscall of the broker.
+ * With `path`, only syscalls on that file are affected.
  */
 export function injectInto(stage: Stage, call: string, fault: string, path?: string): Injection {
   const what = ['-e', `trace=${call}`, '-e', `inject=${call}:${fault}`, ...(path === undefined ? [] : ['-P', path])]
   const strace = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...what, '-p', String(pidOf(stage))], {
     stdio: ['ignore', 'ignore', 'pipe']
   })
-  return { ended: endOf(strace), kill: () => void strace.kill('SIGTERM') }
+  return { ended: rejectOnExit(strace), kill: () => void strace.kill('SIGTERM') }
 }
 
-/** Rejects when strace ends before it is told to. */
-function endOf(strace: ChildProcess): Promise<never> {
+function rejectOnExit(strace: ChildProcess): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>()
-  let said = ''
+  let stderr = ''
   strace.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    said += text
+    stderr += text
   })
   strace.on('error', error => reject(new DrillError(`strace does not start: ${error.message}`)))
-  strace.on('exit', () => reject(new DrillError(`strace has ended: ${said.trim() || 'nobody knows why'}`)))
-  // Only those who wait for it need to know.
+  strace.on('exit', () => reject(new DrillError(`strace has ended: ${stderr.trim() || 'nobody knows why'}`)))
+  // Avoids an unhandled rejection if no caller awaits the promise.
   promise.catch(() => {})
   return promise
 }

@@ -3,15 +3,15 @@ import { pause, type Scenario, type Stage } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 const GROUP = 'alert-drill-storm'
-/** Twice in that time somebody comes or goes. */
+/** Each cycle causes two rebalances: one join and one leave. */
 const CYCLE_MS = 30_000
 
-/** A member of a group comes and goes once in `cycleMs`; another one stays. */
+/** One group member joins and leaves every `cycleMs`, while another stays in the group. */
 export async function comeAndGo(stage: Stage, cycleMs: number): Promise<void> {
   const { Kafka, logLevel } = await import('kafkajs')
   const kafka = new Kafka({ brokers: stage.bootstrap.split(','), logLevel: logLevel.NOTHING })
   const join = async (): Promise<{ leave(): Promise<void> }> => {
-    // It hears of a rebalance by its next heartbeat, and beats only between two fetches.
+    // A KafkaJS consumer learns of a rebalance from a heartbeat, and sends heartbeats only between fetches.
     const paceMs = Math.min(3_000, cycleMs / 5)
     const consumer = kafka.consumer({ groupId: GROUP, heartbeatInterval: paceMs, maxWaitTimeInMs: paceMs })
     await consumer.connect()

@@ -4,13 +4,13 @@ import { nodeClock } from '@streambus/base/node'
 import { ExitCode, runCli, Sink } from '@streambus/cli'
 import { DrillError } from './scenario.ts'
 
-/** What a command printed, on both streams, and its exit code. */
+/** `output` combines stdout and stderr. */
 export interface CommandResult {
   readonly output: string
   readonly exitCode: number
 }
 
-/** Runs `streambus …` in this process. Lines of `stdin` are what it reads. */
+/** Runs `streambus …` in this process, with the lines of `stdin` as its input. */
 export async function runCommand(
   args: readonly string[],
   options: { readonly env: Readonly<Record<string, string>>; readonly stdin?: Iterable<string> }
@@ -27,7 +27,7 @@ export async function runCommand(
   return { output: String(output.read() ?? ''), exitCode }
 }
 
-/** The same; throws DrillError with what was printed when it failed. */
+/** Like `runCommand`, but throws DrillError with the output if the command fails. */
 export async function mustRun(
   bootstrap: string,
   args: readonly string[],
@@ -38,7 +38,7 @@ export async function mustRun(
   return output
 }
 
-/** A stream of strings is one of another kind. */
+/** The CLI expects Buffers on stdin, and `Readable.from` would pass strings through unchanged. */
 function* buffers(lines: Iterable<string>): Generator<Buffer> {
   for (const line of lines) yield Buffer.from(line)
 }

@@ -2,25 +2,25 @@
 /** One way to make alerts fire on purpose. */
 export interface Scenario {
   readonly name: string
-  /** Those that fire in the end, if the thresholds are as shipped. */
+  /** The alerts that must fire, given the shipped thresholds. */
   readonly alerts: readonly string[]
-  /** One sentence: what is done to the broker. */
+  /** One sentence that describes what the drill does to the broker. */
   readonly does: string
-  /** Options without which it cannot run. */
+  /** The required command-line options. */
   readonly needs: readonly ('pid' | 'fill')[]
   /** How long until the last of the alerts fires: the windows of its expression, its `for`, and a little more. */
   readonly minutes: number
-  /** Makes trouble until `stage.signal` is aborted, then undoes it. Rejects with a sentence when it cannot. */
+  /** Injects the fault until `stage.signal` is aborted, then undoes it. Rejects with the reason if it cannot run. */
   run(stage: Stage): Promise<void>
 }
 
-/** Where a scenario plays. */
+/** The broker that a scenario runs against, with the drill's abort signal and output. */
 export interface Stage {
-  /** 'host:port' of a broker, or several with commas between them. */
+  /** Comma-separated 'host:port' addresses of brokers. */
   readonly bootstrap: string
-  /** 'http://host:port' of its admin port; null: it has none. */
+  /** 'http://host:port' of the broker's admin port. Null if it has none. */
   readonly adminUrl: string | null
-  /** Of the broker's process on this machine. */
+  /** The PID of the broker, which must run on this machine. */
   readonly pid: number | null
   /** A directory on the filesystem of a log directory. */
   readonly fill: string | null
@@ -28,7 +28,7 @@ export interface Stage {
   say(text: string): void
 }
 
-/** A reason why a scenario cannot run, for people. */
+/** A user-facing reason why a scenario cannot run. */
 export class DrillError extends Error {
   override readonly name = 'DrillError'
 }
@@ -49,7 +49,6 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return promise
 }
 
-/** Resolves when the signal is aborted. */
 export function untilAborted(signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   if (signal.aborted) resolve()

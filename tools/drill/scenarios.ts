@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.ts'
 import { passwordScenario } from './security.ts'
 import { transactionScenarios } from './transactions.ts'
 
-/** Every drill, in the order of the list. */
+/** In the order in which `npm run drill -- list` prints them. */
 export const scenarios: readonly Scenario[] = [
   ...lagScenarios,
   rebalanceScenario,

@@ -2,18 +2,18 @@
 import { type Address, type ClientTls, Connection, parseBootstrap, WireError } from '@streambus/wire-client'
 import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
 
-/** More than AuthFailureBurst allows. */
+/** Above the threshold of the AuthFailureBurst alert. */
 const TRIES_PER_SECOND = 20
-/** Whoever the broker is, it hears nothing but a made-up name. */
-const ANYBODY: ClientTls = { checksHostName: false, checksCertificate: false }
-const NOBODY = { mechanism: 'PLAIN', username: 'alert-drill', password: 'wrong' } as const
+/** The broker's certificate need not be verified, because the drill sends only fake credentials. */
+const UNVERIFIED_TLS: ClientTls = { checksHostName: false, checksCertificate: false }
+const LOGIN = { mechanism: 'PLAIN', username: 'alert-drill', password: 'wrong' } as const
 
-/** Resolves when the name was refused, as it must be. Throws DrillError when nobody asks for one. */
-async function guess(address: Address, tls: ClientTls | null): Promise<void> {
+/** Resolves when authentication fails, as it must. Throws DrillError if it succeeds or the listener has no SASL. */
+async function failLogin(address: Address, tls: ClientTls | null): Promise<void> {
   try {
-    const connection = await Connection.open({ address, clientId: NOBODY.username, security: { tls, login: NOBODY } })
+    const connection = await Connection.open({ address, clientId: LOGIN.username, security: { tls, login: LOGIN } })
     connection.destroy()
-    throw new DrillError(`${NOBODY.username} was let in with the password "${NOBODY.password}"`)
+    throw new DrillError(`${LOGIN.username} was let in with the password "${LOGIN.password}"`)
   } catch (error) {
     if (!(error instanceof WireError)) throw error
     if (error.message.includes('does not use SASL')) {
@@ -23,9 +23,9 @@ async function guess(address: Address, tls: ClientTls | null): Promise<void> {
   }
 }
 
-async function speaksTls(address: Address): Promise<boolean> {
+async function usesTls(address: Address): Promise<boolean> {
   try {
-    await guess(address, null)
+    await failLogin(address, null)
     return false
   } catch (error) {
     if (error instanceof WireError && ['tls-peer', 'not-kafka'].includes(error.failure)) return true
@@ -33,14 +33,14 @@ async function speaksTls(address: Address): Promise<boolean> {
   }
 }
 
-async function guessSteadily({ bootstrap, signal }: Stage): Promise<void> {
+async function repeatFailedLogins({ bootstrap, signal }: Stage): Promise<void> {
   const [address] = parseBootstrap(bootstrap) as [Address]
-  const tls = (await speaksTls(address)) ? ANYBODY : null
+  const tls = (await usesTls(address)) ? UNVERIFIED_TLS : null
   const failed = new AbortController()
   const end = AbortSignal.any([signal, failed.signal])
   while (!end.aborted) {
-    // Not one after the other: a refusal takes its time.
-    guess(address, tls).catch(error => failed.abort(error))
+    // Attempts run concurrently, because a failed authentication is slow.
+    failLogin(address, tls).catch(error => failed.abort(error))
     await pause(1_000 / TRIES_PER_SECOND, end)
   }
   if (failed.signal.aborted) throw failed.signal.reason
@@ -52,5 +52,5 @@ export const passwordScenario: Scenario = {
   does: `tries ${TRIES_PER_SECOND} wrong passwords a second`,
   needs: [],
   minutes: 12,
-  run: guessSteadily
+  run: repeatFailedLogins
 }

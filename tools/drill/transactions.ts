@@ -1,4 +1,4 @@
-// Alert drills with transactions: many that are aborted, and one that nobody ends.
+// Alert drills with many aborted transactions, and with a hanging transaction.
 import { beginTransaction } from '@streambus/testkit'
 import { mustRun } from './run-cli.ts'
 import { pause, type Scenario, type Stage, untilAborted } from './scenario.ts'
@@ -26,7 +26,7 @@ function abortMany(stage: Stage): Promise<void> {
   })
 }
 
-/** Without its topic the coordinator forgets every transaction, also those of others on this test broker. */
+/** Deletes `__transaction_state`, so the coordinator forgets every transaction on this test broker, not just ours. */
 function leaveHanging(stage: Stage): Promise<void> {
   const { bootstrap, signal, say } = stage
   return withTopic(stage, async () => {

@@ -1,5 +1,5 @@
 // Suppresses Node warnings by name for the current process.
-/** From now on this process prints no warnings of these names; all others as ever. For programs, not for libraries. */
+/** Affects the whole process, so libraries must not call it. */
 export function leaveOutWarnings(names: ReadonlySet<string>): void {
   const printers = process.listeners('warning')
   process.removeAllListeners('warning')

@@ -1,21 +1,17 @@
-// Asks Prometheus for the state of a drill's alerts until all of them fire.
+// Polls Prometheus for the state of a drill's alerts until all of them fire.
 import { DrillError, pause } from './scenario.ts'
 
-/** As Prometheus says it. */
 export type AlertState = 'inactive' | 'pending' | 'firing'
 
-interface AlertsAnswer {
+interface AlertsResponse {
   readonly data: {
     readonly alerts: readonly { readonly labels: Readonly<Record<string, string>>; readonly state: AlertState }[]
   }
 }
 
-/**
- * The states of alerts by name, as Prometheus has them now; the furthest where there are several of one name. Throws
- * DrillError when it does not say.
- */
+/** Each alert's state by name: `firing` if any of its instances fires. Throws DrillError if the query fails. */
 export async function alertStates(prometheusUrl: string): Promise<Map<string, AlertState>> {
-  const { data } = await answerOf(`${prometheusUrl.replace(/\/$/, '')}/api/v1/alerts`)
+  const { data } = await fetchAlerts(`${prometheusUrl.replace(/\/$/, '')}/api/v1/alerts`)
   const states = new Map<string, AlertState>()
   for (const { labels, state } of data.alerts) {
     const name = labels['alertname'] ?? ''
@@ -24,10 +20,10 @@ export async function alertStates(prometheusUrl: string): Promise<Map<string, Al
   return states
 }
 
-async function answerOf(url: string): Promise<AlertsAnswer> {
+async function fetchAlerts(url: string): Promise<AlertsResponse> {
   try {
-    const answer = (await (await fetch(url)).json()) as Partial<AlertsAnswer>
-    if (answer.data?.alerts !== undefined) return { data: answer.data }
+    const response = (await (await fetch(url)).json()) as Partial<AlertsResponse>
+    if (response.data?.alerts !== undefined) return { data: response.data }
   } catch (error) {
     const { message, cause } = error as Error
     throw new DrillError(`--prometheus: ${url} cannot be read: ${cause instanceof Error ? cause.message : message}`)
@@ -44,8 +40,8 @@ export interface WatchOptions {
 }
 
 /**
- * Says what becomes of alerts, until all of them fire or the signal is aborted. Resolves to those that do not fire
- * then. Throws DrillError when Prometheus does not say.
+ * Prints the alerts' state changes until all fire or the signal is aborted, and returns those that are not firing.
+ * Throws DrillError if a query fails.
  */
 export async function watchAlerts(options: WatchOptions): Promise<readonly string[]> {
   const { prometheusUrl, alerts, signal, everyMs = 5_000, say } = options

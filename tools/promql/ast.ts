@@ -12,7 +12,7 @@ export type Duration = number | { readonly variable: string }
 
 export interface Selector {
   readonly kind: 'selector'
-  /** Null for `{job="x"}`. */
+  /** The metric name. Null for a selector without one, such as `{job="x"}`. */
   readonly name: string | null
   readonly matchers: readonly Matcher[]
   /** Null for an instant vector. */

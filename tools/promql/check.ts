@@ -5,12 +5,16 @@ import { parsePromql } from './parse.ts'
 import { matchedLabels, resultLabels } from './result-labels.ts'
 import { isSetOperator, typeOf } from './value-type.ts'
 
-/** Functions that require a counter. */
-const OF_COUNTERS: readonly string[] = ['rate', 'irate', 'increase', 'resets']
-/** Functions that require a gauge. */
-const OF_GAUGES: readonly string[] = ['delta', 'idelta', 'deriv', 'predict_linear']
+const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase', 'resets']
+const GAUGE_FUNCTIONS: readonly string[] = ['delta', 'idelta', 'deriv', 'predict_linear']
 /** Functions that may read a raw counter, because they ignore its value. */
-const OF_PRESENCE: readonly string[] = ['absent', 'absent_over_time', 'present_over_time', 'changes', 'count_over_time']
+const PRESENCE_FUNCTIONS: readonly string[] = [
+  'absent',
+  'absent_over_time',
+  'present_over_time',
+  'changes',
+  'count_over_time'
+]
 /** Four scrapes at the shipped interval of 15 s, so that a rate survives a failed scrape. */
 const RANGE_MS_MIN = 60_000
 
@@ -101,10 +105,10 @@ function problemsOfCall({ name, args }: Call, known: SeriesTable): string[] {
   if (vector.kind !== 'selector') return []
   const series = known.get(vector.name ?? '')
   if (series === undefined) return []
-  const wanted = OF_COUNTERS.includes(name) ? 'a counter' : 'a gauge'
-  const isWrong = OF_COUNTERS.includes(name)
+  const wanted = COUNTER_FUNCTIONS.includes(name) ? 'a counter' : 'a gauge'
+  const isWrong = COUNTER_FUNCTIONS.includes(name)
     ? series.kind === 'gauge'
-    : OF_GAUGES.includes(name) && series.kind !== 'gauge'
+    : GAUGE_FUNCTIONS.includes(name) && series.kind !== 'gauge'
   return isWrong ? [`${name} needs ${wanted}; ${vector.name} is a ${series.kind}`] : []
 }
 
@@ -136,10 +140,10 @@ function bareCounters(expr: Expr, known: SeriesTable): string[] {
   const covered = new Set<Expr>()
   const bare: string[] = []
   for (const node of walk(expr)) {
-    if (node.kind === 'call' && [...OF_COUNTERS, ...OF_GAUGES, ...OF_PRESENCE].includes(node.name)) {
+    if (node.kind === 'call' && [...COUNTER_FUNCTIONS, ...GAUGE_FUNCTIONS, ...PRESENCE_FUNCTIONS].includes(node.name)) {
       for (const arg of node.args) covered.add(arg)
     }
-    // `x unless x offset 1h` selects new series.
+    // `unless` ignores values, so raw counters are valid: `x unless x offset 1h` selects new series.
     if (node.kind === 'binary' && node.op === 'unless') covered.add(node.left).add(node.right)
     if (node.kind === 'subquery' && covered.has(node)) covered.add(node.of)
     if (node.kind !== 'selector' || covered.has(node) || node.name === null) continue

@@ -14,7 +14,7 @@ export interface KnownSeries {
   readonly isRecorded?: boolean
 }
 
-/** Series by name, as Prometheus stores them: a histogram is three of them. */
+/** Series by name, as Prometheus stores them. A histogram has `_bucket`, `_sum` and `_count`. */
 export type SeriesTable = ReadonlyMap<string, KnownSeries>
 
 /** Target labels that the shipped scrape configurations add. */
@@ -53,16 +53,16 @@ export type Source = Pick<Definition, 'name' | 'type' | 'labels' | 'buckets'>
 
 type Bounds = Readonly<Record<string, readonly number[]>>
 
-/** Every series that a broker serves by the catalogue, and Prometheus' own. */
+/** The series of all metrics in `definitions`, plus those that Prometheus generates. */
 export function seriesOf(definitions: Iterable<Source>, buckets: Bounds): Map<string, KnownSeries> {
   const known = new Map<string, KnownSeries>(PROMETHEUS)
   for (const definition of definitions) {
-    for (const [name, series] of seriesOfOne(definition, buckets)) known.set(name, series)
+    for (const [name, series] of seriesOfMetric(definition, buckets)) known.set(name, series)
   }
   return known
 }
 
-function seriesOfOne(definition: Source, sets: Bounds): readonly (readonly [string, KnownSeries])[] {
+function seriesOfMetric(definition: Source, sets: Bounds): readonly (readonly [string, KnownSeries])[] {
   const { name, type, labels } = definition
   const parts = ['_sum', '_count'].map(part => [`${name}${part}`, { labels, kind: 'counter' }] as const)
   switch (type) {

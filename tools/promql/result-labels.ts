@@ -39,21 +39,21 @@ export function matchedLabels(
   const { matching } = expr
   if (matching === null) return { left, right }
   const isMatched = (label: string): boolean => matching.labels.includes(label) === (matching.kind === 'on')
-  return { left: only(left, isMatched), right: only(right, isMatched) }
+  return { left: filterSet(left, isMatched), right: filterSet(right, isMatched) }
 }
 
 function labelsOfCall({ name, args }: Call, known: SeriesTable): ReadonlySet<string> {
   const vector = args.find(arg => !['scalar', 'string'].includes(typeOf(arg)))
   if (vector === undefined || name === 'scalar') return new Set()
   const labels = resultLabels(vector, known)
-  if (name === 'histogram_quantile') return only(labels, label => label !== 'le')
+  if (name === 'histogram_quantile') return filterSet(labels, label => label !== 'le')
   if (name === 'absent' || name === 'absent_over_time') return labelsOfAbsent(vector)
   const target = args[1]
   const adds = (name === 'label_replace' || name === 'label_join') && target?.kind === 'string'
   return adds ? new Set([...labels, target.value]) : labels
 }
 
-function only(labels: ReadonlySet<string>, isKept: (label: string) => boolean): ReadonlySet<string> {
+function filterSet(labels: ReadonlySet<string>, isKept: (label: string) => boolean): ReadonlySet<string> {
   return new Set([...labels].filter(isKept))
 }
 
@@ -68,7 +68,7 @@ function labelsOfAggregation({ op, grouping, param, of }: Aggregation, known: Se
   if (op === 'topk' || op === 'bottomk') return labels
   const isKept = (label: string): boolean =>
     (grouping?.labels.includes(label) ?? false) === (grouping?.kind !== 'without')
-  const kept = only(labels, isKept)
+  const kept = filterSet(labels, isKept)
   return op === 'count_values' && param?.kind === 'string' ? new Set([...kept, param.value]) : kept
 }
 

@@ -19,7 +19,7 @@ export interface AlertRule {
   readonly alert: string
   readonly group: string
   readonly expr: string
-  /** As written; null without one. */
+  /** The unparsed `for` duration. Null if the rule has none. */
   readonly for: string | null
   readonly labels: Texts
   readonly annotations: Texts
@@ -55,7 +55,7 @@ export function shippedRules(root: string): Rules {
   return { alerts: read('streambus-alerts.yml').alerts, records: read('streambus-recording.yml').records }
 }
 
-/** `known` and what the rules record. A rule may read what an earlier one has recorded. */
+/** Returns `known` plus the series of the recording rules. A rule may read the series of earlier rules. */
 export function withRecorded(known: SeriesTable, records: readonly RecordingRule[]): Map<string, KnownSeries> {
   const all = new Map(known)
   for (const { record, expr, labels } of records) {
@@ -71,7 +71,7 @@ export function allSeries(root: string, ...catalogue: Parameters<typeof seriesOf
   return withRecorded(seriesOf(...catalogue), shippedRules(root).records)
 }
 
-/** A counter under another name is still one. */
+/** A rule that only renames a series keeps its kind. Any other rule records a gauge. */
 function kindOf(expr: Expr, known: SeriesTable): KnownSeries['kind'] {
   return expr.kind === 'selector' ? (known.get(expr.name ?? '')?.kind ?? 'gauge') : 'gauge'
 }

@@ -16,7 +16,7 @@ function npmRun(name: string, ...words: string[]): { status: number | null; stdo
   return spawnSync(process.execPath, [...args, ...words], { cwd: ROOT, encoding: 'utf8' })
 }
 
-/** Runs the script in this worker, which has its modules already: a process for each would take 20 s in all. */
+/** Runs the script in this worker, where its imports are cached. One process per script would take 20 s in total. */
 async function helpOf(file: string, args: readonly string[]): Promise<string> {
   const { argv } = process
   const exited = new Error('exited')
@@ -38,7 +38,7 @@ async function helpOf(file: string, args: readonly string[]): Promise<string> {
 
 test.each(all)('$command $name --help prints the command and every option', async ({ command, name, file, args }) => {
   const source = read(file)
-  // A script that ignores --help would start its work here.
+  // Checked first, because a script that ignores --help would start its real work below.
   expect(source).toMatch(/parseOptions\(|values\.help/)
   const help = await helpOf(file, args)
   expect(help).toMatch(new RegExp(`^usage: npm run ${command} (\\S+\\|)?${name}\\b`))

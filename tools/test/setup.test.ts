@@ -13,7 +13,7 @@ interface Setup {
   provideExec(root: string): void
 }
 
-// A variable, because plain JavaScript has no types to check.
+// Imported through a variable, so that TypeScript does not look for types of this JavaScript file.
 const file = pathToFileURL(path.resolve(import.meta.dirname, '../setup.mjs')).href
 const { bundleOnce, findNode, isInstalled, pathWithoutLocalBin, provideExec } = (await import(file)) as Setup
 
@@ -52,18 +52,18 @@ test('npm ci does not run on the Node that it deletes', () => {
 })
 
 test.skipIf(process.platform === 'win32')('the sources are bundled once for each commit', async () => {
-  const said = path.join(root, 'said')
+  const log = path.join(root, 'said')
   const node = path.join(root, 'node')
-  fs.writeFileSync(node, `#!/bin/sh\necho "$1" >> ${said}\n`, { mode: 0o755 })
+  fs.writeFileSync(node, `#!/bin/sh\necho "$1" >> ${log}\n`, { mode: 0o755 })
   fs.mkdirSync(path.join(root, '.git/logs'), { recursive: true })
-  const bundled = (): number => (fs.existsSync(said) ? fs.readFileSync(said, 'utf8').trim().split('\n').length : 0)
+  const bundled = (): number => (fs.existsSync(log) ? fs.readFileSync(log, 'utf8').trim().split('\n').length : 0)
   for (const [index, commits] of ['a', 'ab'].entries()) {
     fs.writeFileSync(path.join(root, '.git/logs/HEAD'), commits)
     bundleOnce(root, node)
     bundleOnce(root, node)
     await expect.poll(bundled, { timeout: 20_000 }).toBe(index + 1)
   }
-  expect(fs.readFileSync(said, 'utf8')).toContain(path.join(root, 'tools/package/for-clone.mjs'))
+  expect(fs.readFileSync(log, 'utf8')).toContain(path.join(root, 'tools/package/for-clone.mjs'))
 })
 
 describe.skipIf(process.platform === 'win32')('the Node that runs the commands', () => {
@@ -104,7 +104,7 @@ test('every npm script uses only syntax that sh and cmd.exe share', () => {
   const manifest = fs.readFileSync(path.resolve(import.meta.dirname, '../../package.json'), 'utf8')
   const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<Record<string, string>> }
   for (const script of Object.values(scripts)) {
-    // Without `exec`, a signal to npm ends only the shell. cmd.exe gets its `exec` from the setup.
+    // Without `exec`, a signal to npm kills only the shell. On Windows, the setup provides an `exec` for cmd.exe.
     const rest = script.replace(/^\(node tools\/setup\.mjs --quiet( --bundle)?\) && exec /, '')
     for (const command of rest.split(' && ')) expect(command).toMatch(/^(node|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
   }
@@ -131,11 +131,11 @@ describe('package-lock.json', () => {
     const locked = packages[`node_modules/${name}`]
     return locked !== undefined && allows(locked.os, system) && allows(locked.cpu, cpu) && allows(locked.libc, libc)
   }
-  /** Packages with a part of their own for each system. */
+  /** Packages with a native optional dependency for each platform. */
   const families = Object.entries(packages)
     .map(([place, { optionalDependencies = {} }]) => [place, Object.keys(optionalDependencies)] as const)
     .filter(([, parts]) => parts.some(name => packages[`node_modules/${name}`]?.os !== undefined))
-  /** What does without a native part: see `codec.ts` and `crc32c.ts`. */
+  /** Packages whose native binary is optional: see `codec.ts` and `crc32c.ts`. */
   const HAS_FALLBACK = /lz4-napi|snappy|crc32|msgpackr|vite$/
 
   test.each([

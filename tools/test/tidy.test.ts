@@ -19,8 +19,7 @@ import {
   unwantedText
 } from '../tidy.ts'
 
-/** At the top. */
-const PLACES = [
+const TOP_LEVEL_FOLDERS = [
   '.ci',
   '.github',
   'alerts',
@@ -65,7 +64,7 @@ describe('the repository', () => {
   test('stray files', ({ skip }) => {
     const files = committedFiles(root)
     skip(files.length === 0, 'needs git and a clone')
-    expect(strayFiles(files, PLACES)).toEqual([])
+    expect(strayFiles(files, TOP_LEVEL_FOLDERS)).toEqual([])
   })
 
   const readmes = [...texts.keys()].filter(file => /^packages\/.*README\.md$/.test(file))

@@ -48,7 +48,7 @@ async function startQueue(cluster: SimCluster, replicas: number[], isCopied = tr
   return { queue, state, consumer, reaches }
 }
 
-/** Waits for a letter of each of the first `count` jobs, and returns the letters' source offsets in log order. */
+/** Waits until the first `count` jobs are dead-lettered. Returns the source offsets in dead-letter log order. */
 async function lettersFor(cluster: SimCluster, count: number): Promise<number[]> {
   const session = cluster.session()
   return retrying(session, async () => {
@@ -112,7 +112,7 @@ test('no letter is lost when the dead-letter topic fails over, and each job is r
     await cluster.produce(queue, numbers(20))
     const replica = (id: number) =>
       [...(cluster.machine(id).running?.partitions.all() ?? [])].find(each => each.topic === 'dlq.jobs')
-    // The followers have letters that the leader has not acknowledged.
+    // Waits until the followers have dead letters that the leader has not acknowledged.
     while ([3, 4].some(id => replica(id)?.log.logEndOffset === 0)) await cluster.sleep(1)
     await cluster.stop('power', 5)
     await reaches(state.rejected, 20)

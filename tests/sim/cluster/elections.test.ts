@@ -9,8 +9,8 @@ import type { SimCluster } from './sim-cluster.ts'
 
 const VALUES = Array.from({ length: 6 }, (_, at) => `${at}`.repeat(400))
 
-/** One batch per value, and two batches per segment. */
-async function filled(cluster: SimCluster, name: string, replicas: readonly number[], configs = {}) {
+/** Creates a partition and writes VALUES: one batch per value, two batches per segment. */
+async function populate(cluster: SimCluster, name: string, replicas: readonly number[], configs = {}) {
   const topic = await cluster.admin.createTopic({
     name,
     assignment: [replicas],
@@ -43,17 +43,17 @@ describe.each(['graceful', 'kill'] as const)('after a %s stop of all brokers', h
       const partitions: [PartitionRef, Damage][] = []
       for (const [kind, damage] of Object.entries(DAMAGES)) {
         const [three, two] = [`${kind}.3`, `${kind}.2`]
-        partitions.push([await filled(cluster, three, [1, 2, 3], { 'cleanup.policy': 'compact' }), damage(three)])
-        partitions.push([await filled(cluster, two, [damaged, 1 + (damaged % 3)]), damage(two)])
+        partitions.push([await populate(cluster, three, [1, 2, 3], { 'cleanup.policy': 'compact' }), damage(three)])
+        partitions.push([await populate(cluster, two, [damaged, 1 + (damaged % 3)]), damage(two)])
       }
       await cluster.stop(how, 1, 2, 3)
       for (const [, damage] of partitions) cluster.damage(damaged, damage)
-      // The journal would put the lost tails back.
+      // Delete the journal too, because its replay would restore the lost records.
       for (const { path } of cluster.files(damaged).filter(file => file.class === 'journal')) {
         cluster.damage(damaged, { kind: 'delete', path })
       }
       cluster.start(1, 2, 3)
-      // The scrub finds a corrupt byte in the background.
+      // Gives the background scrubber time to find a corrupt byte.
       await cluster.sleep(30_000)
       await cluster.healed()
       for (const [partition] of partitions) {
@@ -66,7 +66,7 @@ describe.each(['graceful', 'kill'] as const)('after a %s stop of all brokers', h
 
   test.each([1, 2, 3])('writing resumes while broker %d stays down', down =>
     withSimCluster({ brokers: 3 }, async cluster => {
-      const orders = await filled(cluster, 'orders', [1, 2, 3])
+      const orders = await populate(cluster, 'orders', [1, 2, 3])
       await cluster.stop(how, 1, 2, 3)
       cluster.start(...cluster.ids.filter(id => id !== down))
       expect(await cluster.produce(orders, ['more'])).toBe(VALUES.length)
@@ -76,7 +76,7 @@ describe.each(['graceful', 'kill'] as const)('after a %s stop of all brokers', h
 
 test('planted: a clean restart verifies a log that a crash may have shortened', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [3, 4, 5])
+    const orders = await populate(cluster, 'orders', [3, 4, 5])
     await cluster.stop('kill', 3)
     await cluster.produce(orders, ['late'])
     await cluster.stop('kill', 4, 5)
@@ -94,7 +94,7 @@ test('planted: a clean restart verifies a log that a crash may have shortened', 
 
 test('enabling unclean election takes effect on a partition that is offline already', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [2, 3])
+    const orders = await populate(cluster, 'orders', [2, 3])
     await cluster.stop('graceful', 3)
     await cluster.produce(orders, ['lost'])
     cluster.start(3)
@@ -108,7 +108,7 @@ test('enabling unclean election takes effect on a partition that is offline alre
 
 test('a partition with one replica keeps its records when a character of its topic id is corrupt', () =>
   withSimCluster({ brokers: 1 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [1])
+    const orders = await populate(cluster, 'orders', [1])
     await cluster.stop('graceful', 1)
     const path = '/data/orders-0/partition.metadata'
     const { disk } = cluster.machine(1)
@@ -122,7 +122,7 @@ test('a partition with one replica keeps its records when a character of its top
 
 test('a follower outside the ISR fills the hole of a compacted leader that was the only ISR member', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [3, 2], { 'cleanup.policy': 'compact' })
+    const orders = await populate(cluster, 'orders', [3, 2], { 'cleanup.policy': 'compact' })
     // The first attempt stays on broker 3 as an uncommitted tail.
     cluster.isolate(3)
     await cluster.produce(orders, [{ key: 'late', value: 'late' }])
@@ -138,7 +138,7 @@ test('a follower outside the ISR fills the hole of a compacted leader that was t
 
 test('a broker without its metadata log and the copy of meta.properties is not taken for Apache Kafka', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [1, 2, 3])
+    const orders = await populate(cluster, 'orders', [1, 2, 3])
     await cluster.stop('graceful', 3)
     for (const name of ['__cluster_metadata', 'meta.properties.copy']) {
       cluster.damage(3, { kind: 'delete', path: `/data/${name}` })
@@ -153,7 +153,7 @@ test.each([
   [', even if it crashes before it learns of its election', true]
 ])('a longer log that wins the comparison does not bring back deleted records%s', (_, isCrashing) =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [4, 5], { 'min.insync.replicas': '1' })
+    const orders = await populate(cluster, 'orders', [4, 5], { 'min.insync.replicas': '1' })
     // Broker 4 keeps an uncommitted record, and misses the deletion.
     cluster.isolate(4)
     const records = new RecordBatchBuilder().append({ value: Buffer.from('late'), timestamp: 0 }).build()
@@ -186,8 +186,8 @@ test.each([
 
 test('of two replicas that fail together, the one fenced first recovers if the other lost its disk', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await filled(cluster, 'orders', [4, 5])
-    // The controller learns of the second failure only when its session expires.
+    const orders = await populate(cluster, 'orders', [4, 5])
+    // The controller notices the failure of broker 5 only when that broker's session expires.
     cluster.pause(5)
     await cluster.stop('kill', 4)
     await cluster.until(() => (cluster.partition(orders)?.leader === 5 ? null : 'broker 4 is not fenced'))

@@ -22,7 +22,7 @@ async function lettersOn(cluster: SimCluster, orders: PartitionRef, id?: number)
   return (await cluster.read(orders, id)).records.map(({ value }) => value?.[0]).join('')
 }
 
-/** Replaces the running replica `from` with the stale replica `to`. */
+/** Stops the leader `from`, and elects the stale replica `to` in an unclean election. */
 async function electUnclean(cluster: SimCluster, orders: PartitionRef, from: number, to: number): Promise<void> {
   await cluster.stop('graceful', from)
   cluster.start(to)
@@ -133,7 +133,7 @@ test('planted: an empty follower skips the offsets that an unclean leader has re
     expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
   }))
 
-/** Broker 4 also gets `letters`, and broker 3 rejoins the ISR. `copy` is its disk with the empty log. */
+/** Writes `letters` to broker 4, then lets broker 3 rejoin the ISR. `copy` is broker 3's disk before the rejoin. */
 async function rejoinAfterDiskCopy(cluster: SimCluster, letters: string, minIsr: string) {
   const orders = await reuseDeletedOffsets(cluster, [3, 4])
   await write(cluster, orders, letters)
@@ -144,7 +144,7 @@ async function rejoinAfterDiskCopy(cluster: SimCluster, letters: string, minIsr:
   return { orders, copy }
 }
 
-// After 'qrst' the empty log ends at the high watermark.
+// With 'qrst', the high watermark equals the end offset of broker 3's empty log.
 test.each([
   { minIsr: '1', letters: 'qrstuv', isLeaderStale: false },
   { minIsr: '2', letters: 'qrstuv', isLeaderStale: false },
@@ -251,7 +251,7 @@ test('planted: a replica that is removed and added again joins the ISR with its 
     const orders = await createOrders(cluster, [4, 5])
     await write(cluster, orders, 'abcd')
     await cluster.healed()
-    // The leader then applies both changes at once, and does not hear from the new, empty replica.
+    // The isolated leader later applies both reassignments at once, and gets no fetch from the new, empty replica.
     cluster.isolate(4)
     for (const replicas of [[4], [4, 5]]) {
       await cluster.admin.reassign(orders, replicas)

@@ -5,7 +5,7 @@ import { controllerFirst, createPartition, replicaOn, untilIsr, valuesOf } from 
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
-/** Well below `replica.lag.time.max.ms`, which ends some of these faults too. */
+/** Well below `replica.lag.time.max.ms`, so that a test cannot pass merely because that timeout expires. */
 const FAILOVER_MS = 10_000
 
 function cut(cluster: SimCluster, id: number, others: readonly number[]): void {

@@ -13,10 +13,10 @@ const ASSIGNMENT = [
   [3, 1, 2]
 ]
 const INDEXES = [...ASSIGNMENT.keys()]
-/** No broker is in this rack, so the leader serves it, and so does each follower. */
+/** No broker is in this rack, so leaders and followers serve the fetch without redirecting the consumer. */
 const LIMITS = { maxWaitMs: 500, minBytes: 1, maxBytes: 200, rackId: 'elsewhere' }
 
-/** Reads all partitions from one broker. A missed wake-up would stall it, because idle partitions are not read. */
+/** Reads all partitions from one broker. Fetch sessions skip idle partitions, so a missed wake-up stalls it. */
 class Consumer {
   readonly values: string[][] = INDEXES.map(() => [])
   incrementalCount = 0

@@ -18,8 +18,8 @@ function withOrders(script: (cluster: SimCluster, orders: PartitionRef) => Promi
   })
 }
 
-/** The number of records, or the error. */
-async function fetched(
+/** Returns the number of fetched records, or the error name. */
+async function fetchCount(
   { client }: Session,
   { topic }: PartitionRef,
   from: { id: number; replicaId: number; version: number }
@@ -63,7 +63,7 @@ test('followers serve Fetch and ListOffsets to replica id -2, but not to a consu
       [-1, [2, NOT_HERE, NOT_HERE, NOT_HERE]]
     ] as const) {
       for (const version of [4, 12, 17]) {
-        const results = cluster.ids.map(id => fetched(session, orders, { id, replicaId, version }))
+        const results = cluster.ids.map(id => fetchCount(session, orders, { id, replicaId, version }))
         expect(await Promise.all(results)).toEqual(expected)
       }
       expect(await Promise.all(cluster.ids.map(id => latest(session, id, replicaId)))).toEqual(expected)
@@ -77,7 +77,7 @@ test('replica id -2 reads nothing above the high watermark', () =>
     cluster.pause(3)
     const produced = cluster.produce(orders, ['c'])
     await cluster.sleep(300)
-    for (const id of [1, 2]) expect(await fetched(session, orders, { id, replicaId: -2, version: 17 })).toBe(2)
+    for (const id of [1, 2]) expect(await fetchCount(session, orders, { id, replicaId: -2, version: 17 })).toBe(2)
     expect(await latest(session, 2, -2)).toBe(2)
     await produced
   }))

@@ -20,7 +20,7 @@ test('a follower that becomes the only replica commits its tail without a furthe
   withSimCluster({ brokers: 3 }, async cluster => {
     const partition = await orders(cluster, [2, 3])
     await cluster.produce(partition, ['a'])
-    // Before the follower learns the high watermark.
+    // Pauses the leader before the follower learns the high watermark.
     cluster.pause(2)
     await cluster.admin.reassign(partition, [3])
     cluster.start(2)
@@ -93,7 +93,7 @@ test.each([0, 125, 250])('`cluster leave` unregisters a broker that registers ag
     const command = cluster.newProcess()
     const left = cluster.leave(3, command)
     while (cluster.image.brokers.has(3)) await cluster.sleep(1)
-    // Otherwise the command could end before the broker registers.
+    // Without the pause, the command could finish before the broker registers.
     command.pause()
     cluster.start(3)
     await cluster.until(() => (cluster.image.brokers.has(3) ? null : 'broker 3 does not register'))
@@ -107,7 +107,7 @@ test('a pause during the restart after a power loss does not count as time in wh
   withSimCluster({ brokers: 3 }, async cluster => {
     await cluster.stop('power', 3)
     cluster.start(3)
-    // Broker 2 still has its connection to the previous process, and rejects this one.
+    // Broker 2 is still connected to broker 3's previous process, and rejects the new process as a duplicate.
     const rejectedMs = () =>
       (cluster.machine(3).running?.peers as NetworkPeers | undefined)?.network.duplicateDetectedMs() ?? null
     await cluster.until(() => (rejectedMs() === null ? 'broker 3 is not rejected' : null), 500)

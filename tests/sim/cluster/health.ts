@@ -12,7 +12,7 @@ export interface HealthOptions {
   readonly mayHang?: boolean
 }
 
-/** What keeps the cluster of `machines` from being healthy; null if nothing does. */
+/** Describes why the cluster is unhealthy. Null if it is healthy. */
 export function healthProblem(machines: readonly Machine[], options: HealthOptions = {}): string | null {
   const down = machines.find(({ isServing, running }) => !isServing || running === null)
   if (down !== undefined) return `${nameOf(down.id)} does not serve clients`

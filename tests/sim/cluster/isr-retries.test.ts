@@ -1,4 +1,4 @@
-// The first attempt of an ISR proposal reaches the controller after its retry was rejected.
+// A delayed ISR change request reaches the controller after its retry was rejected.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { nameOf } from './machine.ts'
 import { controllerFirst, createPartition, untilIsr } from './partition-script.ts'

@@ -1,4 +1,4 @@
-// Enables the broker's marks and fault sites in this process, and lists them. Brokers must be imported afterwards.
+// Enables and lists the broker's coverage marks and fault injection sites. Import the broker afterwards.
 import { globSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ export function loadPoints(): void {
   })
 }
 
-/** The names of all marks and fault sites in the sources. */
+/** The names of all coverage marks and fault injection sites in the sources. */
 export function declaredPoints(): string[] {
   const sources = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES })
   const calls = sources.flatMap(path => [

@@ -1,4 +1,4 @@
-// A range that no replica has any more does not keep the other records from being read and replicated.
+// When all replicas have lost an offset range, the other records can still be read and replicated.
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'

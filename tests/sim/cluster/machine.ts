@@ -1,4 +1,4 @@
-// A simulated machine: a disk that can lose what was not synced, and on it one life of a broker after the other.
+// A simulated machine: a disk that can lose unsynced writes, and the successive broker processes that use it.
 import { makeDurableDirectory, readWhole, replaceWhole } from '@streambus/base'
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
@@ -22,7 +22,7 @@ const SETTINGS = {
   'metrics.enabled': 'false',
   'log.dirs': LOG_DIR,
   'group.initial.rebalance.delay.ms': '0',
-  // Small, so that segments end often.
+  // Small, so that segments roll often.
   'log.segment.bytes': '16384'
 }
 
@@ -35,11 +35,11 @@ export interface MachineOptions {
   readonly tcp: SimTcp
   readonly store: SimStore
   readonly diskMsMax: () => number
-  /** `cluster.join` of the next start. */
+  /** The ids of the brokers to list in `cluster.join` at the next start. */
   readonly seeds: () => readonly number[]
-  /** Broker settings, over those of all simulations. */
+  /** Broker settings that override the simulation's defaults. */
   readonly settings?: Readonly<Record<string, string>>
-  /** Something that must never happen. */
+  /** Called when the broker does something that it must never do, such as exiting without a cause. */
   readonly onAlarm: (what: string) => void
 }
 
@@ -63,24 +63,24 @@ export class Machine {
   readonly id: number
   readonly #options: MachineOptions
   #disk: TimedDisk
-  #starts = 0
-  #life: ProcessClock | null = null
+  #startCount = 0
+  #process: ProcessClock | null = null
   #broker: Broker | null = null
-  /** Clients can connect. */
+  /** Whether the broker accepts client connections. */
   isServing = false
   /** The operator is decommissioning this broker, so it may exit. */
   isLeaving = false
-  /** When its last process exited; −1: none has. */
+  /** When the last broker process exited, or −1 if none has. */
   exitedMs = -1
-  /** Its last process ended with a power loss. */
+  /** Whether the last broker process was stopped by a power loss. */
   hasLostPower = false
-  /** The highest inter-broker protocol version with which its next process registers; null: the latest. */
+  /** The highest inter-broker protocol version that the next process registers. Null means the latest. */
   maxVersion: number | null = null
-  /** The service manager will restart its exited process. */
+  /** Whether the service manager is about to restart the exited broker. */
   isRestartDue = false
-  /** Some of its fsyncs do not complete, so neither would a graceful shutdown. */
+  /** Whether some fsyncs hang. A graceful shutdown would then hang too. */
   isHanging = false
-  /** Its disk has returned errors to the current process, which may exit for them. */
+  /** Whether the current process has had disk errors, which allow it to exit. */
   hasDiskErrors = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
   #registering: RunningSubsystems | null = null
@@ -92,7 +92,7 @@ export class Machine {
   }
 
   get life(): ProcessClock | null {
-    return this.#life
+    return this.#process
   }
 
   get disk(): TimedDisk {
@@ -107,7 +107,7 @@ export class Machine {
     return this.#broker
   }
 
-  /** What the broker consists of; null while there is none. */
+  /** The broker's subsystems. Null while no broker is running. */
   get running(): RunningSubsystems | null {
     return this.#broker?.parts ?? null
   }
@@ -116,16 +116,16 @@ export class Machine {
     const { timeline, random, tcp } = this.#options
     const life = new ProcessClock(timeline)
     tcp.powered(nameOf(this.id))
-    this.#say('starts')
-    this.#life = life
+    this.#trace('starts')
+    this.#process = life
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
-    void this.#run(life, random.fork(`life ${++this.#starts}`))
+    void this.#run(life, random.fork(`life ${++this.#startCount}`))
   }
 
   async #run(life: ProcessClock, prng: Random): Promise<void> {
     const { timeline, tcp, seeds, settings, onAlarm } = this.#options
     const name = nameOf(this.id)
-    const log = this.#log(life)
+    const log = this.#createLog(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
       const config = await identified(await configOf(this.id, seeds(), settings), { ...common, log: () => log })
@@ -147,33 +147,33 @@ export class Machine {
       await broker.start()
       if (life.isOver) return
       this.isServing = true
-      this.#say('serves clients')
+      this.#trace('serves clients')
     } catch (error) {
       this.#exit(life, `cannot start: ${(error as Error).message}`)
     }
   }
 
-  /** A service manager restarts a broker that has exited for a disk error. */
+  /** Restarts a broker that exits after a disk error, as a service manager would. Any other exit is a bug. */
   #exit(life: ProcessClock, why: string): void {
     const { timeline, onAlarm } = this.#options
     if (life.isOver) return
     if (!this.hasDiskErrors) return onAlarm(`${nameOf(this.id)} ${why}`)
-    this.#say(why)
+    this.#trace(why)
     life.isOver = true
-    timeline.after(0, () => this.#life === life && this.end('kill'))
-    const starts = this.#starts
+    timeline.after(0, () => this.#process === life && this.end('kill'))
+    const starts = this.#startCount
     this.isRestartDue = true
-    timeline.after(RESTART_MS, () => this.#starts === starts && this.isRestartDue && this.start())
+    timeline.after(RESTART_MS, () => this.#startCount === starts && this.isRestartDue && this.start())
   }
 
-  /** Opening the files whose path contains `fault.path` fails from now on. Null ends that. */
+  /** Makes `open` fail for files whose path contains `fault.path`. Pass null to clear the fault. */
   failOpen(fault: OpenFault | null): void {
     this.#openFault?.end()
     this.#openFault = fault && { fault, end: this.#disk.failAlways('open', fault) }
     this.hasDiskErrors ||= fault !== null
   }
 
-  /** The disk reports little free space, and writes to the files below `path` fail. Returns what ends that. */
+  /** Reports low free space, and fails writes below `path`. Returns a function that clears the fault. */
   fillDisk(path: string): () => void {
     const disk = this.#disk
     const end = disk.failAlways('write', { code: 'ENOSPC', path })
@@ -184,7 +184,7 @@ export class Machine {
     }
   }
 
-  /** The fsyncs of the journal and of the files below `path` do not complete. Returns what ends that. */
+  /** Stalls fsyncs of the journal and of the files below `path`. Returns a function that clears the fault. */
   hangSyncs(path: string): () => void {
     const disk = this.#disk
     const ends = [path, '.journal'].map(each => disk.stallSyncs(each))
@@ -192,12 +192,12 @@ export class Machine {
     return () => {
       this.isHanging = false
       // A paused process must not see its fsyncs complete.
-      if (this.#life?.isPaused === true) this.end('kill')
+      if (this.#process?.isPaused === true) this.end('kill')
       for (const end of ends) end()
     }
   }
 
-  /** For the oracle, which an injected error must not stop. */
+  /** Reads a file for the test oracle, bypassing injected `open` errors. */
   readFile(path: string): Buffer {
     const { fault = null } = this.#openFault ?? {}
     this.failOpen(null)
@@ -213,7 +213,7 @@ export class Machine {
 
   restoreDisk(copy: DiskCopy): void {
     this.wipe()
-    this.#say('gets an earlier copy of its disk')
+    this.#trace('gets an earlier copy of its disk')
     for (const path of this.logDirs) makeDurableDirectory(this.#disk, path)
     for (const [path, bytes] of copy) {
       if (bytes === null) makeDurableDirectory(this.#disk, path)
@@ -221,16 +221,16 @@ export class Machine {
     }
   }
 
-  /** `kill`: the page cache survives. `power`: any subset of what was not synced does. */
+  /** Crashes the broker. After `kill` the page cache survives; after `power`, any subset of the unsynced writes. */
   end(how: 'kill' | 'power'): void {
     const { tcp, random } = this.#options
-    const life = this.#life
+    const life = this.#process
     if (life === null) return
-    this.#say(how === 'kill' ? 'is killed' : 'has no power')
+    this.#trace(how === 'kill' ? 'is killed' : 'has no power')
     life.isOver = true
     this.hasLostPower = how === 'power'
     this.exitedMs = this.#options.timeline.nowMs
-    this.#life = null
+    this.#process = null
     this.#broker = null
     this.isServing = false
     this.#disk.forgetScheduledSyncs()
@@ -239,33 +239,33 @@ export class Machine {
     tcp.ended(nameOf(this.id), life, how)
   }
 
-  /** In order, as on SIGTERM. */
+  /** Starts a graceful shutdown, as SIGTERM does. */
   stop(): void {
-    const life = this.#life
+    const life = this.#process
     const broker = this.#broker
     if (life === null || broker === null || !this.isServing) return
-    this.#say('is told to stop')
+    this.#trace('is told to stop')
     this.isServing = false
     broker.stop().then(
       () => {
         // A response can reach its client between the closing of the logs and the exit.
         this.exitedMs = this.#options.timeline.nowMs
-        this.#options.timeline.after(0, () => this.#life === life && this.end('kill'))
+        this.#options.timeline.after(0, () => this.#process === life && this.end('kill'))
       },
       (error: Error) => this.#exit(life, `does not stop: ${error.message}`)
     )
   }
 
-  /** The disk is replaced by an empty one. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.end('power')
-    this.#say('gets an empty disk')
+    this.#trace('gets an empty disk')
     this.#disk = this.#newDisk()
   }
 
   /** Called after each event. */
   afterEvent(): void {
-    this.#disk.scheduleSyncs(this.#life ?? undefined)
+    this.#disk.scheduleSyncs(this.#process ?? undefined)
     const { running, maxVersion } = this
     if (running === null || running === this.#registering) return
     this.#registering = running
@@ -281,21 +281,21 @@ export class Machine {
     return new TimedDisk(timeline, () => random.between(0, diskMsMax()), platform)
   }
 
-  #say(what: string): void {
+  #trace(what: string): void {
     this.#options.trace.add(`${nameOf(this.id)} ${what}`)
   }
 
-  /** What the product says goes into the transcript. */
-  #log(life: ProcessClock): Log {
+  /** Creates a logger that writes the broker's log lines to the simulation trace. */
+  #createLog(life: ProcessClock): Log {
     const write: Log['write'] = (level, message, fields = {}) => {
       if (level === 'debug') return
-      // The broker survives these, but each is a bug.
+      // The broker survives these events, but each indicates a bug.
       if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.hasDiskErrors)
         this.#options.onAlarm(`${nameOf(this.id)} logs that ${message}: ${(fields['err'] as Error | undefined)?.stack}`)
-      const said = Object.entries(fields)
-        .filter(([name, value]) => !UNTOLD.has(name) && value !== undefined)
+      const fieldTexts = Object.entries(fields)
+        .filter(([name, value]) => !OMIT.has(name) && value !== undefined)
         .map(([name, value]) => `${name}=${value instanceof Error ? value.message : String(value)}`)
-      this.#say(`${level === 'info' ? '' : `${level}: `}${[message, ...said].join(' ')}`)
+      this.#trace(`${level === 'info' ? '' : `${level}: `}${[message, ...fieldTexts].join(' ')}`)
     }
     const log: Log = {
       isEnabled: level => level !== 'debug',
@@ -311,8 +311,8 @@ export class Machine {
   }
 }
 
-/** What differs from one process of the simulation to the next, or helps no reader. */
-const UNTOLD: ReadonlySet<string> = new Set(['event', 'pid', 'node_version', 'log_dir', 'log_dirs', 'admin', 'kafka'])
+/** Log fields that the trace omits, because they vary between runs or are only noise. */
+const OMIT: ReadonlySet<string> = new Set(['event', 'pid', 'node_version', 'log_dir', 'log_dirs', 'admin', 'kafka'])
 
 const BUG_EVENTS: ReadonlySet<string> = new Set(['handler_failed', 'partition_change_rejected'])
 
@@ -324,11 +324,11 @@ const LOG_CONTROL = {
   setLoggerLevel: () => true
 } as const
 
-/** Loading a configuration is a noticeable part of a short seed. */
+/** Cached, because loading a configuration takes a noticeable part of a short run. */
 const CONFIGS = new Map<string, Config>()
 const CONFIGS_MAX = 1_000
 
-/** Clients come over the port between brokers, so that no real one is opened. */
+/** Clients connect through the simulated inter-broker listener, so that no real port is opened. */
 async function configOf(id: number, seeds: readonly number[], settings: MachineOptions['settings']): Promise<Config> {
   const flags = {
     ...SETTINGS,

@@ -7,7 +7,7 @@ import { declaredPoints } from './load-points.ts'
 import type { Feature } from './safety/plan.ts'
 import { runSeed, SCENARIOS, type SeedRequest, type SeedResult } from './scenarios.ts'
 
-// A static import would load the base package before its marks are enabled.
+// A static import would load the base package before its coverage marks are enabled.
 const { FEATURES, TRIPLES } = await import('./safety/plan.ts')
 
 const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|registry-sim|queues-sim -- [options]
@@ -26,13 +26,13 @@ const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|regist
 Any ${TRIPLES.length} consecutive seeds of cluster-sim have every triple of these features:
 ${FEATURES.join(', ')}`
 
-/** Of a seed that fails. */
+/** The number of trace lines printed for a failing seed. */
 const LINES_SHOWN = 60
-/** For each kind of violation, in the summary. */
+/** The number of seeds that the summary lists for each kind of violation. */
 const SEEDS_SHOWN = 12
-/** A campaign of at least this many seeds fails unless it reaches every mark. */
+/** A run of at least this many seeds fails unless it reaches every coverage mark. */
 const SEEDS_FOR_MARKS = 10_000
-/** A new process is slow until its code is optimized. */
+/** Up to this many seeds run without child processes, which are slow until the JIT has warmed up. */
 const SEEDS_IN_PROCESS_MAX = 200
 const SEEDS_PER_PROGRESS_LINE = 1_000
 
@@ -112,7 +112,7 @@ async function run(seeds: readonly number[]): Promise<number> {
   return failedCount === 0 && isCovered ? 0 : 1
 }
 
-/** `reached`: the number of seeds, by mark. True if every mark was reached. */
+/** `reached` counts the seeds that reached each coverage mark. Returns true if no mark was missed. */
 function printMarks(reached: ReadonlyMap<string, number>): boolean {
   const declared = declaredPoints()
   const missed = declared.filter(name => !reached.has(name))

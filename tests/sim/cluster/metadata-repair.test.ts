@@ -1,4 +1,4 @@
-// Damage to the metadata log, the identity or the journal of one broker heals without an operator.
+// A broker recovers from a corrupt metadata log, identity file or journal without an operator.
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { Damage, Target } from '../../safety/damage.ts'
@@ -11,7 +11,7 @@ const METADATA = '/data/__cluster_metadata'
 const KINDS = ['flip', 'truncate', 'delete'] as const
 const LIMIT = { timeout: 120_000 }
 
-/** A replicated partition, and one that only `victim` has. */
+/** Creates two partitions with records: one on all brokers, and one only on `victim`. */
 async function withRecords(cluster: SimCluster, victim: number): Promise<PartitionRef[]> {
   const topic = await cluster.admin.createTopic({ name: 'shared', assignment: [cluster.ids] })
   const own = await cluster.admin.createTopic({ name: 'own', assignment: [[victim]] })
@@ -36,12 +36,12 @@ interface Round {
   readonly how: StopKind
   readonly isFullStop: boolean
   readonly partitions: readonly PartitionRef[]
-  /** Of the path; the last match is damaged. */
+  /** Matches file paths. The last matching file is corrupted. */
   readonly file: RegExp
   readonly kind: (typeof KINDS)[number]
 }
 
-async function damageAndHeal(cluster: SimCluster, { victim, how, isFullStop, partitions, file, kind }: Round) {
+async function corruptAndRecover(cluster: SimCluster, { victim, how, isFullStop, partitions, file, kind }: Round) {
   const stopped = isFullStop ? cluster.ids : [victim]
   await cluster.stop(how, ...stopped)
   const target = cluster.files(victim).findLast(({ path }) => file.test(path))
@@ -76,7 +76,7 @@ test.for([
     const hasSnapshot = cluster.files(setup.victim).some(({ path }) => path.includes('manifest.'))
     expect(hasSnapshot).toBe(setup.hasSnapshot)
     for (const file of [...(hasSnapshot ? SNAPSHOT_FILES : []), ...LOG_FILES, ...OTHER_FILES]) {
-      for (const kind of KINDS) await damageAndHeal(cluster, { ...setup, partitions, file, kind })
+      for (const kind of KINDS) await corruptAndRecover(cluster, { ...setup, partitions, file, kind })
     }
   })
 )
@@ -87,7 +87,7 @@ test('a broker without cluster.join is repaired by the leader that connects to i
     const partitions = await withRecords(cluster, 1)
     settings['cluster.join'] = ''
     for (const file of LOG_FILES) {
-      await damageAndHeal(cluster, { victim: 1, how: 'kill', isFullStop: false, partitions, file, kind: 'delete' })
+      await corruptAndRecover(cluster, { victim: 1, how: 'kill', isFullStop: false, partitions, file, kind: 'delete' })
     }
   })
 })
@@ -95,13 +95,13 @@ test('a broker without cluster.join is repaired by the leader that connects to i
 test('the only voter of two brokers restores a missing metadata log directory from its copy', LIMIT, () =>
   withSimCluster({ brokers: 2 }, async cluster => {
     const round = { victim: 1, how: 'kill', isFullStop: true, file: /metadata\/log$/, kind: 'delete' } as const
-    await damageAndHeal(cluster, { ...round, partitions: await withRecords(cluster, 1) })
+    await corruptAndRecover(cluster, { ...round, partitions: await withRecords(cluster, 1) })
   })
 )
 
 test('a new vote file has the term of the log, without which an earlier release does not start', LIMIT, () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    await damageAndHeal(cluster, {
+    await corruptAndRecover(cluster, {
       victim: 2,
       how: 'kill',
       isFullStop: false,

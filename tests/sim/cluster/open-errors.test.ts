@@ -51,7 +51,7 @@ test('a sole replica that is reopened after an open error serves only fsynced re
     await cluster.sleep(100)
     await cluster.stop('kill', 1)
     resumeSyncs()
-    // The journal replay must still be able to open the segment, so the error begins after it.
+    // Injects the error after the journal replay, which must still be able to open the segment.
     cluster.start(1)
     await new Promise<void>(resolve => cluster.loop.afterEach(() => void (machine.running !== null && resolve())))
     machine.failOpen(TOPIC_ID_FILE)

@@ -3,7 +3,7 @@ import type { Violation } from '../kit/violation.ts'
 
 export interface ClusterOutcome {
   readonly seed: number
-  /** Of the whole trace. */
+  /** The hash of the whole trace. */
   readonly hash: string
   readonly events: number
   readonly violation: Violation | null
@@ -11,6 +11,6 @@ export interface ClusterOutcome {
   readonly lines: readonly string[]
   /** How often each fault and operation has happened. */
   readonly counts: ReadonlyMap<string, number>
-  /** The marks that the brokers have reached, and the fault sites that have fired. */
+  /** The coverage marks that the brokers reached, and the fault injection sites that fired. */
   readonly marks?: ReadonlySet<string>
 }

@@ -1,4 +1,4 @@
-// A cluster that is restored from the continuous backup, although the restore has not written every broker.
+// A restore from the continuous backup that leaves the disks of some brokers empty.
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
 import { createPartition, shortenLog, startServing, valuesOf } from './partition-script.ts'
@@ -9,9 +9,9 @@ import type { SimCluster } from './sim-cluster.ts'
 import { STORE_URL } from './tiered-topic.ts'
 
 interface Scenario {
-  /** The replicas of each partition. All have one record in the backup. */
+  /** The replicas of each partition. Each partition has one record in the backup. */
   readonly assignment: readonly (readonly number[])[]
-  /** The other brokers get empty disks. */
+  /** The ids of the brokers to restore. The others get empty disks. */
   readonly restored: readonly number[]
   readonly logDirs?: string
 }

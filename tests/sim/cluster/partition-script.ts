@@ -1,4 +1,4 @@
-// Steps that scripts about one replicated partition share.
+// Helpers for scripted tests of one replicated partition.
 import type { PartitionRef } from '../../safety/session.ts'
 import { LOG_DIR } from './machine.ts'
 import type { Replica } from './parts.ts'
@@ -6,7 +6,7 @@ import type { SimCluster } from './sim-cluster.ts'
 
 export { createPartition, logged } from './remote/backup-script.ts'
 
-/** Undefined: the broker is down, or its replica is not open. */
+/** Undefined if the broker is down or its replica is not open. */
 export function replicaOn(cluster: SimCluster, { topic, index }: PartitionRef, id: number): Replica | undefined {
   return cluster.machine(id).running?.partitions.find(topic.name, index)
 }
@@ -42,11 +42,11 @@ export function controllerFirst({ controllerId, ids }: SimCluster): readonly [nu
   return [controllerId, one, other]
 }
 
-/** The broker applies no metadata to its partitions until the returned function is called, and then all at once. */
+/** Stops the broker from applying metadata to its partitions. The returned function applies the backlog at once. */
 export function holdMetadata(cluster: SimCluster, id: number): () => Promise<void> {
   const { metadata } = cluster.machine(id).running ?? {}
   const { promise, resolve } = Promise.withResolvers<void>()
-  // A listener that knows no topic is called at once, and the others get no later change until it has finished.
+  // A listener registered with no topics is called at once. Until it resolves, no listener gets a later change.
   metadata?.onImage(() => promise, [])
   return async () => {
     await cluster.until(() => (metadata?.knownIndex === cluster.metadataIndex ? null : 'the broker lacks metadata'))

@@ -1,5 +1,5 @@
-// What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
-// are loaded here: an event must not wait for a file.
+// The broker and CLI internals that the cluster simulation uses. Modules that brokers import lazily are preloaded here,
+// because a simulated event must not wait for real I/O.
 // oxlint-disable import/no-unassigned-import -- they are only preloaded
 import '../../../packages/broker/src/server/wiring/remote.ts'
 import '@streambus/schema-registry'

@@ -118,7 +118,7 @@ test('win32: after a crash, the half-moved old directory of a replica does not r
     const [old = ''] = directoriesOf(cluster)
     const { disk } = cluster.machine(1)
     await cluster.stop('graceful', 1)
-    // The state within the last step of a move: the metadata still names the old directory.
+    // Simulates a crash in the last step of a move, while the metadata still names the old directory.
     const copy = `${old.startsWith('/data') ? '/second' : '/data'}/t-0`
     disk.rename(old, copy)
     disk.makeDirectory(old)

@@ -11,7 +11,7 @@ const ASSIGNMENT = [
   [2, 3, 4]
 ]
 
-/** Broker 5 has no replica. */
+/** Defaults to broker 5, which has no replica. */
 const viewOf = (cluster: SimCluster, id = 5) => cluster.machine(id).running!.clusterView
 const statusOf = async (cluster: SimCluster, id = 5) => (await viewOf(cluster, id).remoteStorage()).value!
 
@@ -28,7 +28,7 @@ async function storageChecksOf(cluster: SimCluster): Promise<string[]> {
   return value.map(({ checks }) => checks.find(({ name }) => name === 'storage')?.state ?? '')
 }
 
-/** Creates a tiered topic. The result closes a few segments of its first partition. */
+/** Creates a tiered topic. The returned function writes enough to roll a few segments of its first partition. */
 async function tieredTopic(cluster: SimCluster): Promise<() => Promise<void>> {
   const topic = await cluster.admin.createTopic({ name: 'orders', assignment: ASSIGNMENT, configs: TIERED })
   return async () => {
@@ -99,7 +99,7 @@ test('a failed upload triggers a store check, and a restart does not reset the a
   withSimCluster({ brokers: 5, settings: { ...SETTINGS, 'remote.backup.interval.ms': '0' } }, async cluster => {
     const topic = await cluster.admin.createTopic({ name: 'single', assignment: [[1]], configs: TIERED })
     await cluster.sleep(20_000)
-    // The owner check only reads, so it would never fail.
+    // Denies only PUTs, which the read-only check of the bucket's owner cannot detect.
     cluster.store.faultOf = ({ operation }) => (operation === 'put' ? 'denied' : null)
     for (let batch = 0; batch < 3; batch++) await cluster.produce({ topic, index: 0 }, ['x'.repeat(9_000)])
     await cluster.sleep(15_000)

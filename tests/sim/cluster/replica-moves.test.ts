@@ -26,7 +26,7 @@ async function createLedgers(cluster: SimCluster): Promise<PartitionLedger[]> {
   return ledgers
 }
 
-/** Writes until the result is called, which resolves when the last write is acknowledged. */
+/** Starts writing. The returned function stops the load, and resolves when the last write is acknowledged. */
 function startLoad(cluster: SimCluster, ledgers: PartitionLedger[], session: ProducerSession): () => Promise<unknown> {
   let isOver = false
   const repeat = async (step: () => Promise<void>) => {

@@ -27,7 +27,7 @@ export interface SeedRequest extends SafetyOptions {
   readonly linesMax: number
 }
 
-/** An error would lose its fields between processes. */
+/** `violation` is a plain object, because an Error loses its custom fields over IPC. */
 export interface SeedResult extends Omit<ClusterOutcome, 'seed' | 'hash' | 'violation'> {
   readonly violation: { readonly invariant: string; readonly message: string } | null
 }

@@ -30,7 +30,7 @@ export type ScriptRecord = string | { readonly key: string; readonly value: stri
 
 /** A client in a process of its own, which a script can pause or end. */
 export interface ClientProcess extends Session {
-  /** Its machine on the network. */
+  /** The client's host name on the simulated network. */
   readonly name: string
   readonly clock: ProcessClock
   readonly dial: ReturnType<typeof dialerOf>
@@ -38,14 +38,14 @@ export interface ClientProcess extends Session {
 }
 
 export interface SimClusterOptions {
-  /** They have the ids 1 to `brokers`. */
+  /** The number of brokers. Their ids start at 1. */
   readonly brokers: number
   readonly seed?: number
   readonly settings?: Readonly<Record<string, string>>
   /** Upper bounds of the latency of the network and of an fsync. Default: 1. */
   readonly delayMsMax?: number
   readonly diskMsMax?: number
-  /** Whose file system rules the disks follow. */
+  /** The operating system whose file system rules the disks follow. */
   readonly platform?: MachineOptions['platform']
   /** How many lines of the trace are kept. */
   readonly linesMax?: number
@@ -57,18 +57,18 @@ export class SimCluster {
   readonly loop: EventLoop
   readonly admin: Admin
   readonly tcp: SimTcp
-  /** What `remote.storage.url` names. */
+  /** The object store behind `remote.storage.url`. */
   readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
   readonly machines = new Map<number, Machine>()
-  /** Upper bound of an fsync from now on. */
+  /** The maximum fsync latency. A script may change it. */
   diskMsMax: number
   readonly #options: SimClusterOptions
   readonly #timeline: Timeline
   readonly #session: Session
   #clientCount = 0
   #lastId = 0
-  #latest: {
+  #latestMetadata: {
     readonly index: number
     readonly image: MetadataImage
     readonly quorum: RunningSubsystems['quorum']
@@ -107,13 +107,13 @@ export class SimCluster {
 
   /** The most recent metadata that any broker has had. */
   get image(): MetadataImage {
-    if (this.#latest === null) throw new Error('no broker has started')
-    return this.#latest.image
+    if (this.#latestMetadata === null) throw new Error('no broker has started')
+    return this.#latestMetadata.image
   }
 
   /** The index in the metadata log that `image` has reached. */
   get metadataIndex(): number {
-    return this.#latest?.index ?? -1
+    return this.#latestMetadata?.index ?? -1
   }
 
   /** The running broker that is the active controller in the highest term. */
@@ -126,7 +126,7 @@ export class SimCluster {
 
   /** The voters of the metadata quorum, according to the broker with the most recent metadata. */
   get voterIds(): number[] {
-    return this.#latest?.quorum.status.voters.map(({ nodeId }) => nodeId) ?? []
+    return this.#latestMetadata?.quorum.status.voters.map(({ nodeId }) => nodeId) ?? []
   }
 
   /** Every broker runs, and has the whole metadata log in the same term. */
@@ -150,9 +150,9 @@ export class SimCluster {
     })
   }
 
-  /** For a restored cluster, whose metadata log begins again. */
+  /** Call after a restore, which starts a new metadata log. */
   forgetImage(): void {
-    this.#latest = null
+    this.#latestMetadata = null
   }
 
   machine(id: number): Machine {
@@ -165,7 +165,7 @@ export class SimCluster {
     return this.image.topicById(topic.id)?.partitions[index]
   }
 
-  /** A machine with an empty disk, whose broker joins the cluster when it is started. Returns its id. */
+  /** Adds a machine with an empty disk, and returns its id. Its broker joins the cluster when started. */
   addMachine(): number {
     const id = ++this.#lastId
     const machine = new Machine({
@@ -196,7 +196,7 @@ export class SimCluster {
     }
   }
 
-  /** Stops the brokers at the same time, and resolves when they have exited. One that is still starting is killed. */
+  /** Stops the brokers at once, and resolves when they have exited. A broker that is still starting is killed. */
   async stop(how: StopKind, ...ids: readonly number[]): Promise<void> {
     const machines = ids.map(id => this.machine(id))
     for (const machine of machines) {
@@ -210,7 +210,7 @@ export class SimCluster {
     })
   }
 
-  /** As SIGSTOP; `start` resumes it. */
+  /** Pauses the broker as SIGSTOP does. `start` resumes it. */
   pause(id: number): void {
     this.trace.add(`${nameOf(id)} is paused`)
     this.machine(id).life?.pause()
@@ -223,7 +223,7 @@ export class SimCluster {
     this.tcp.network.cuts.delete(`n${id}>n${id}`)
   }
 
-  /** Ends all network partitions, firewall rules and stalls; or only the first two, between the brokers `among`. */
+  /** Clears all network partitions, firewall rules and stalls. With `among`, only reconnects those brokers. */
   reconnect(among?: readonly number[]): void {
     const { network, blocked } = this.tcp
     if (among === undefined) {
@@ -231,16 +231,16 @@ export class SimCluster {
       network.cuts.clear()
       return this.tcp.unblock()
     }
-    for (const way of among.flatMap(from => among.map(to => `n${from}>n${to}`))) {
-      network.cuts.delete(way)
-      blocked.delete(way)
+    for (const link of among.flatMap(from => among.map(to => `n${from}>n${to}`))) {
+      network.cuts.delete(link)
+      blocked.delete(link)
     }
   }
 
   /** Each of the two brokers can open a connection to the other. */
   isConnected(one: number, other: number): boolean {
-    const ways = [`n${one}>n${other}`, `n${other}>n${one}`]
-    return !ways.some(way => this.network.cuts.has(way) || this.tcp.blocked.has(way))
+    const links = [`n${one}>n${other}`, `n${other}>n${one}`]
+    return !links.some(link => this.network.cuts.has(link) || this.tcp.blocked.has(link))
   }
 
   isDisconnected(id: number): boolean {
@@ -292,7 +292,7 @@ export class SimCluster {
     const name = `client ${id}`
     const sockets = this.tcp.socketsOf(name, clock)
     const { ids } = this
-    // The next brokers to join come last: the present ones may all leave.
+    // Also lists the next brokers to join as bootstrap servers, because all current brokers may leave.
     const future = [1, 2, 3].map(count => this.#lastId + count)
     const brokers = [...ids.map((_, i) => ids[(i + id) % ids.length] as number), ...future]
     const end: ClientProcess['end'] = how => {
@@ -324,7 +324,7 @@ export class SimCluster {
     return retrying(session, async () => readReplica(await session.client.node(id), from))
   }
 
-  /** Runs `streambus cluster leave` once. Resolves with whether it succeeded; then the machine is forgotten. */
+  /** Runs `streambus cluster leave` once. On success, removes the machine and resolves with true. */
   async leave(id: number, clock = this.newProcess(), unclean = false): Promise<boolean> {
     const client = this.#clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
@@ -344,14 +344,14 @@ export class SimCluster {
     })
     if (exitCode !== 0) return false
     // A broker that starts after it was unregistered joins again.
-    const isBack = (): boolean => this.machine(id).life !== null && this.image.brokers.has(id)
-    await this.until(() => (isBack() || this.machine(id).life === null ? null : `${nameOf(id)} does not exit`))
-    if (isBack()) return false
+    const hasRejoined = (): boolean => this.machine(id).life !== null && this.image.brokers.has(id)
+    await this.until(() => (hasRejoined() || this.machine(id).life === null ? null : `${nameOf(id)} does not exit`))
+    if (hasRejoined()) return false
     await this.forget(id)
     return true
   }
 
-  /** Waits until a decommissioned broker has exited, and takes its machine away. */
+  /** Waits until a decommissioned broker has exited, and removes its machine. */
   async forget(id: number): Promise<void> {
     const machine = this.machine(id)
     await this.until(() => (machine.life === null ? null : `${nameOf(id)} has left and does not exit`))
@@ -364,7 +364,7 @@ export class SimCluster {
       machine.afterEvent()
       const { metadata, quorum } = machine.running ?? {}
       if (metadata !== undefined && quorum !== undefined && metadata.knownIndex > this.metadataIndex)
-        this.#latest = { index: metadata.knownIndex, image: metadata.image, quorum }
+        this.#latestMetadata = { index: metadata.knownIndex, image: metadata.image, quorum }
     }
   }
 }

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
-/** The modules of a test file come in their own time, which is not that of the simulation. Throws what has failed. */
+/** Returns the output, or throws it on failure. Runs outside Vitest, whose dynamic imports take real time. */
 export function simulated(...flags: readonly string[]): string {
   const main = fileURLToPath(new URL('main.ts', import.meta.url))
   const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...flags], { encoding: 'utf8' })

@@ -6,7 +6,7 @@ import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
-const hasRefused = (cluster: SimCluster) => cluster.trace.lines().some(line => line.includes('cannot apply'))
+const hasLoggedStall = (cluster: SimCluster) => cluster.trace.lines().some(line => line.includes('cannot apply'))
 
 test.each([true, false])('a client leaves its bootstrap broker while its fsyncs hang (controller: %s)', isController =>
   withSimCluster({ brokers: 3 }, async cluster => {
@@ -23,7 +23,7 @@ test.each([true, false])('a client leaves its bootstrap broker while its fsyncs 
     const sinceMs = cluster.nowMs
     await cluster.produce(orders, ['b'])
     expect(cluster.nowMs - sinceMs).toBeLessThan(15_000)
-    expect(hasRefused(cluster)).toBe(true)
+    expect(hasLoggedStall(cluster)).toBe(true)
     resumeSyncs()
     await cluster.healed()
     expect(await valuesOf(cluster, orders, 1)).toEqual(['a', 'b'])
@@ -43,7 +43,7 @@ test.each([
       resumeSyncs()
       await changed
       await cluster.sleep(50)
-      expect(hasRefused(cluster)).toBe(false)
+      expect(hasLoggedStall(cluster)).toBe(false)
     }
   })
 )

@@ -1,4 +1,4 @@
-// Which prefix a cluster accepts, and what its brokers report about it. For two real clusters, see tests/remote.
+// Which object store prefix a cluster accepts as its own, and what it reports. For real clusters, see tests/remote.
 import { encodeOwner } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
 import { withSimCluster } from './scripted.ts'
@@ -7,7 +7,7 @@ import type { SimCluster } from './sim-cluster.ts'
 const URL = 's3://bucket/a'
 const OWNER = `${URL}/cluster.json`
 const options = { brokers: 3, linesMax: 5_000, settings: { 'remote.storage.url': URL } }
-/** Longer than a broker trusts its last check. */
+/** Longer than a broker caches its check of the store's owner. */
 const NOTICED_MS = 70_000
 
 function ownerOf(cluster: SimCluster, path = OWNER) {
@@ -17,7 +17,7 @@ function ownerOf(cluster: SimCluster, path = OWNER) {
 const storeIdOf = (cluster: SimCluster) => cluster.image.remote.store?.storeId
 
 /** For each broker, the id of the store that it accepts, or its error. */
-function verdicts(cluster: SimCluster): Promise<(string | undefined)[]> {
+function ownerChecks(cluster: SimCluster): Promise<(string | undefined)[]> {
   const checks = cluster.ids.map(async id => (await cluster.machine(id).running?.remote?.stores.own())?.storeId)
   return Promise.all(checks.map(check => check.catch((error: Error) => error.message)))
 }
@@ -25,7 +25,7 @@ function verdicts(cluster: SimCluster): Promise<(string | undefined)[]> {
 async function expectAccepted(cluster: SimCluster): Promise<void> {
   const storeId = storeIdOf(cluster)
   expect(ownerOf(cluster)).toEqual({ clusterId: cluster.image.clusterId, storeId })
-  expect(await verdicts(cluster)).toEqual([storeId, storeId, storeId])
+  expect(await ownerChecks(cluster)).toEqual([storeId, storeId, storeId])
 }
 
 test('the cluster claims its prefix, and every broker accepts and probes it', () =>
@@ -77,7 +77,7 @@ test('a cluster that loses the race to one with the same id leaves the prefix al
     }
     await cluster.sleep(NOTICED_MS)
     expect(ownerOf(cluster)).toEqual(rival)
-    for (const verdict of await verdicts(cluster)) expect(verdict).toContain('belongs to another cluster')
+    for (const verdict of await ownerChecks(cluster)) expect(verdict).toContain('belongs to another cluster')
   }))
 
 test('a broker with another URL says so, and writes nothing there', () => {

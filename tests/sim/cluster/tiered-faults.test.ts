@@ -19,7 +19,7 @@ const failUploads = (cluster: SimCluster) => {
 }
 const isLogged = (cluster: SimCluster, text: string) => cluster.trace.lines().some(line => line.includes(text))
 
-/** The letters in the quarantine directories of broker `id`. */
+/** The record values (one letter each) in the quarantine directories of broker `id`. */
 function savedLetters(cluster: SimCluster, id: number): string {
   const files = cluster.files(id).filter(({ path }) => /-stray\/\d+\.log$/.test(path))
   const text = files.map(({ path }) => cluster.machine(id).readFile(path).toString('latin1')).join('')
@@ -28,7 +28,7 @@ function savedLetters(cluster: SimCluster, id: number): string {
     .join('')
 }
 
-/** Replaces the only running replica with `id`. */
+/** Stops the leader, and elects broker `id` in an unclean election. */
 async function electUnclean(cluster: SimCluster, orders: TieredPartition, id: number, before = () => {}) {
   await cluster.stop('graceful', orders.leader)
   cluster.start(id)
@@ -76,8 +76,8 @@ async function diverge(cluster: SimCluster, lost: string): Promise<TieredPartiti
 test('a diverged unclean leader whose log is too corrupt to truncate continues after the remote end', () =>
   withTiering(async cluster => {
     const orders = await diverge(cluster, 'defgh')
-    const damage = { kind: 'flip', path: segment(4), position: 9, bit: 7 } as const
-    await electUnclean(cluster, orders, 4, () => applyDamage(cluster.machine(4).disk, damage))
+    const bitFlip = { kind: 'flip', path: segment(4), position: 9, bit: 7 } as const
+    await electUnclean(cluster, orders, 4, () => applyDamage(cluster.machine(4).disk, bitFlip))
     await orders.write('k')
     expect(await orders.readLetters()).toBe('abcwxyk')
     expect(savedLetters(cluster, 4)).toMatch(/d+e+f+g+h/)

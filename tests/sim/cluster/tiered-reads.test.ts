@@ -26,8 +26,8 @@ const isDownload = ({ operation, path }: { operation: string; path: string }) =>
 const downloads = (cluster: SimCluster) => cluster.store.requests.filter(isDownload).length
 const running = (cluster: SimCluster, id: number) => cluster.machine(id).running as RunningSubsystems
 
-/** The last letter stays local. Needs an odd number of them. */
-async function tiered(cluster: SimCluster, replicas: number[], letters: string, name = 'orders') {
+/** Writes one record per letter, and waits until all but the last are only remote. The count must be odd. */
+async function createTiered(cluster: SimCluster, replicas: number[], letters: string, name = 'orders') {
   const partition = await TieredPartition.create(cluster, replicas, {}, name)
   await partition.write(letters)
   await evicted(partition, replicas, letters.length - 1)
@@ -87,8 +87,8 @@ async function beginTransaction(cluster: SimCluster, to: TieredPartition, letter
 
 test('one fetch serves several remote partitions (KAFKA-14915), and a slow store does not delay a local one', () =>
   withTiering(async cluster => {
-    const orders = await tiered(cluster, [3, 4, 5], 'abcde')
-    const audit = await tiered(cluster, [3], 'vwxyz', 'audit')
+    const orders = await createTiered(cluster, [3, 4, 5], 'abcde')
+    const audit = await createTiered(cluster, [3], 'vwxyz', 'audit')
     cluster.store.latencyMs = () => 300
     const both = (offset: number) =>
       fetch(cluster, 3, [
@@ -120,7 +120,7 @@ test('one fetch serves several remote partitions (KAFKA-14915), and a slow store
 
 test('a fetch timeout does not cancel the download (Aiven#404)', () =>
   withTiering(async cluster => {
-    const orders = await tiered(cluster, [2], 'abc')
+    const orders = await createTiered(cluster, [2], 'abc')
     cluster.store.latencyMs = () => 4_000
     const results: string[] = []
     while (!results.includes('ab') && results.length < 30)
@@ -128,15 +128,15 @@ test('a fetch timeout does not cancel the download (Aiven#404)', () =>
     expect([new Set(results), downloads(cluster)]).toEqual([new Set(['', 'ab']), 2])
   }))
 
-test.for(['flipped', 'missing', 'swapped'] as const)('a %s object is neither served nor skipped', damage =>
+test.for(['flipped', 'missing', 'swapped'] as const)('a %s object is neither served nor skipped', fault =>
   withTiering(async cluster => {
-    const orders = await tiered(cluster, [4, 5], 'abcde')
+    const orders = await createTiered(cluster, [4, 5], 'abcde')
     const { objects } = cluster.store
     const [first = '', second = ''] = cluster.store.keys(STORE_URL, 'segments/').map(key => `${STORE_URL}/${key}`)
     const intact = objects.get(first) as Buffer
     // Byte 7 is part of a base offset, which the batch's own CRC does not cover.
-    if (damage === 'missing') objects.delete(first)
-    else objects.set(first, damage === 'swapped' ? (objects.get(second) as Buffer) : Buffer.from(intact).fill(1, 7, 8))
+    if (fault === 'missing') objects.delete(first)
+    else objects.set(first, fault === 'swapped' ? (objects.get(second) as Buffer) : Buffer.from(intact).fill(1, 7, 8))
     const failed = await fetch(cluster, 4, [[orders, 0]])
     expect([failed.results, failed.tookMs >= 1_000]).toEqual([['KAFKA_STORAGE_ERROR'], true])
     const read = { topic: 'orders', partition: 0, fromOffset: 0, isReadCommitted: false }
@@ -236,7 +236,7 @@ test('a share group delivers, redelivers and dead-letters jobs that are only rem
   withTiering(async cluster => {
     const optIn = { 'errors.deadletterqueue.group.enable': 'true' }
     await cluster.admin.createTopic({ name: 'dlq.jobs', assignment: [[1]], configs: optIn })
-    const jobs = await tiered(cluster, [3, 4, 5], 'abcde', 'jobs')
+    const jobs = await createTiered(cluster, [3, 4, 5], 'abcde', 'jobs')
     const session = cluster.session()
     const configs = Object.entries({
       'share.auto.offset.reset': 'by_duration:PT1H',
@@ -278,7 +278,7 @@ test('a share group delivers, redelivers and dead-letters jobs that are only rem
 
 test('a broker without remote.storage.url does not hide the remote records', () =>
   withTiering(async cluster => {
-    const orders = await tiered(cluster, [5], 'abc')
+    const orders = await createTiered(cluster, [5], 'abc')
     Object.assign(orders.replica() ?? {}, { tier: NO_REMOTE_TIER })
     expect((await fetch(cluster, 5, [[orders, 0]])).results).toEqual(['KAFKA_STORAGE_ERROR'])
     expect(await listOffset(cluster, orders, -2)).toBe('0@-1')

@@ -44,7 +44,7 @@ export class TieredPartition implements PartitionRef {
     return this.#cluster.image.remote.logOf(this.topic.id, 0)
   }
 
-  /** For example `0-2 2-4`. */
+  /** The offset ranges of the remote segments, such as `0-2 2-4`. */
   get ranges(): string {
     return (this.remote?.segments ?? []).map(({ baseOffset, endOffset }) => `${baseOffset}-${endOffset}`).join(' ')
   }

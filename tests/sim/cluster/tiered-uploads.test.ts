@@ -83,7 +83,7 @@ test.for([1, 2])('compaction gaps (broker 1) and filler batches (broker 2) do no
       const orders = await TieredPartition.create(cluster, [1], { ...compacted, 'min.cleanable.dirty.ratio': '0' })
       const session = cluster.session()
       for (const [key = '', letter = ''] of ['1a', '2x', '2b', '3c', '4d', '5e', '6f', '7g']) {
-        // Without a producer id, whose last batch compaction would keep.
+        // The batches have no producer id, because compaction would keep a producer's last batch.
         const builder = new RecordBatchBuilder()
         builder.append({ key: Buffer.from(key), value: Buffer.alloc(400, letter), timestamp: session.clock.wallMs() })
         await retrying(session, () => produce(session, orders, { records: builder.build(), transactionalId: null }))

@@ -1,4 +1,4 @@
-// What becomes of partition directories when topics are deleted, at the limits of their names and at bad moments.
+// What happens to partition directories when a topic is deleted, with maximum-length names and unlucky timing.
 import { readWhole, replaceWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
 import { forceSnapshot } from './force-snapshot.ts'

@@ -135,7 +135,7 @@ test.each([
 )
 
 /** Whether a quarantine directory on broker `id` has a record with `value`. */
-function isSaved(cluster: SimCluster, id: number, value: string): boolean {
+function isQuarantined(cluster: SimCluster, id: number, value: string): boolean {
   const saved = cluster.files(id).filter(({ path }) => /-stray\/\d+\.log$/.test(path))
   return saved.some(({ path }) => cluster.machine(id).readFile(path).includes(value))
 }
@@ -156,12 +156,12 @@ test.each(['stopped', 'paused'])('a %s replica is quarantined if an unclean elec
     cluster.start(2)
     await cluster.healed()
     await cluster.sleep(1_000)
-    expect(isSaved(cluster, 2, 'lost')).toBe(true)
-    // A replica that has followed the new leader has nothing to save.
+    expect(isQuarantined(cluster, 2, 'lost')).toBe(true)
+    // A replica that has followed the new leader has no lost records to quarantine.
     await cluster.produce(orders, ['new'])
     await cluster.admin.reassign(orders, [1])
     await cluster.until(() => (cluster.machine(3).disk.exists(PATH) ? 'broker 3 keeps its replica' : null))
-    expect(isSaved(cluster, 3, 'kept')).toBe(false)
+    expect(isQuarantined(cluster, 3, 'kept')).toBe(false)
   })
 )
 
@@ -185,7 +185,7 @@ test.each(['delete', 'compact'])('records of several leader epochs are all saved
     cluster.start(2)
     await cluster.healed()
     expect(await valuesOf(cluster, orders, 2)).toEqual(['kept', 'first on 3', 'second on 3'])
-    expect(['first on 2', 'second on 2'].filter(value => !isSaved(cluster, 2, value))).toEqual([])
+    expect(['first on 2', 'second on 2'].filter(value => !isQuarantined(cluster, 2, value))).toEqual([])
   })
 )
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { createPartition, startServing } from './partition-script.ts'
 import type * as simulation from './sim-cluster.ts'
 
-// As in scripted.ts, which cannot set the brokers' version before their first start.
+// Loaded as in scripted.ts. Its `withSimCluster` cannot set the brokers' version before their first start.
 const { SimCluster } = createRequire(import.meta.url)('./sim-cluster.ts') as typeof simulation
 
 test('the only complete replica is not elected again and again while it is unreadable', () => {

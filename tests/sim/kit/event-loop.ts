@@ -3,11 +3,11 @@ import { setImmediate } from 'node:timers'
 import type { Timeline } from './timeline.ts'
 import { holds, Violation } from './violation.ts'
 
-/** Node drains its task queues after each immediate, so many of them can share one turn of its own event loop. */
+/** Node drains microtasks after each immediate, so many simulated events can share one turn of its event loop. */
 const EVENTS_PER_TURN = 256
-/** Of simulated time. A script that needs more is waiting for something that never happens. */
+/** The limit on simulated time. A script that exceeds it is waiting for something that never happens. */
 const RUN_MS_MAX = 600_000
-/** More events in one millisecond are a busy loop. */
+/** More events than this in one millisecond indicate a busy loop. */
 const EVENTS_PER_MS_MAX = 50_000
 
 export class EventLoop {
@@ -27,7 +27,7 @@ export class EventLoop {
     this.#observers.push(observe)
   }
 
-  /** Ends the run. The first failure counts. */
+  /** Fails the run. Only the first failure is reported. */
   fail(error: unknown): void {
     this.#failure ??= { error }
     this.#isOver = true

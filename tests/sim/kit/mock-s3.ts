@@ -12,7 +12,7 @@ const WRITER = 'x-amz-meta-streambus-writer'
 
 export interface MockRequest {
   readonly operation: 'put' | 'get' | 'list' | 'delete' | 'other'
-  /** Below the bucket. */
+  /** The object key, without the bucket name. */
   readonly key: string
   readonly query: URLSearchParams
   readonly headers: http.IncomingHttpHeaders
@@ -37,7 +37,7 @@ export function s3Error(status: number, code: string, message = '', more = ''): 
 export class MockS3 {
   readonly objects = new Map<string, { readonly bytes: Buffer; readonly writer: string }>()
   readonly requests: MockRequest[] = []
-  /** Undefined: the usual response. Null: the test handles `raw` itself. */
+  /** Overrides a response. Return undefined for the default response, or null after handling `raw` directly. */
   intercept: (request: MockRequest, raw: http.ServerResponse) => MockResponse | null | undefined = () => undefined
   endpoint = ''
   #server: http.Server | undefined

@@ -10,7 +10,7 @@ export interface NetworkFaults {
   latencyMs(random: Random): number
   readonly loss?: number
   readonly duplication?: number
-  /** Requests only: a duplicate arrives up to 30 seconds later. */
+  /** The probability that a request's duplicate arrives up to 30 seconds later. */
   readonly lateDuplication?: number
 }
 
@@ -26,11 +26,11 @@ export interface SimRequest<Response> {
   readonly timeoutMs: number
   /** Runs at the server for each copy that arrives. A null response is a closed connection. */
   readonly serve: (respond: (response: Response | null) => void, isDuplicate: boolean) => void
-  /** Called once. Null: there was no response, and the server may or may not have executed the request. */
+  /** Called once. With null there was no response, and the server may or may not have executed the request. */
   readonly done: (response: Response | null) => void
   /**
    * `race` (default): a duplicate may overtake the original, and the client takes the first response. `ignored`: the
-   * same, but its response is dropped. `retry`: it is also never ahead of the original.
+   * duplicate's response is dropped. `retry`: like `ignored`, but the duplicate never overtakes the original.
    */
   readonly duplicates?: 'race' | 'ignored' | 'retry'
   readonly onLost?: (what: 'request' | 'response') => void
@@ -39,7 +39,7 @@ export interface SimRequest<Response> {
 export interface StreamOptions<T> {
   /** Combines two items that arrive together, or returns null to keep them apart. */
   readonly merge?: (a: T, b: T) => T | null
-  /** Nothing passes for now, although the machines can reach each other. */
+  /** While true, the stream delivers nothing, although the machines can reach each other. */
   readonly isStalled?: () => boolean
   /** How long the item occupies the link. Default: 0. */
   readonly transferMs?: (item: T) => number
@@ -52,7 +52,7 @@ interface InFlight<T> {
 
 export class SimNetwork {
   readonly #options: NetworkOptions
-  /** Directions in which nothing passes, as `from>to`. */
+  /** The blocked directions of network partitions, as `from>to`. */
   readonly cuts = new Set<string>()
   /** Machines without power, which neither send nor receive. */
   readonly unpowered = new Set<string>()
@@ -85,12 +85,12 @@ export class SimNetwork {
 
   /** A one-way message. Messages overtake each other, and a partition drops them. */
   send(from: string, to: string, deliver: () => void): void {
-    if (!this.reaches(from, to) || this.#draw('loss')) return
+    if (!this.reaches(from, to) || this.#shouldInject('loss')) return
     const arrive = (): void => {
       if (this.reaches(from, to)) deliver()
     }
     this.#afterLatency(arrive)
-    if (this.#draw('duplication')) this.#afterLatency(arrive)
+    if (this.#shouldInject('duplication')) this.#afterLatency(arrive)
   }
 
   /** A client's request. Requests overtake each other, as on several connections; partitions do not affect them. */
@@ -105,11 +105,11 @@ export class SimNetwork {
     }
     const timer = timeline.after(timeoutMs, () => finish(null))
     const respond = (response: Response | null): void => {
-      if (this.#draw('loss') && response !== null) onLost?.('response')
+      if (this.#shouldInject('loss') && response !== null) onLost?.('response')
       else this.#afterLatency(() => finish(response))
     }
     let originalMs = 0
-    if (this.#draw('loss')) onLost?.('request')
+    if (this.#shouldInject('loss')) onLost?.('request')
     else {
       originalMs = this.#afterLatency(() => {
         if (!(this.#isHealed && isDone && duplicates === 'retry')) serve(respond, false)
@@ -119,8 +119,8 @@ export class SimNetwork {
       void timeline.after(delayMs + (duplicates === 'retry' ? originalMs : 0), () => {
         if (!this.#isHealed) serve(duplicates === 'race' ? respond : () => {}, true)
       })
-    if (this.#draw('duplication')) duplicate(random.between(1, 500))
-    if (this.#draw('lateDuplication')) duplicate(random.between(500, LATE_DUPLICATE_MS_MAX))
+    if (this.#shouldInject('duplication')) duplicate(random.between(1, 500))
+    if (this.#shouldInject('lateDuplication')) duplicate(random.between(500, LATE_DUPLICATE_MS_MAX))
   }
 
   /**
@@ -155,8 +155,8 @@ export class SimNetwork {
     }
   }
 
-  /** Draws even if the fault is disabled, so that disabling one fault does not shift the draws of the others. */
-  #draw(fault: 'loss' | 'duplication' | 'lateDuplication'): boolean {
+  /** Consumes a random number even for a disabled fault, so that disabling one fault does not change the others. */
+  #shouldInject(fault: 'loss' | 'duplication' | 'lateDuplication'): boolean {
     return this.#options.random.chance(this.faults[fault] ?? 0)
   }
 

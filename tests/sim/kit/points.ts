@@ -1,12 +1,12 @@
-// The simulator's replacement for `simulation-points.ts` of the base package: counts marks and fires fault sites.
+// Replaces the base package's `simulation-points.ts`: records coverage marks, and injects faults at fault sites.
 import type { Random } from './random.ts'
 
 /** A seed with fault sites enables each with this probability. */
 const ENABLED_CHANCE = 0.5
-/** How often an enabled site fires. A failure must leave room for progress. */
+/** The probability that an enabled site fails a call. It is low enough that the cluster still makes progress. */
 const FAULT_CHANCE = 0.25
-/** An election needs several reports in one attempt, so after some failures a site lets a series of calls pass. */
-const RESPITE = { afterFaults: 3, calls: 8 }
+/** After some failures, a site lets several calls succeed, because an election needs several reports in one attempt. */
+const COOLDOWN = { afterFaults: 3, calls: 8 }
 const DELAY_CHANCE = 0.5
 const DELAYS_MS = [5, 50, 300, 700]
 
@@ -22,7 +22,7 @@ export function isFaultAt(name: string): boolean {
   const state = faults.get(name) ?? { count: 0, passesLeft: 0 }
   faults.set(name, state)
   if (state.passesLeft-- > 0 || fire(name, FAULT_CHANCE) === null) return false
-  if (++state.count % RESPITE.afterFaults === 0) state.passesLeft = RESPITE.calls
+  if (++state.count % COOLDOWN.afterFaults === 0) state.passesLeft = COOLDOWN.calls
   return true
 }
 

@@ -4,14 +4,14 @@ import type { Timeline } from './timeline.ts'
 
 export class ProcessClock implements Clock {
   readonly #timeline: Timeline
-  /** The queued turns of a paused process; null while it runs. */
-  #waiting: (() => void)[] | null = null
+  /** The callbacks queued while the process is paused. Null while it runs. */
+  #queuedTurns: (() => void)[] | null = null
   #isPaused = false
   #aheadMs: number
   isOver = false
   /** CPU time that passes for this process between two readings of its clock, so that time-sliced work yields. */
   msPerReading = 0
-  /** An overloaded machine: each clock reading delays the whole simulation, and each event loop turn is late. */
+  /** Simulates overload: each clock reading delays the simulation by `lookMs`, and each turn is `turnMs` late. */
   slow: { readonly lookMs: number; readonly turnMs: number } | null = null
 
   /** Monotonic time counts from `originMs` of the timeline. */
@@ -46,7 +46,7 @@ export class ProcessClock implements Clock {
     }
   }
 
-  /** At the same simulated time. Node's own turn would come behind a batch of events, even after a kill. */
+  /** Schedules `run` at the current simulated time. A real immediate would run many events later, even after a kill. */
   nextTurn(run: () => void): void {
     this.#timeline.after(0, () => this.turn(run))
   }
@@ -54,13 +54,13 @@ export class ProcessClock implements Clock {
   /** One turn of the process's event loop. */
   turn(run: () => void): void {
     if (this.isOver) return
-    if (this.#waiting === null) run()
-    else this.#waiting.push(run)
+    if (this.#queuedTurns === null) run()
+    else this.#queuedTurns.push(run)
   }
 
   pause(): void {
     this.#isPaused = true
-    this.#waiting ??= []
+    this.#queuedTurns ??= []
   }
 
   resume(): void {
@@ -72,9 +72,9 @@ export class ProcessClock implements Clock {
   #catchUp(): void {
     this.#timeline.after(0, () => {
       if (this.#isPaused || this.isOver) return
-      const run = this.#waiting?.shift()
+      const run = this.#queuedTurns?.shift()
       if (run === undefined) {
-        this.#waiting = null
+        this.#queuedTurns = null
         return
       }
       run()

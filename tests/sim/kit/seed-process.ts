@@ -4,13 +4,13 @@ import { setImmediate } from 'node:timers/promises'
 
 /** A seed takes well under a second. The margin is for a cold process on a busy machine. */
 const WATCHDOG_MS = 60_000
-/** A small heap would be collected after every few seeds. The limit ends an endless loop that allocates. */
+/** A large initial heap avoids a major GC every few seeds. The limit stops an endless loop that allocates. */
 const HEAP_FLAGS = ['--initial-old-space-size=800', '--max-old-space-size=3072']
 
-/** The result of a seed that has taken its process with it. */
-type Failed<Result> = (failure: 'HANG' | 'PROCESS_EXIT', stderr: string) => Result
+/** Builds the result for a seed that hung or crashed its process. */
+type FailureResult<Result> = (failure: 'HANG' | 'PROCESS_EXIT', stderr: string) => Result
 
-/** For the script of a SeedProcess. */
+/** Called in the child process: runs each seed that the parent's SeedProcess sends. */
 export function serveSeeds(simulate: (request: never) => Promise<object>): void {
   const respond = async (request: never): Promise<void> => {
     const result = await simulate(request)
@@ -45,18 +45,18 @@ export async function distribute<Worker, Item>(
 
 export class SeedProcess<Request extends object, Result> {
   readonly #script: URL
-  readonly #failed: Failed<Result>
+  readonly #failureResult: FailureResult<Result>
   readonly #watchdogMs: number
   #child: ChildProcess | null = null
   #stderr = ''
 
-  constructor(script: URL, failed: Failed<Result>, watchdogMs = WATCHDOG_MS) {
+  constructor(script: URL, failed: FailureResult<Result>, watchdogMs = WATCHDOG_MS) {
     this.#script = script
-    this.#failed = failed
+    this.#failureResult = failed
     this.#watchdogMs = watchdogMs
   }
 
-  /** One run at a time. */
+  /** Calls must not overlap. */
   async run(request: Request): Promise<Result> {
     const child = this.#child ?? (await this.#start())
     this.#stderr = ''
@@ -64,13 +64,13 @@ export class SeedProcess<Request extends object, Result> {
     return this.#nextMessage(child, this.#watchdogMs)
   }
 
-  /** Ends the process. The next run starts a new one. */
+  /** Kills the child process. The next run starts a new one. */
   stop(): void {
     this.#child?.kill('SIGKILL')
     this.#child = null
   }
 
-  /** Throws if the simulator does not load, because that is no evidence against a seed. */
+  /** Throws if the simulator does not load, so that this is not reported as a failure of the seed. */
   async #start(): Promise<ChildProcess> {
     const child = fork(this.#script, {
       execArgv: HEAP_FLAGS,
@@ -93,7 +93,7 @@ export class SeedProcess<Request extends object, Result> {
       }
       const fail = (failure: 'HANG' | 'PROCESS_EXIT'): void => {
         this.stop()
-        finish(this.#failed(failure, this.#stderr))
+        finish(this.#failureResult(failure, this.#stderr))
       }
       const onClose = (): void => fail('PROCESS_EXIT')
       const watchdog = setTimeout(() => fail('HANG'), timeoutMs)

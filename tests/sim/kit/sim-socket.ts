@@ -1,12 +1,12 @@
-// One end of a simulated connection, with what the product uses of Node's sockets.
+// One end of a simulated connection. Implements the part of `net.Socket` that the broker and clients use.
 import { Duplex } from 'node:stream'
 import type { Timer } from '@streambus/base'
 import type { ProcessClock } from './process-clock.ts'
 
-/** Bytes on their way, or the end of a connection. */
+/** A TCP segment: data, FIN or RST. */
 export type Segment = Buffer | 'end' | 'reset'
 
-/** Of the machine: it outlives the process. */
+/** The kernel's table of open sockets, which outlives the process. */
 export interface System {
   isKnown(end: SimSocket): boolean
   forget(end: SimSocket): void
@@ -27,12 +27,12 @@ export class SimSocket extends Duplex {
   readonly localAddress = ''
   bytesRead = 0
   readonly #system: System
-  /** Before there is a connection: what waits for it. */
-  #early: Segment[] | null = []
+  /** Segments written before the connection was established. Null afterwards. */
+  #pendingSegments: Segment[] | null = []
   #send: ((segment: Segment) => void) | null = null
   #hasSentEnd = false
   #timeoutMs = 0
-  #touchedMs = 0
+  #lastActivityMs = 0
   #timeout: Timer | null = null
 
   constructor({ life, system, remote, port }: SimSocketOptions) {
@@ -43,48 +43,48 @@ export class SimSocket extends Duplex {
     this.remotePort = port
   }
 
-  /** The other end is there. */
+  /** Called when the connection is established. Flushes the pending segments. */
   connect(send: (segment: Segment) => void): void {
     this.#send = send
-    for (const segment of this.#early ?? []) send(segment)
-    this.#early = null
+    for (const segment of this.#pendingSegments ?? []) send(segment)
+    this.#pendingSegments = null
   }
 
-  /** Something has come to the system of this end; the process reads it when it runs. */
+  /** Called when a segment reaches this machine. The process reads it when it next runs. */
   arrived(segment: Segment): void {
     if (!this.#system.isKnown(this)) {
-      // Nobody has this connection any more.
+      // The socket no longer exists, so the kernel responds with a reset.
       if (segment !== 'reset') this.#send?.('reset')
       return
     }
     this.life.turn(() => {
       if (this.destroyed) return
-      this.#touch()
+      this.#recordActivity()
       if (typeof segment !== 'string') this.bytesRead += segment.length
       if (segment === 'end') this.push(null)
-      else if (segment === 'reset') this.destroy(failure(this.#send === null ? 'ECONNREFUSED' : 'ECONNRESET'))
+      else if (segment === 'reset') this.destroy(socketError(this.#send === null ? 'ECONNREFUSED' : 'ECONNRESET'))
       else this.push(segment)
     })
   }
 
-  /** From the system, whose process has ended. */
+  /** Sends the final FIN or RST, as the kernel does when the process exits. */
   sendLast(segment: Segment): void {
-    if (!this.#hasSentEnd) this.#pass(segment)
+    if (!this.#hasSentEnd) this.#sendOrQueue(segment)
     this.#hasSentEnd = true
   }
 
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
-    this.#touch()
-    // The caller may use its buffer again.
-    this.#pass(Buffer.from(chunk))
+    this.#recordActivity()
+    // Copied, because the caller may reuse its buffer.
+    this.#sendOrQueue(Buffer.from(chunk))
     done()
   }
 
   override _writev(chunks: { readonly chunk: Buffer }[], done: () => void): void {
-    this.#touch()
-    this.#pass(Buffer.concat(chunks.map(({ chunk }) => chunk)))
+    this.#recordActivity()
+    this.#sendOrQueue(Buffer.concat(chunks.map(({ chunk }) => chunk)))
     done()
   }
 
@@ -100,12 +100,12 @@ export class SimSocket extends Duplex {
     done(error)
   }
 
-  /** As Node has it: what is sent counts, too. */
+  /** As in Node, writes reset the idle timeout too. */
   setTimeout(ms: number, listener?: () => void): this {
     this.#timeoutMs = ms
     if (listener !== undefined && ms === 0) this.off('timeout', listener)
     else if (listener !== undefined) this.once('timeout', listener)
-    this.#touch()
+    this.#recordActivity()
     return this
   }
 
@@ -119,28 +119,28 @@ export class SimSocket extends Duplex {
     else this.once('finish', () => this.destroy())
   }
 
-  #pass(segment: Segment): void {
+  #sendOrQueue(segment: Segment): void {
     if (this.#send !== null) this.#send(segment)
-    else this.#early?.push(segment)
+    else this.#pendingSegments?.push(segment)
   }
 
-  #touch(): void {
-    this.#touchedMs = this.life.monotonicMs()
-    if (this.#timeout === null && this.#timeoutMs > 0) this.#watch(this.#timeoutMs)
+  #recordActivity(): void {
+    this.#lastActivityMs = this.life.monotonicMs()
+    if (this.#timeout === null && this.#timeoutMs > 0) this.#scheduleTimeout(this.#timeoutMs)
   }
 
-  #watch(ms: number): void {
+  #scheduleTimeout(ms: number): void {
     this.#timeout = this.life.after(ms, () => {
       this.#timeout = null
       if (this.#timeoutMs === 0 || this.destroyed) return
-      const leftMs = this.#touchedMs + this.#timeoutMs - this.life.monotonicMs()
-      if (leftMs > 0) this.#watch(leftMs)
+      const leftMs = this.#lastActivityMs + this.#timeoutMs - this.life.monotonicMs()
+      if (leftMs > 0) this.#scheduleTimeout(leftMs)
       else this.emit('timeout')
     })
   }
 }
 
-function failure(code: string): Error {
-  // Not an Error: its stack trace would be a noticeable part of a simulation's time.
+function socketError(code: string): Error {
+  // Avoids `new Error`, because capturing stack traces would slow the simulation noticeably.
   return Object.assign(Object.create(Error.prototype) as Error, { code, message: code })
 }

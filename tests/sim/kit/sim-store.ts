@@ -23,9 +23,9 @@ export interface SimRequest {
 
 const LATE_MS = 45_000
 
-/** Outlives the brokers that use it. Any URL names a prefix in it. */
+/** An object store that outlives the brokers. It accepts any URL, and treats it as a key prefix. */
 export class SimStore {
-  /** By path. */
+  /** Keyed by store URL, a slash and the object key. */
   readonly objects = new Map<string, Buffer>()
   readonly requests: SimRequest[] = []
   latencyMs: (request: SimRequest) => number = () => 0
@@ -42,7 +42,7 @@ export class SimStore {
     return paths.map(path => path.slice(url.length + 1)).sort()
   }
 
-  /** `clock`: that of the client's process. A request that was sent takes effect even if the client crashes. */
+  /** `clock` belongs to the client's process. A request that was sent takes effect even if the client crashes. */
   open(url: string, { onRequest }: StoreOptions = {}, clock = this.#clock): ObjectStore {
     const pending = new Set<(error: StoreError) => void>()
     let isClosed = false

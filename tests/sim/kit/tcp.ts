@@ -11,7 +11,7 @@ interface Port {
 
 /** An established connection between two machines. */
 export interface SimConnection {
-  /** Nothing passes in either direction until `unblock`, as when a firewall forgets it. New connections work. */
+  /** Drops all packets until `unblock`, as when a firewall forgets the connection. New connections work. */
   stall(): void
   reset(): void
 }
@@ -33,9 +33,9 @@ export class SimTcp {
   readonly #connections = new Set<Connection>()
   /** Firewall rules, as `from>to`. */
   readonly blocked = new Set<string>()
-  /** Bytes per second of each connection between these machines and other brokers. */
+  /** For each slow machine, the bytes per second of each of its connections to other brokers. */
   readonly slowLinks = new Map<string, number>()
-  /** By `from>to`: a new connection stalls after that many writes of its client have arrived. */
+  /** For each `from>to` direction, the number of client writes after which a new connection stalls. */
   readonly stallsAfter = new Map<string, number>()
   #clientPort = 40_000
 
@@ -72,7 +72,7 @@ export class SimTcp {
     }
   }
 
-  /** The machine has booted again, and resets segments of its former connections. */
+  /** Called when the machine boots. It then responds to segments of its former connections with a reset. */
   powered(machine: string): void {
     this.network.unpowered.delete(machine)
   }

@@ -13,20 +13,20 @@ interface Event {
 
 /** A heap of pending events. One step is one event; nothing happens between steps. */
 export class Timeline {
-  readonly #ties: Random | null
+  readonly #tieBreaker: Random | null
   readonly #heap: Event[] = []
   #order = 0
   #nowMs = 0
 
-  /** Events that have run. */
+  /** The number of events that have run. */
   count = 0
 
   /**
-   * With `ties`, time has whole milliseconds, and the events of one millisecond run in random order. Without, delays
-   * are exact, and simultaneous events run in the order in which they were scheduled.
+   * With `tieBreaker`, time has whole milliseconds, and the events of one millisecond run in random order. Without,
+   * delays are exact, and simultaneous events run in the order in which they were scheduled.
    */
-  constructor(ties: Random | null = null) {
-    this.#ties = ties
+  constructor(tieBreaker: Random | null = null) {
+    this.#tieBreaker = tieBreaker
   }
 
   get nowMs(): number {
@@ -34,13 +34,13 @@ export class Timeline {
   }
 
   after(delayMs: number, run: () => void): Timer {
-    const atMs = this.#nowMs + Math.max(0, this.#ties === null ? delayMs : Math.ceil(delayMs))
-    const event = { atMs, tie: this.#ties?.u32() ?? 0, order: this.#order++, run, isCancelled: false }
+    const atMs = this.#nowMs + Math.max(0, this.#tieBreaker === null ? delayMs : Math.ceil(delayMs))
+    const event = { atMs, tie: this.#tieBreaker?.u32() ?? 0, order: this.#order++, run, isCancelled: false }
     this.#push(event)
     return { cancel: () => void (event.isCancelled = true) }
   }
 
-  /** Runs the next event if it is due by `untilMs`. False: there is none, and time is now `untilMs`. */
+  /** Runs the next event that is due by `untilMs`. If there is none, advances to `untilMs` and returns false. */
   step(untilMs: number): boolean {
     for (let next = this.#heap[0]; next !== undefined; next = this.#heap[0]) {
       if (next.isCancelled) {

@@ -1,7 +1,6 @@
 // The error that a simulation throws when an invariant is broken.
-/** Something happened that must never happen. */
 export class Violation extends Error {
-  /** Of the invariant, such as R16 or R17. */
+  /** The id of the broken invariant, such as R16 or R17. */
   readonly invariant: string
 
   constructor(invariant: string, message: string) {
@@ -11,7 +10,7 @@ export class Violation extends Error {
   }
 }
 
-/** Throws Violation. */
+/** Throws a Violation unless `condition` is true. */
 export function holds(condition: boolean, invariant: string, message: () => string): asserts condition {
   if (!condition) throw new Violation(invariant, message())
 }

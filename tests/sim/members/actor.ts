@@ -5,41 +5,41 @@ import type { Timeline } from '../kit/timeline.ts'
 import type { Topics } from '../topics.ts'
 import type { Trace } from '../trace.ts'
 
-/** What a member believes of itself. */
+/** A member's own view of its state, which may differ from the coordinator's. */
 export interface Belief {
-  /** Generation of a classic member, member epoch of the others; −1 or 0: in no group. */
+  /** The generation (classic protocol) or member epoch. It is −1 or 0 outside a group. */
   readonly epoch: number
   readonly memberId: string
-  /** It has its share and works on it. */
+  /** Whether the member has received its assignment and is consuming it. */
   readonly isSettled: boolean
-  /** What it works on at this moment, and may commit. */
+  /** The partitions that the member owns now, and may commit offsets for. */
   readonly partitions: readonly string[]
-  /** The topics that it wants. */
+  /** The subscribed topics. */
   readonly topics: readonly string[]
 }
 
 /**
- * A group member of any protocol: one process of a client. It acts by itself once started; the methods are what
- * happens to it. Everything it does goes through the network, its chance and the time of its surroundings.
+ * A client process that is a group member of either protocol. Once started, it acts by itself; the methods inject
+ * events. It uses only the simulated network, random generator and timeline.
  */
 export interface MemberActor {
   readonly name: string
   readonly groupId: string
-  /** Null: dynamic. */
+  /** The `group.instance.id` of a static member. Null for a dynamic member. */
   readonly instanceId: string | null
-  /** False once it has crashed, left, or was told that it cannot go on. */
+  /** False once the member has crashed, left, or received a fatal error. */
   readonly isAlive: boolean
   readonly belief: Belief
   start(): void
-  /** It ends without a word; what it has sent is still under way. */
+  /** Exits without leaving the group. Requests already sent stay in flight. */
   crash(): void
-  /** It says good-bye and ends, perhaps only after a while. */
+  /** Leaves the group and exits, possibly after a delay. */
   leave(): void
-  /** It stands still, as in a long garbage collection, and then goes on with what it believed. */
+  /** Pauses the process, as a long GC does. It then resumes with its old state. */
   stall(forMs: number): void
-  /** Its application does not ask for records meanwhile; the client itself goes on. */
+  /** Stops the application from polling, while the client keeps running. */
   pausePolling?(forMs: number): void
-  /** It wants other topics from now on. */
+  /** Changes the subscription. */
   resubscribe?(): void
 }
 
@@ -50,7 +50,7 @@ export interface Surroundings {
   readonly trace: Trace
 }
 
-/** How likely a member of the consumer protocol is to do what may be done: 0 … 1. */
+/** The probability (0 to 1) of each optional behavior of a KIP-848 member. */
 export interface Habits {
   readonly oldVersion: number
   readonly regex: number
@@ -63,12 +63,12 @@ export interface MemberOptions {
   readonly groupId: string
   readonly instanceId: string | null
   readonly topics: Topics
-  /** What members of the classic protocol want. */
+  /** The topic that classic members subscribe to. */
   readonly topic: string
-  /** Those of the classic protocol keep what they have while they join again (KIP-429). */
+  /** Whether classic members keep their partitions while they rejoin (KIP-429). */
   readonly isCooperative: boolean
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
-  /** As they are now. */
+  /** Returns the current probabilities. */
   readonly habits: () => Habits
 }

@@ -20,19 +20,19 @@ import { assignCooperatively, assignedTo, assignInTurns } from './assignment.ts'
 
 const REQUEST_TIMEOUT_MS = 5_000
 const BACKOFF_MS = 100
-/** Static members need versions that know them. */
+/** JoinGroup versions. Static membership needs version 5 or later. */
 const VERSIONS = { old: [2, 3, 4], static: [5, 6, 7, 8, 9] } as const
 
-/** Assigns the partitions to the members of a generation; tests put in leaders that do it wrong. */
+/** Assigns partitions to the members of a generation. Tests substitute faulty assignors. */
 export type Assignor = typeof assignInTurns
 
-/** A consumer of the classic protocol: joins, assigns as leader, works, commits, and does as its answers say. */
+/** Joins the group, assigns partitions if it is the group leader, consumes, and commits offsets. */
 export class ClassicMemberActor implements MemberActor {
   readonly name: string
   readonly groupId: string
   readonly instanceId: string | null
-  readonly #of: MemberOptions
-  readonly #in: Surroundings
+  readonly #options: MemberOptions
+  readonly #env: Surroundings
   readonly #assign: Assignor
   readonly #joinVersion: number
   readonly #heartbeatMs: number
@@ -43,21 +43,21 @@ export class ClassicMemberActor implements MemberActor {
   #partitions: readonly number[] = []
   #isAlive = true
   #stalledUntilMs = 0
-  #commits = 0
-  /** Of what was begun before: answers and timers of an older one are ignored. */
-  #term = 0
+  #commitCount = 0
+  /** Incremented on each rejoin. Responses and timers of an earlier attempt are ignored. */
+  #joinAttempt = 0
 
-  constructor(of: MemberOptions, surroundings: Surroundings, assign?: Assignor) {
+  constructor(options: MemberOptions, surroundings: Surroundings, assign?: Assignor) {
     const { random } = surroundings
-    this.#of = of
-    this.#in = surroundings
-    this.#assign = assign ?? (of.isCooperative ? assignCooperatively : assignInTurns)
-    this.name = of.name
-    this.groupId = of.groupId
-    this.instanceId = of.instanceId
-    const isModern = of.instanceId !== null || random.chance(0.8)
+    this.#options = options
+    this.#env = surroundings
+    this.#assign = assign ?? (options.isCooperative ? assignCooperatively : assignInTurns)
+    this.name = options.name
+    this.groupId = options.groupId
+    this.instanceId = options.instanceId
+    const isModern = options.instanceId !== null || random.chance(0.8)
     this.#joinVersion = random.pick(isModern ? VERSIONS.static : VERSIONS.old)
-    this.#heartbeatMs = Math.floor(of.sessionTimeoutMs / random.between(3, 5))
+    this.#heartbeatMs = Math.floor(options.sessionTimeoutMs / random.between(3, 5))
   }
 
   get isAlive(): boolean {
@@ -69,32 +69,32 @@ export class ClassicMemberActor implements MemberActor {
       epoch: this.#generation,
       memberId: this.#memberId,
       isSettled: this.#isSettled,
-      partitions: this.#used.map(index => partitionName(this.#of.topic, index)),
-      topics: [this.#of.topic]
+      partitions: this.#ownedPartitions.map(index => partitionName(this.#options.topic, index)),
+      topics: [this.#options.topic]
     }
   }
 
-  /** Who is not cooperative works on nothing while it joins. */
-  get #used(): readonly number[] {
-    return this.#isSettled || this.#of.isCooperative ? this.#partitions : []
+  /** With eager rebalancing, a member owns no partitions while it joins. */
+  get #ownedPartitions(): readonly number[] {
+    return this.#isSettled || this.#options.isCooperative ? this.#partitions : []
   }
 
   start(): void {
-    this.#in.trace.add(`${this.name} starts${this.instanceId === null ? '' : ` as ${this.instanceId}`}`)
+    this.#env.trace.add(`${this.name} starts${this.instanceId === null ? '' : ` as ${this.instanceId}`}`)
     this.#join()
   }
 
   crash(): void {
-    this.#end('crashes')
+    this.#exit('crashes')
   }
 
   leave(): void {
     const { groupId, instanceId } = this
     const memberId = this.#memberId
-    this.#end('leaves')
+    this.#exit('leaves')
     if (memberId === '') return
     const members = [{ memberId, groupInstanceId: instanceId }]
-    this.#in.network.send({
+    this.#env.network.send({
       from: this.name,
       api: leaveGroupApi,
       version: this.#joinVersion >= 5 ? 4 : 1,
@@ -105,54 +105,54 @@ export class ClassicMemberActor implements MemberActor {
   }
 
   stall(forMs: number): void {
-    this.#in.trace.add(`${this.name} stands still for ${forMs} ms`)
-    this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#in.timeline.nowMs + forMs)
+    this.#env.trace.add(`${this.name} stands still for ${forMs} ms`)
+    this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#env.timeline.nowMs + forMs)
   }
 
-  #end(how: string): void {
+  #exit(how: string): void {
     if (!this.#isAlive) return
     this.#isAlive = false
-    this.#term++
+    this.#joinAttempt++
     this.#isSettled = false
-    this.#in.trace.add(`${this.name} ${how}`)
+    this.#env.trace.add(`${this.name} ${how}`)
   }
 
-  /** Runs when the process is not standing still, and only if nothing newer was begun. */
-  #later(delayMs: number, run: () => void): void {
-    const term = this.#term
-    this.#in.timeline.after(delayMs, () => this.#awake(term, run))
+  /** Runs `run` after the delay and any process pause, unless the member has exited or rejoined meanwhile. */
+  #schedule(delayMs: number, run: () => void): void {
+    const attempt = this.#joinAttempt
+    this.#env.timeline.after(delayMs, () => this.#runWhenResumed(attempt, run))
   }
 
-  #awake(term: number, run: () => void): void {
-    if (!this.#isAlive || term !== this.#term) return
-    const leftMs = this.#stalledUntilMs - this.#in.timeline.nowMs
-    if (leftMs > 0) this.#in.timeline.after(leftMs, () => this.#awake(term, run))
+  #runWhenResumed(attempt: number, run: () => void): void {
+    if (!this.#isAlive || attempt !== this.#joinAttempt) return
+    const leftMs = this.#stalledUntilMs - this.#env.timeline.nowMs
+    if (leftMs > 0) this.#env.timeline.after(leftMs, () => this.#runWhenResumed(attempt, run))
     else run()
   }
 
-  #ask<Req, Res>(
+  #send<Req, Res>(
     api: ApiSchema<Req, Res>,
     version: number,
     { body, timeoutMs = REQUEST_TIMEOUT_MS }: { readonly body: Input<Req>; readonly timeoutMs?: number },
     done: (answer: Res | null) => void
   ): void {
-    const term = this.#term
-    const { network } = this.#in
+    const attempt = this.#joinAttempt
+    const { network } = this.#env
     network.send({
       from: this.name,
       api,
       version,
       body,
       timeoutMs,
-      done: answer => this.#awake(term, () => done(answer))
+      done: response => this.#runWhenResumed(attempt, () => done(response))
     })
   }
 
-  /** The partitions are given back, or kept while it joins: whatever comes of older requests no longer counts. */
+  /** Sends JoinGroup. Responses to earlier requests are ignored from now on. */
   #join(): void {
-    this.#term++
+    this.#joinAttempt++
     this.#isSettled = false
-    const { sessionTimeoutMs, rebalanceTimeoutMs } = this.#of
+    const { sessionTimeoutMs, rebalanceTimeoutMs } = this.#options
     const body = {
       groupId: this.groupId,
       sessionTimeoutMs,
@@ -163,37 +163,38 @@ export class ClassicMemberActor implements MemberActor {
       protocols: [this.#protocol()]
     }
     const timeoutMs = rebalanceTimeoutMs + REQUEST_TIMEOUT_MS
-    this.#ask(joinGroupApi, this.#joinVersion, { body, timeoutMs }, answer => this.#joined(answer))
+    this.#send(joinGroupApi, this.#joinVersion, { body, timeoutMs }, response => this.#onJoinResponse(response))
   }
 
   #protocol(): { name: string; metadata: Buffer } {
-    const { topic, isCooperative } = this.#of
+    const { topic, isCooperative } = this.#options
     if (!isCooperative) return { name: 'turns', metadata: encodeSubscription({ version: 0, topics: [topic] }) }
-    const ownedPartitions = this.#used.length === 0 ? [] : [{ topic, partitions: [...this.#used] }]
+    const ownedPartitions =
+      this.#ownedPartitions.length === 0 ? [] : [{ topic, partitions: [...this.#ownedPartitions] }]
     const subscription = { version: 2, topics: [topic], ownedPartitions, generationId: this.#generation }
     return { name: 'cooperative turns', metadata: encodeSubscription(subscription) }
   }
 
   #joinLater(): void {
-    this.#term++
+    this.#joinAttempt++
     this.#isSettled = false
-    this.#later(BACKOFF_MS, () => this.#join())
+    this.#schedule(BACKOFF_MS, () => this.#join())
   }
 
-  #joined(answer: JoinGroupResponse | null): void {
-    if (answer === null) return this.#joinLater()
-    const error = nameOf(answer.errorCode)
+  #onJoinResponse(response: JoinGroupResponse | null): void {
+    if (response === null) return this.#joinLater()
+    const error = nameOf(response.errorCode)
     if (error === 'MEMBER_ID_REQUIRED') {
-      this.#memberId = answer.memberId
+      this.#memberId = response.memberId
       return this.#join()
     }
-    if (error !== 'NONE') return this.#failed(error)
-    this.#memberId = answer.memberId
-    this.#generation = answer.generationId
-    const { partitionCount } = this.#of.topics.get(this.#of.topic)
-    const isAssigning = answer.leader === answer.memberId && !answer.skipAssignment
-    const shares = isAssigning ? this.#assign(answer.members, partitionCount) : new Map<string, number[]>()
-    const { topic } = this.#of
+    if (error !== 'NONE') return this.#onError(error)
+    this.#memberId = response.memberId
+    this.#generation = response.generationId
+    const { partitionCount } = this.#options.topics.get(this.#options.topic)
+    const isAssigning = response.leader === response.memberId && !response.skipAssignment
+    const shares = isAssigning ? this.#assign(response.members, partitionCount) : new Map<string, number[]>()
+    const { topic } = this.#options
     const assignments = [...shares].map(([memberId, partitions]) => {
       const share = partitions.length === 0 ? [] : [{ topic, partitions }]
       return { memberId, assignment: encodeAssignment({ version: 0, partitions: share }) }
@@ -209,74 +210,76 @@ export class ClassicMemberActor implements MemberActor {
       ...(this.#joinVersion >= 5 ? { groupInstanceId: this.instanceId } : {}),
       assignments
     }
-    const timeoutMs = this.#of.rebalanceTimeoutMs + REQUEST_TIMEOUT_MS
-    this.#ask(syncGroupApi, this.#joinVersion >= 5 ? 3 : 2, { body, timeoutMs }, answer => this.#synced(answer))
+    const timeoutMs = this.#options.rebalanceTimeoutMs + REQUEST_TIMEOUT_MS
+    this.#send(syncGroupApi, this.#joinVersion >= 5 ? 3 : 2, { body, timeoutMs }, response =>
+      this.#onSyncResponse(response)
+    )
   }
 
-  #synced(answer: SyncGroupResponse | null): void {
-    if (answer === null) return this.#joinLater()
-    const error = nameOf(answer.errorCode)
-    if (error !== 'NONE') return this.#failed(error)
-    const partitions = assignedTo(answer.assignment)
-    const isRevoked = this.#used.some(partition => !partitions.includes(partition))
-    if (isRevoked) return this.#giveBack(partitions)
+  #onSyncResponse(response: SyncGroupResponse | null): void {
+    if (response === null) return this.#joinLater()
+    const error = nameOf(response.errorCode)
+    if (error !== 'NONE') return this.#onError(error)
+    const partitions = assignedTo(response.assignment)
+    const isRevoked = this.#ownedPartitions.some(partition => !partitions.includes(partition))
+    if (isRevoked) return this.#revokeAndRejoin(partitions)
     this.#partitions = partitions
     this.#isSettled = true
     this.#positions.clear()
-    this.#later(this.#heartbeatMs, () => this.#beat())
+    this.#schedule(this.#heartbeatMs, () => this.#heartbeat())
     this.#fetchOffsets()
   }
 
-  /** A cooperative member: others wait for what it has to give back, and hear that it has when it joins again. */
-  #giveBack(partitions: readonly number[]): void {
-    this.#later(this.#in.random.between(0, 1_000), () => {
+  /** A cooperative member keeps only `partitions`, and rejoins so that the rest can be assigned to other members. */
+  #revokeAndRejoin(partitions: readonly number[]): void {
+    this.#schedule(this.#env.random.between(0, 1_000), () => {
       this.#partitions = partitions
       this.#join()
     })
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     const body = {
       groupId: this.groupId,
       generationId: this.#generation,
       memberId: this.#memberId,
       ...(this.#joinVersion >= 5 ? { groupInstanceId: this.instanceId } : {})
     }
-    this.#ask(heartbeatApi, this.#joinVersion >= 5 ? 4 : 2, { body }, answer => {
-      const error = answer === null ? 'NONE' : nameOf(answer.errorCode)
-      // What is over with the coordinator may pass by itself.
-      if (error !== 'NONE' && !isPassing(error)) return this.#failed(error)
-      this.#later(this.#heartbeatMs, () => this.#beat())
+    this.#send(heartbeatApi, this.#joinVersion >= 5 ? 4 : 2, { body }, response => {
+      const error = response === null ? 'NONE' : nameOf(response.errorCode)
+      // Coordinator errors are transient, so the member keeps sending heartbeats.
+      if (error !== 'NONE' && !isRetriable(error)) return this.#onError(error)
+      this.#schedule(this.#heartbeatMs, () => this.#heartbeat())
     })
   }
 
   #fetchOffsets(): void {
     const partitionIndexes = [...this.#partitions]
     if (partitionIndexes.length === 0) return
-    const topics = [{ name: this.#of.topic, partitionIndexes }]
-    const isMany = this.#joinVersion >= 6
-    const body = isMany ? { groups: [{ groupId: this.groupId, topics }] } : { groupId: this.groupId, topics }
-    this.#ask(offsetFetchApi, isMany ? 8 : 5, { body }, answer => {
-      const group = isMany ? answer?.groups[0] : answer
-      const isAnswered = group != null && nameOf(group.errorCode) === 'NONE'
-      if (!isAnswered) return this.#later(BACKOFF_MS, () => this.#fetchOffsets())
+    const topics = [{ name: this.#options.topic, partitionIndexes }]
+    const isBatched = this.#joinVersion >= 6
+    const body = isBatched ? { groups: [{ groupId: this.groupId, topics }] } : { groupId: this.groupId, topics }
+    this.#send(offsetFetchApi, isBatched ? 8 : 5, { body }, response => {
+      const group = isBatched ? response?.groups[0] : response
+      const isSuccess = group != null && nameOf(group.errorCode) === 'NONE'
+      if (!isSuccess) return this.#schedule(BACKOFF_MS, () => this.#fetchOffsets())
       for (const { partitionIndex, committedOffset } of group.topics[0]?.partitions ?? []) {
         this.#positions.set(partitionIndex, Math.max(0, committedOffset))
       }
-      this.#later(this.#in.random.between(100, 2_000), () => this.#work())
+      this.#schedule(this.#env.random.between(100, 2_000), () => this.#consume())
     })
   }
 
-  /** Reads on and commits, for some of its partitions. */
-  #work(): void {
-    const { random } = this.#in
+  /** Advances the positions of some partitions, and commits them. */
+  #consume(): void {
+    const { random } = this.#env
     const partitions = this.#partitions.filter(() => random.chance(0.7))
     for (const partition of partitions) {
       this.#positions.set(partition, (this.#positions.get(partition) ?? 0) + random.between(1, 50))
     }
-    const next = (): void => this.#later(random.between(200, 3_000), () => this.#work())
+    const next = (): void => this.#schedule(random.between(200, 3_000), () => this.#consume())
     if (partitions.length === 0) return next()
-    const metadata = `${this.name}/${++this.#commits}`
+    const metadata = `${this.name}/${++this.#commitCount}`
     const body = {
       groupId: this.groupId,
       generationIdOrMemberEpoch: this.#generation,
@@ -284,7 +287,7 @@ export class ClassicMemberActor implements MemberActor {
       ...(this.#joinVersion >= 5 ? { groupInstanceId: this.instanceId } : {}),
       topics: [
         {
-          name: this.#of.topic,
+          name: this.#options.topic,
           partitions: partitions.map(partitionIndex => {
             const committedOffset = this.#positions.get(partitionIndex) ?? 0
             return { partitionIndex, committedOffset, committedMetadata: metadata }
@@ -292,18 +295,17 @@ export class ClassicMemberActor implements MemberActor {
         }
       ]
     }
-    this.#ask(offsetCommitApi, this.#joinVersion >= 5 ? random.pick([7, 8, 9]) : 5, { body }, answer => {
-      const error = answer === null ? 'NONE' : nameOf(answer.topics[0]?.partitions[0]?.errorCode ?? 0)
-      if (error !== 'NONE' && !isPassing(error)) return this.#failed(error)
+    this.#send(offsetCommitApi, this.#joinVersion >= 5 ? random.pick([7, 8, 9]) : 5, { body }, response => {
+      const error = response === null ? 'NONE' : nameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
+      if (error !== 'NONE' && !isRetriable(error)) return this.#onError(error)
       next()
     })
   }
 
-  /** What a client does about an error of a request that only members send. */
-  #failed(error: string): void {
+  #onError(error: string): void {
     switch (error) {
       case 'UNKNOWN_MEMBER_ID':
-      // The whole group was deleted, or came to its end.
+      // The group was deleted or has expired.
       case 'GROUP_ID_NOT_FOUND':
         this.#memberId = ''
         this.#partitions = []
@@ -314,14 +316,14 @@ export class ClassicMemberActor implements MemberActor {
       case 'REBALANCE_IN_PROGRESS':
         return this.#join()
       case 'FENCED_INSTANCE_ID':
-        return this.#end('is fenced')
+        return this.#exit('is fenced')
       default:
-        if (isPassing(error)) return this.#joinLater()
+        if (isRetriable(error)) return this.#joinLater()
         throw new Violation('answer', `${this.name} was told ${error}, which nothing here should lead to`)
     }
   }
 }
 
-function isPassing(error: string): boolean {
+function isRetriable(error: string): boolean {
   return ['COORDINATOR_LOAD_IN_PROGRESS', 'COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'].includes(error)
 }

@@ -7,14 +7,13 @@ import type { Process } from './process.ts'
 
 const TIMEOUT_MS = 5_000
 const BACKOFF_MS = 100
-/** Its coordinator will be back, or another one is. */
-const PASSING: ReadonlySet<string> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR'
 ])
-/** It is no member any more, or of another group than it believes. */
-const OUT: ReadonlySet<string> = new Set([
+/** Errors that mean that the client is no longer a member of the group. */
+const FENCING_ERRORS: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER_ID',
   'FENCED_MEMBER_EPOCH',
   'FENCED_INSTANCE_ID',
@@ -22,10 +21,9 @@ const OUT: ReadonlySet<string> = new Set([
 ])
 
 export function isPassing(error: string): boolean {
-  return PASSING.has(error)
+  return RETRIABLE_ERRORS.has(error)
 }
 
-/** The membership as it is at the moment of the call. */
 export interface Membership {
   readonly memberId: string
   readonly epoch: number
@@ -36,18 +34,17 @@ export interface CommitterOptions {
   readonly groupId: string
   readonly instanceId: string | null
   readonly membership: () => Membership
-  /** The coordinator does not count it as a member. */
+  /** Called when the coordinator no longer recognizes the member. */
   readonly onOut: (error: string) => void
 }
 
-/** Reads the partitions of a member of the consumer protocol and commits what it has read. */
 export class Committer {
   readonly #options: CommitterOptions
-  /** Null: where to begin is not known yet. */
+  /** The position in each partition. Null until the committed offset has been fetched. */
   readonly #positions = new Map<string, number | null>()
-  /** Nothing more is read of them. */
+  /** Partitions that are no longer consumed. */
   readonly #paused = new Set<string>()
-  #commits = 0
+  #commitCount = 0
   isReading = true
 
   constructor(options: CommitterOptions) {
@@ -55,13 +52,13 @@ export class Committer {
   }
 
   begin(): void {
-    this.#workLater()
+    this.#scheduleConsume()
   }
 
   take(partitions: Iterable<string>): void {
     const added = [...partitions]
     for (const partition of added) this.#positions.set(partition, null)
-    this.#fetch(added)
+    this.#fetchOffsets(added)
   }
 
   pause(partitions: Iterable<string>): void {
@@ -75,44 +72,44 @@ export class Committer {
     }
   }
 
-  /** Tries until `untilMs`. `done` is called once, whether or not it was committed. */
+  /** Commits all positions, retrying until `untilMs`. Calls `done` once, whether or not the commit succeeded. */
   commitAll(untilMs: number, done: () => void): void {
     const { process } = this.#options
     this.#commit([...this.#positions.keys()], error => {
-      const isPassed = error === 'none' || error === 'STALE_MEMBER_EPOCH' || isPassing(error)
-      if (!isPassed || process.nowMs >= untilMs) return done()
+      const mayRetry = error === 'none' || error === 'STALE_MEMBER_EPOCH' || isPassing(error)
+      if (!mayRetry || process.nowMs >= untilMs) return done()
       process.later(BACKOFF_MS, () => this.commitAll(untilMs, done))
     })
   }
 
-  /** As somebody who is in no group any more, as an application does that has not noticed. */
+  /** Commits without a member id, as an application does that has not noticed that it left the group. */
   commitAsStranger(): void {
     this.#commit([...this.#positions.keys()], () => {}, { memberId: '', epoch: -1 })
   }
 
-  #workLater(): void {
+  #scheduleConsume(): void {
     const { process } = this.#options
-    process.later(process.random.between(200, 3_000), () => this.#work())
+    process.later(process.random.between(200, 3_000), () => this.#consume())
   }
 
-  #work(): void {
+  #consume(): void {
     const { random } = this.#options.process
     const partitions = [...this.#positions]
       .filter(([partition, position]) => position !== null && !this.#paused.has(partition) && random.chance(0.7))
       .map(([partition]) => partition)
     const isMember = this.#options.membership().epoch > 0
-    if (!this.isReading || !isMember || partitions.length === 0) return this.#workLater()
+    if (!this.isReading || !isMember || partitions.length === 0) return this.#scheduleConsume()
     for (const partition of partitions) {
       this.#positions.set(partition, (this.#positions.get(partition) ?? 0) + random.between(1, 50))
     }
-    this.#commit(partitions, () => this.#workLater())
+    this.#commit(partitions, () => this.#scheduleConsume())
   }
 
-  /** `done` gets 'NONE', an error, or 'none' for no answer. */
-  #commit(wanted: readonly string[], done: (error: string) => void, as = this.#options.membership()): void {
+  /** `done` receives 'NONE' on success, an error name, or lowercase 'none' if there was no response. */
+  #commit(wanted: readonly string[], done: (error: string) => void, member = this.#options.membership()): void {
     const { process, groupId, instanceId, membership, onOut } = this.#options
     const byTopic = new Map<string, { partitionIndex: number; committedOffset: number; committedMetadata: string }[]>()
-    const committedMetadata = `${process.name}/${++this.#commits}`
+    const committedMetadata = `${process.name}/${++this.#commitCount}`
     for (const partition of wanted) {
       const { topic, index: partitionIndex } = splitPartition(partition)
       const committedOffset = this.#positions.get(partition) ?? null
@@ -122,7 +119,7 @@ export class Committer {
       list.push({ partitionIndex, committedOffset, committedMetadata })
     }
     if (byTopic.size === 0) return done('NONE')
-    const { memberId, epoch } = as
+    const { memberId, epoch } = member
     const body = {
       groupId,
       memberId,
@@ -135,17 +132,18 @@ export class Committer {
       version: 9,
       body,
       timeoutMs: TIMEOUT_MS,
-      done: answer => {
-        const error = answer === null ? 'none' : nameOf(answer.topics[0]?.partitions[0]?.errorCode ?? 0)
-        const isPresent = membership().epoch === epoch && epoch > 0
-        if (OUT.has(error) && isPresent) onOut(error)
-        else if (error !== 'none' && !EXPECTED.has(error) && !OUT.has(error)) throw unexpected(process.name, error)
+      done: response => {
+        const error = response === null ? 'none' : nameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
+        const isCurrentEpoch = membership().epoch === epoch && epoch > 0
+        if (FENCING_ERRORS.has(error) && isCurrentEpoch) onOut(error)
+        else if (error !== 'none' && !EXPECTED.has(error) && !FENCING_ERRORS.has(error))
+          throw unexpected(process.name, error)
         done(error)
       }
     })
   }
 
-  #fetch(wanted: readonly string[]): void {
+  #fetchOffsets(wanted: readonly string[]): void {
     const { process, groupId, membership, onOut } = this.#options
     const missing = wanted.filter(partition => this.#positions.get(partition) === null)
     if (missing.length === 0) return
@@ -161,18 +159,19 @@ export class Committer {
       version: 9,
       body,
       timeoutMs: TIMEOUT_MS,
-      done: answer => {
-        const group = answer?.groups[0]
+      done: response => {
+        const group = response?.groups[0]
         const error = group === undefined ? 'none' : nameOf(group.errorCode)
-        if (error === 'NONE') return this.#fetched(group?.topics ?? [])
-        if (OUT.has(error) && membership().epoch === memberEpoch) return onOut(error)
-        if (error !== 'none' && !EXPECTED.has(error) && !OUT.has(error)) throw unexpected(process.name, error)
-        process.later(BACKOFF_MS, () => this.#fetch(missing))
+        if (error === 'NONE') return this.#onOffsetsFetched(group?.topics ?? [])
+        if (FENCING_ERRORS.has(error) && membership().epoch === memberEpoch) return onOut(error)
+        if (error !== 'none' && !EXPECTED.has(error) && !FENCING_ERRORS.has(error))
+          throw unexpected(process.name, error)
+        process.later(BACKOFF_MS, () => this.#fetchOffsets(missing))
       }
     })
   }
 
-  #fetched(
+  #onOffsetsFetched(
     topics: readonly {
       readonly name: string
       readonly partitions: readonly { readonly partitionIndex: number; readonly committedOffset: bigint | number }[]
@@ -188,7 +187,7 @@ export class Committer {
   }
 }
 
-const EXPECTED: ReadonlySet<string> = new Set([...PASSING, 'NONE', 'STALE_MEMBER_EPOCH'])
+const EXPECTED: ReadonlySet<string> = new Set([...RETRIABLE_ERRORS, 'NONE', 'STALE_MEMBER_EPOCH'])
 
 function unexpected(name: string, error: string): Violation {
   return new Violation('answer', `${name} was told ${error}, which nothing here should lead to`)

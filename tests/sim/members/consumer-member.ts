@@ -11,30 +11,28 @@ import { Reconciliation } from './reconciliation.ts'
 import { drawSubscription, type Subscription, topicsOf } from './subscription.ts'
 
 const BACKOFF_MS = 100
-/** How long an application may not ask for records: max.poll.interval.ms. */
+/** `max.poll.interval.ms` */
 const POLL_MS_MAX = 5_000
 
 /**
- * As in the Java client (AbstractMembershipManager). Fenced and stale members still have to notice that they own
- * nothing any more; a leaving one gives back what it has, and says so.
+ * The states of the Java client's AbstractMembershipManager. A fenced or stale member has yet to drop its partitions. A
+ * leaving member revokes its partitions, and then sends a leave heartbeat.
  */
 type State = 'out' | 'joining' | 'reconciling' | 'acknowledging' | 'stable' | 'fenced' | 'stale' | 'leaving'
 
-/** States in which no heartbeat is sent. */
-const SILENT: ReadonlySet<State> = new Set(['out', 'fenced', 'stale'])
+const NO_HEARTBEAT: ReadonlySet<State> = new Set(['out', 'fenced', 'stale'])
 
-/** A consumer of the consumer protocol (KIP-848). */
 export class ConsumerMemberActor implements MemberActor {
   readonly groupId: string
   readonly instanceId: string | null
-  readonly #of: MemberOptions
+  readonly #options: MemberOptions
   readonly #process: Process
   readonly #version: number
   readonly #serverAssignor: string | null
   readonly #fields: HeartbeatFields
   readonly #heartbeats: Heartbeats
   readonly #committer: Committer
-  readonly #share: Reconciliation
+  readonly #reconciliation: Reconciliation
   #subscription: Subscription
   #state: State = 'out'
   #memberId: string
@@ -44,7 +42,7 @@ export class ConsumerMemberActor implements MemberActor {
     const { random } = surroundings
     const { topics, name, habits, groupId, instanceId, rebalanceTimeoutMs } = of
     const process = new Process(name, surroundings)
-    this.#of = of
+    this.#options = of
     this.#process = process
     this.groupId = groupId
     this.instanceId = instanceId
@@ -52,23 +50,23 @@ export class ConsumerMemberActor implements MemberActor {
     this.#memberId = this.#version === 0 ? '' : `${name}-${random.u32().toString(16)}`
     const timeoutMs = random.pick([2_000, 5_000])
     this.#serverAssignor = random.pick([null, 'uniform', 'range'])
-    this.#subscription = this.#draw()
+    this.#subscription = this.#drawSubscription()
     this.#fields = new HeartbeatFields(topics, this.#version)
     this.#committer = new Committer({
       process,
       groupId,
       instanceId,
       membership: () => ({ memberId: this.#memberId, epoch: this.#epoch }),
-      onOut: error => this.#failed(error)
+      onOut: error => this.#onError(error)
     })
-    this.#share = new Reconciliation({
+    this.#reconciliation = new Reconciliation({
       process,
       rebalanceTimeoutMs,
       habits,
       committer: this.#committer,
       isWanted: () => this.#state === 'reconciling',
       done: () => {
-        this.#enter('acknowledging')
+        this.#transitionTo('acknowledging')
         this.#heartbeats.send()
       }
     })
@@ -76,9 +74,9 @@ export class ConsumerMemberActor implements MemberActor {
       process,
       timeoutMs,
       version: this.#version,
-      pace: () => (SILENT.has(this.#state) ? 'silent' : this.#state === 'acknowledging' ? 'urgent' : 'regular'),
+      pace: () => (NO_HEARTBEAT.has(this.#state) ? 'silent' : this.#state === 'acknowledging' ? 'urgent' : 'regular'),
       next: () => this.#nextBody(),
-      answered: answer => this.#answered(answer)
+      answered: response => this.#onResponse(response)
     })
   }
 
@@ -95,8 +93,8 @@ export class ConsumerMemberActor implements MemberActor {
       epoch: this.#epoch,
       memberId: this.#memberId,
       isSettled: this.#state === 'stable',
-      partitions: [...this.#share.used],
-      topics: topicsOf(this.#subscription, this.#of.topics)
+      partitions: [...this.#reconciliation.used],
+      topics: topicsOf(this.#subscription, this.#options.topics)
     }
   }
 
@@ -110,14 +108,14 @@ export class ConsumerMemberActor implements MemberActor {
     this.#process.end('crashes')
   }
 
-  /** Commits and gives back what it has, then leaves; or does not take the time. */
+  /** Leaves the group, usually after committing offsets, but sometimes at once. */
   leave(): void {
     const { random } = this.#process
     const isAbrupt = random.chance(0.3)
     if (this.#state === 'leaving') return
     this.#process.say('closes')
-    if (SILENT.has(this.#state)) return this.#process.end('leaves')
-    this.#enter('leaving')
+    if (NO_HEARTBEAT.has(this.#state)) return this.#process.end('leaves')
+    this.#transitionTo('leaving')
     if (isAbrupt) return this.#leaveNow()
     this.#committer.commitAll(this.#process.nowMs + 1_000, () => {
       this.#process.later(random.between(0, 300), () => this.#leaveNow())
@@ -129,38 +127,38 @@ export class ConsumerMemberActor implements MemberActor {
   }
 
   pausePolling(forMs: number): void {
-    if (!this.#share.isPolling) return
+    if (!this.#reconciliation.isPolling) return
     this.#process.say(`does not poll for ${forMs} ms`)
-    this.#share.isPolling = false
+    this.#reconciliation.isPolling = false
     this.#committer.isReading = false
-    if (forMs > POLL_MS_MAX) this.#process.later(POLL_MS_MAX, () => this.#pollIsOverdue())
+    if (forMs > POLL_MS_MAX) this.#process.later(POLL_MS_MAX, () => this.#onPollTimeout())
     this.#process.later(forMs, () => this.#pollAgain())
   }
 
   resubscribe(): void {
-    this.#subscription = this.#draw()
+    this.#subscription = this.#drawSubscription()
     this.#process.say(`subscribes to ${JSON.stringify(this.#subscription)}`)
   }
 
-  #draw(): Subscription {
-    const { habits, topics } = this.#of
+  #drawSubscription(): Subscription {
+    const { habits, topics } = this.#options
     return drawSubscription(this.#process.random, topics, this.#version === 0 ? 0 : habits().regex)
   }
 
-  #enter(state: State): void {
+  #transitionTo(state: State): void {
     this.#state = state
-    this.#process.say(`is ${state} in epoch ${this.#epoch}, owns [${[...this.#share.used].join()}]`)
+    this.#process.say(`is ${state} in epoch ${this.#epoch}, owns [${[...this.#reconciliation.used].join()}]`)
   }
 
   #join(): void {
     this.#epoch = 0
-    this.#share.dropAll()
-    this.#enter('joining')
+    this.#reconciliation.dropAll()
+    this.#transitionTo('joining')
     this.#heartbeats.send()
   }
 
   #nextBody(): Input<ConsumerGroupHeartbeatRequest> {
-    const { groupId, instanceId, rebalanceTimeoutMs } = this.#of
+    const { groupId, instanceId, rebalanceTimeoutMs } = this.#options
     const body = this.#fields.next({
       groupId,
       instanceId,
@@ -169,30 +167,30 @@ export class ConsumerMemberActor implements MemberActor {
       epoch: this.#epoch,
       subscription: this.#subscription,
       serverAssignor: this.#serverAssignor,
-      current: this.#share.current,
+      current: this.#reconciliation.current,
       isJoining: this.#state === 'joining'
     })
-    // What it owns is said with it.
-    if (this.#state === 'acknowledging') this.#pursue()
+    // This heartbeat reports the owned partitions, which acknowledges the assignment.
+    if (this.#state === 'acknowledging') this.#reconcile()
     return body
   }
 
-  #answered(answer: ConsumerGroupHeartbeatResponse | null): void {
-    const error = answer === null ? 'none' : nameOf(answer.errorCode)
-    if (answer !== null && error === 'NONE') return this.#accepted(answer)
+  #onResponse(response: ConsumerGroupHeartbeatResponse | null): void {
+    const error = response === null ? 'none' : nameOf(response.errorCode)
+    if (response !== null && error === 'NONE') return this.#onSuccess(response)
     this.#fields.reset()
-    if (error !== 'none' && !isPassing(error)) this.#failed(error)
+    if (error !== 'none' && !isPassing(error)) this.#onError(error)
   }
 
-  /** What the Java client does about an error that does not pass. */
-  #failed(error: string): void {
+  /** Handles a non-retriable error as the Java client does. */
+  #onError(error: string): void {
     switch (error) {
       case 'FENCED_MEMBER_EPOCH':
       case 'UNKNOWN_MEMBER_ID':
-        return this.#fenced()
+        return this.#onFenced()
       case 'UNRELEASED_INSTANCE_ID':
       case 'FENCED_INSTANCE_ID':
-      // The group is one of the classic protocol again, or gone.
+      // The group was downgraded to the classic protocol, or deleted.
       case 'GROUP_ID_NOT_FOUND':
         return this.#process.end(`is told ${error}`)
       default:
@@ -200,61 +198,61 @@ export class ConsumerMemberActor implements MemberActor {
     }
   }
 
-  #accepted({ memberId, memberEpoch, assignment }: ConsumerGroupHeartbeatResponse): void {
-    if (SILENT.has(this.#state)) return
+  #onSuccess({ memberId, memberEpoch, assignment }: ConsumerGroupHeartbeatResponse): void {
+    if (NO_HEARTBEAT.has(this.#state)) return
     this.#memberId = memberId ?? this.#memberId
     this.#epoch = memberEpoch
     if (assignment === null || this.#state === 'leaving') return
-    this.#share.aim(new Set(this.#of.topics.fromWire(assignment.topicPartitions)))
-    if (!this.#share.isDone || this.#state === 'reconciling' || this.#state === 'joining') this.#pursue()
+    this.#reconciliation.aim(new Set(this.#options.topics.fromWire(assignment.topicPartitions)))
+    if (!this.#reconciliation.isDone || this.#state === 'reconciling' || this.#state === 'joining') this.#reconcile()
   }
 
-  #pursue(): void {
-    const state = this.#share.isDone ? 'stable' : 'reconciling'
-    if (state !== this.#state) this.#enter(state)
-    this.#share.run()
+  #reconcile(): void {
+    const state = this.#reconciliation.isDone ? 'stable' : 'reconciling'
+    if (state !== this.#state) this.#transitionTo(state)
+    this.#reconciliation.run()
   }
 
-  /** It must give up everything at once and join anew; its application hears of it only now. */
-  #fenced(): void {
-    if (SILENT.has(this.#state)) return
+  /** A fenced member loses all its partitions and rejoins. */
+  #onFenced(): void {
+    if (NO_HEARTBEAT.has(this.#state)) return
     if (this.#state === 'leaving') return this.#process.end('leaves, fenced already')
-    // Nobody waits for ever for an application that does not come back.
-    if (this.#share.isHung) return this.#process.end('is fenced and killed')
+    // An application that hangs in its revocation callback would never rejoin, so it is killed.
+    if (this.#reconciliation.isHung) return this.#process.end('is fenced and killed')
     this.#epoch = 0
-    this.#share.abandon()
-    this.#enter('fenced')
-    const afterMs = this.#share.used.size === 0 ? BACKOFF_MS : this.#process.random.between(0, 300)
+    this.#reconciliation.abandon()
+    this.#transitionTo('fenced')
+    const afterMs = this.#reconciliation.used.size === 0 ? BACKOFF_MS : this.#process.random.between(0, 300)
     this.#process.later(afterMs, () => {
       if (this.#state === 'fenced') this.#join()
     })
   }
 
   #leaveNow(): void {
-    this.#share.dropAll()
-    this.#sayLeave()
+    this.#reconciliation.dropAll()
+    this.#sendLeave()
     this.#process.end('leaves')
   }
 
-  #sayLeave(): void {
+  #sendLeave(): void {
     this.#epoch = this.instanceId === null ? -1 : -2
     const { groupId, instanceId } = this
     this.#heartbeats.sayGoodbye({ groupId, instanceId, memberId: this.#memberId, memberEpoch: this.#epoch })
   }
 
-  /** The client leaves for an application that does not poll, and which works on what it has meanwhile. */
-  #pollIsOverdue(): void {
-    if (this.#share.isPolling || SILENT.has(this.#state) || this.#state === 'leaving') return
-    this.#sayLeave()
+  /** The client leaves the group when the application stops polling. The application still uses its partitions. */
+  #onPollTimeout(): void {
+    if (this.#reconciliation.isPolling || NO_HEARTBEAT.has(this.#state) || this.#state === 'leaving') return
+    this.#sendLeave()
     this.#heartbeats.forget()
-    this.#share.abandon()
-    this.#enter('stale')
+    this.#reconciliation.abandon()
+    this.#transitionTo('stale')
   }
 
   #pollAgain(): void {
-    this.#share.isPolling = true
+    this.#reconciliation.isPolling = true
     this.#committer.isReading = true
-    if (this.#state !== 'stale') return this.#share.run()
+    if (this.#state !== 'stale') return this.#reconciliation.run()
     if (this.#process.random.chance(0.3)) this.#committer.commitAsStranger()
     this.#join()
   }

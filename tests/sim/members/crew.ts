@@ -4,10 +4,9 @@ import type { Topics } from '../topics.ts'
 import type { Habits, MemberActor, MemberOptions, Surroundings } from './actor.ts'
 import { Migration, type Protocol } from './migration.ts'
 
-/** Makes the process of one place. */
 export type MakeMember = (options: MemberOptions, surroundings: Surroundings, protocol: Protocol) => MemberActor
 
-interface Place {
+interface Instance {
   readonly groupId: string
   readonly instanceId: string | null
   readonly label: string
@@ -15,7 +14,7 @@ interface Place {
   actor: MemberActor | null
   protocol: Protocol
   starts: number
-  /** Nobody is started here before. */
+  /** No process is started for this instance before this time. */
   idleUntilMs: number
 }
 
@@ -29,14 +28,13 @@ export interface CrewOptions {
   readonly make: MakeMember
 }
 
-/** Who hangs from then on after the trouble is missed, killed and started again before the group has to be settled. */
+/** How long after the fault phase a revocation may still begin to hang. Short enough to restart the member in time. */
 const HANGING_MS = 2_000
 
-/** The processes of all groups: starts them, lets them crash, leave and stand still, and starts them again. */
 export class Crew {
   readonly #options: CrewOptions
-  readonly #places: Place[] = []
-  /** All that were ever started. */
+  readonly #instances: Instance[] = []
+  /** All member processes that were ever started. */
   readonly actors: MemberActor[] = []
   isTroubled = true
   #healedMs = Number.MAX_SAFE_INTEGER
@@ -49,58 +47,59 @@ export class Crew {
       const kind = swarm.protocols[number] ?? 'classic'
       const migration = new Migration(kind, surroundings.random.fork(`migration of ${groupId}`), swarm)
       for (let i = 0; i < swarm.membersPerGroup; i++) {
-        // A static member that is started again between the two rebalances of cooperative ones causes no second one, so
-        // that nobody gets what it has given back: so it is with Kafka's coordinator, too.
+        // Cooperative members are never static: a static member that restarts between the two rebalances does not
+        // trigger the second, so its revoked partitions stay unassigned. Kafka's coordinator behaves the same way.
         const isStatic = random.chance(0.7 * swarm.rates.static) && !migration.isCooperative
         const label = `${groupId}-m${i}`
         const instanceId = isStatic ? `i${i}` : null
         const protocol = 'classic' as const
-        const place = { groupId, label, instanceId, migration, actor: null, protocol, starts: 0, idleUntilMs: 0 }
-        this.#places.push(place)
+        const instance = { groupId, label, instanceId, migration, actor: null, protocol, starts: 0, idleUntilMs: 0 }
+        this.#instances.push(instance)
       }
     }
   }
 
   begin(): void {
     const { timeline, random } = this.#options.surroundings
-    for (const place of this.#places) {
-      const own = random.fork(place.label)
+    for (const instance of this.#instances) {
+      const own = random.fork(instance.label)
       const turn = (): void => {
         if (!this.isTroubled) return
-        this.#meddle(place, own)
+        this.#injectFault(instance, own)
         timeline.after(own.between(500, 4_000), turn)
       }
       timeline.after(own.between(0, 3_000), turn)
-      if (place.migration.kind !== 'classic') this.#beginMigrating(place, random.fork(`migrating ${place.label}`))
+      if (instance.migration.kind !== 'classic')
+        this.#beginMigrating(instance, random.fork(`migrating ${instance.label}`))
     }
     if (random.fork('idle').chance(this.#options.swarm.rates['idle-group'])) {
-      timeline.after(random.fork('idle at').between(5_000, 20_000), () => this.#idle())
+      timeline.after(random.fork('idle at').between(5_000, 20_000), () => this.#idleOneGroup())
     }
   }
 
-  /** From now on one process runs at each place, and none that `isMisled` is left. */
+  /** Ends the fault phase: kills duplicate processes and those that `isMisled` selects, and runs one per instance. */
   heal(isMisled: (actor: MemberActor) => boolean): void {
     this.isTroubled = false
     this.#healedMs = this.#options.surroundings.timeline.nowMs
-    for (const place of this.#places) {
-      const { actor, instanceId } = place
+    for (const instance of this.#instances) {
+      const { actor, instanceId } = instance
       if (actor?.isAlive === true && isMisled(actor)) actor.crash()
       for (const other of this.actors) {
         if (other !== actor && other.instanceId !== null && other.instanceId === instanceId) {
-          if (other.groupId === place.groupId && other.isAlive) other.crash()
+          if (other.groupId === instance.groupId && other.isAlive) other.crash()
         }
       }
-      if (actor?.isAlive !== true) this.#start(place)
+      if (actor?.isAlive !== true) this.#start(instance)
     }
   }
 
-  /** Who is fenced by what was still under way when the trouble ended is started again, as a supervisor does. */
+  /** Restarts members that have exited, such as those fenced by a request that outlasted the fault phase. */
   revive(): void {
-    for (const place of this.#places) if (place.actor?.isAlive !== true) this.#start(place)
+    for (const instance of this.#instances) if (instance.actor?.isAlive !== true) this.#start(instance)
   }
 
-  /** What only members of the consumer protocol go through, and restarts with another protocol. */
-  #beginMigrating(place: Place, random: Surroundings['random']): void {
+  /** Schedules slow polls and subscription changes of KIP-848 members, and restarts with the other protocol. */
+  #beginMigrating(instance: Instance, random: Surroundings['random']): void {
     const { timeline } = this.#options.surroundings
     const { rates } = this.#options.swarm
     const turn = (): void => {
@@ -109,7 +108,7 @@ export class Crew {
       const isNewTopics = random.chance(0.1 * rates.resubscribe)
       const isRestart = random.chance(0.4)
       const pollMs = random.between(1_000, 15_000)
-      const { actor, migration, protocol } = place
+      const { actor, migration, protocol } = instance
       if (actor?.isAlive === true) {
         if (isRestart && protocol !== migration.at(timeline.nowMs)) actor.leave()
         else if (isSlowPoll) actor.pausePolling?.(pollMs)
@@ -120,50 +119,50 @@ export class Crew {
     timeline.after(random.between(500, 4_000), turn)
   }
 
-  #meddle(place: Place, random: Surroundings['random']): void {
+  #injectFault(instance: Instance, random: Surroundings['random']): void {
     const { rates } = this.#options.swarm
     const { nowMs } = this.#options.surroundings.timeline
-    const { actor } = place
-    // All are drawn each time: a kind that is switched off must not shift the others.
+    const { actor } = instance
+    // Always draws every random number, so that disabling one fault does not change the others.
     const isCrash = random.chance(0.06 * rates['member-crash'])
     const isLeave = random.chance(0.06 * rates['member-leave'])
     const isStall = random.chance(0.06 * rates['member-stall'])
     const isDouble = random.chance(0.3 * rates['double-instance'])
     const isStart = random.chance(0.5)
     const stallMs = random.between(500, 2 * SESSION_MS_MAX)
-    if (nowMs < place.idleUntilMs) {
+    if (nowMs < instance.idleUntilMs) {
       if (actor?.isAlive === true) actor.leave()
       return
     }
     if (actor?.isAlive !== true) {
-      if (isStart) this.#start(place)
+      if (isStart) this.#start(instance)
     } else if (isCrash) actor.crash()
     else if (isLeave) actor.leave()
     else if (isStall) actor.stall(stallMs)
-    else if (isDouble && place.instanceId !== null) this.#start(place)
+    else if (isDouble && instance.instanceId !== null) this.#start(instance)
   }
 
-  #start(place: Place): void {
+  #start(instance: Instance): void {
     const { surroundings, topics, topic, make } = this.#options
-    const name = `${place.label}.${++place.starts}`
+    const name = `${instance.label}.${++instance.starts}`
     const random = surroundings.random.fork(name)
-    place.protocol = place.migration.start(surroundings.timeline.nowMs, random.fork('protocol'))
+    instance.protocol = instance.migration.start(surroundings.timeline.nowMs, random.fork('protocol'))
     const actor = make(
       {
         name,
-        groupId: place.groupId,
-        instanceId: place.instanceId,
+        groupId: instance.groupId,
+        instanceId: instance.instanceId,
         topics,
         topic,
-        isCooperative: place.migration.isCooperative,
+        isCooperative: instance.migration.isCooperative,
         sessionTimeoutMs: random.between(6_000, SESSION_MS_MAX),
         rebalanceTimeoutMs: random.between(6_000, REBALANCE_MS_MAX),
         habits: () => this.#habits()
       },
       { ...surroundings, random },
-      place.protocol
+      instance.protocol
     )
-    place.actor = actor
+    instance.actor = actor
     this.actors.push(actor)
     actor.start()
   }
@@ -175,17 +174,17 @@ export class Crew {
       oldVersion: 0.5 * rates['old-version'],
       regex: 0.5 * rates.regex,
       slowRevoke: this.isTroubled ? 0.2 * rates['slow-revoke'] : 0,
-      // Somewhat longer than the rest of the trouble: then there is much to give back.
+      // Stays enabled shortly after the fault phase, when many partitions are revoked.
       hungRevoke: nowMs < this.#healedMs + HANGING_MS ? 0.6 * rates['hung-revoke'] : 0
     }
   }
 
-  /** One group rests for so long that its offsets expire. */
-  #idle(): void {
+  /** Keeps one group empty for so long that its offsets expire. */
+  #idleOneGroup(): void {
     const { surroundings, groupIds, retentionMs } = this.#options
     const groupId = surroundings.random.fork('idle group').pick(groupIds)
     const untilMs = surroundings.timeline.nowMs + retentionMs + 30_000
     surroundings.trace.add(`${groupId} rests until ${untilMs}`)
-    for (const place of this.#places) if (place.groupId === groupId) place.idleUntilMs = untilMs
+    for (const instance of this.#instances) if (instance.groupId === groupId) instance.idleUntilMs = untilMs
   }
 }

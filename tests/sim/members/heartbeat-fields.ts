@@ -3,7 +3,7 @@ import type { ConsumerGroupHeartbeatRequest, Input } from '@streambus/protocol'
 import type { Topics } from '../topics.ts'
 import type { Subscription } from './subscription.ts'
 
-/** Partitions, and a number that is a new one whenever they were changed, also to what they were before (Java). */
+/** As in the Java client, `localEpoch` increases whenever the partitions change, even back to an earlier set. */
 export interface LocalAssignment {
   readonly localEpoch: number
   readonly partitions: ReadonlySet<string>
@@ -11,7 +11,7 @@ export interface LocalAssignment {
 
 export const NO_ASSIGNMENT: LocalAssignment = { localEpoch: -1, partitions: new Set() }
 
-/** What a heartbeat is made of. */
+/** The member state from which a heartbeat is built. */
 export interface HeartbeatSource {
   readonly groupId: string
   readonly memberId: string
@@ -19,21 +19,21 @@ export interface HeartbeatSource {
   readonly instanceId: string | null
   readonly rebalanceTimeoutMs: number
   readonly subscription: Subscription
-  /** Null: the broker chooses. */
+  /** Null lets the broker choose the assignor. */
   readonly serverAssignor: string | null
-  /** What it owns. */
+  /** The partitions that the member owns. */
   readonly current: LocalAssignment
   readonly isJoining: boolean
 }
 
-/** The fields of heartbeats: of what the broker knows already, none. After a failure it may know nothing. */
+/** Tracks the fields already sent, so that heartbeats omit them. After a failure, all must be sent again. */
 export class HeartbeatFields {
   readonly #topics: Topics
   readonly #version: number
-  #names: string | null = null
-  #regex: string | null = null
-  #assignor: string | null = null
-  #assignment: LocalAssignment | null = null
+  #sentNames: string | null = null
+  #sentRegex: string | null = null
+  #sentAssignor: string | null = null
+  #sentAssignment: LocalAssignment | null = null
   #isTimeoutSent = false
   #hadRegex = false
 
@@ -42,12 +42,12 @@ export class HeartbeatFields {
     this.#version = version
   }
 
-  /** The next request is a full one. */
+  /** Makes the next heartbeat include all fields. */
   reset(): void {
-    this.#names = null
-    this.#regex = null
-    this.#assignor = null
-    this.#assignment = null
+    this.#sentNames = null
+    this.#sentRegex = null
+    this.#sentAssignor = null
+    this.#sentAssignment = null
     this.#isTimeoutSent = false
   }
 
@@ -56,25 +56,25 @@ export class HeartbeatFields {
     const { subscription, serverAssignor, rebalanceTimeoutMs, current } = source
     const names = subscription.names.join()
     const { regex } = subscription
-    const isNewRegex = regex !== this.#regex && (regex !== '' || this.#hadRegex)
-    const isNewAssignment = current.localEpoch !== this.#assignment?.localEpoch
+    const isNewRegex = regex !== this.#sentRegex && (regex !== '' || this.#hadRegex)
+    const isNewAssignment = current.localEpoch !== this.#sentAssignment?.localEpoch
     const body = {
       groupId: source.groupId,
       memberId: source.memberId,
       memberEpoch: source.epoch,
       instanceId: source.instanceId,
       ...(this.#isTimeoutSent ? {} : { rebalanceTimeoutMs }),
-      ...(names === this.#names ? {} : { subscribedTopicNames: [...subscription.names] }),
+      ...(names === this.#sentNames ? {} : { subscribedTopicNames: [...subscription.names] }),
       ...(this.#version >= 1 && isNewRegex ? { subscribedTopicRegex: regex } : {}),
-      ...(serverAssignor === this.#assignor ? {} : { serverAssignor }),
+      ...(serverAssignor === this.#sentAssignor ? {} : { serverAssignor }),
       ...(isNewAssignment ? { topicPartitions: this.#topics.toWire(current.partitions) } : {})
     }
     this.#isTimeoutSent = true
-    this.#names = names
-    this.#regex = regex
+    this.#sentNames = names
+    this.#sentRegex = regex
     this.#hadRegex ||= regex !== ''
-    this.#assignor = serverAssignor
-    this.#assignment = current
+    this.#sentAssignor = serverAssignor
+    this.#sentAssignment = current
     return body
   }
 }

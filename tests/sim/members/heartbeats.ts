@@ -13,22 +13,22 @@ const BACKOFF_MS = 100
 export interface HeartbeatsOptions {
   readonly process: Process
   readonly version: number
-  /** After this time without an answer the client gives the connection up. */
+  /** The request timeout, after which the client abandons the connection. */
   readonly timeoutMs: number
-  /** Whether heartbeats are sent at all; whether the next one waits for the interval. */
+  /** When to send the next heartbeat: never (`silent`), at once (`urgent`), or after the interval (`regular`). */
   readonly pace: () => 'silent' | 'urgent' | 'regular'
   readonly next: () => Input<ConsumerGroupHeartbeatRequest>
-  /** Null: there was no answer. */
+  /** Receives the response, or null if there was none. */
   readonly answered: (answer: ConsumerGroupHeartbeatResponse | null) => void
 }
 
-/** When a member of the consumer protocol sends heartbeats: one at a time, and soon again when one has failed. */
+/** Sends one heartbeat at a time, and retries a failed heartbeat after a short backoff. */
 export class Heartbeats {
   readonly #options: HeartbeatsOptions
   #sentMs = 0
   #dueMs = 0
-  /** Of the one under way; 0: there is none. What became of an older one no longer counts. */
-  #current = 0
+  /** The number of the heartbeat in flight, or 0 if there is none. Responses to earlier heartbeats are ignored. */
+  #inFlight = 0
   #count = 0
   #timer: Timer | null = null
 
@@ -36,22 +36,22 @@ export class Heartbeats {
     this.#options = options
   }
 
-  /** To be called when the pace may have changed. */
+  /** Sends or schedules the next heartbeat. Call whenever `pace` may have changed. */
   send(): void {
     const { process, pace } = this.#options
-    if (pace() === 'silent' || this.#current !== 0) return
+    if (pace() === 'silent' || this.#inFlight !== 0) return
     this.#timer?.cancel()
     const waitMs = pace() === 'urgent' ? 0 : this.#dueMs - process.nowMs
     if (waitMs <= 0) return this.#sendNow()
     this.#timer = process.later(waitMs, () => this.send())
   }
 
-  /** Nobody waits any longer for the one under way. */
+  /** Ignores the response to the heartbeat in flight. */
   forget(): void {
-    this.#current = 0
+    this.#inFlight = 0
   }
 
-  /** The last one, whatever is answered. */
+  /** Sends the leave heartbeat without waiting for its response. */
   sayGoodbye(body: Input<ConsumerGroupHeartbeatRequest>): void {
     const { process, version, timeoutMs } = this.#options
     process.tell({ api: consumerGroupHeartbeatApi, version, body, timeoutMs, isOnOneConnection: true })
@@ -60,14 +60,14 @@ export class Heartbeats {
   #sendNow(): void {
     const { process, version, timeoutMs, next, answered } = this.#options
     const number = ++this.#count
-    this.#current = number
+    this.#inFlight = number
     this.#sentMs = process.nowMs
-    const done = (answer: ConsumerGroupHeartbeatResponse | null): void => {
-      if (number !== this.#current) return
-      this.#current = 0
-      const isServed = answer !== null && answer.errorCode === 0
-      this.#dueMs = isServed ? this.#sentMs + answer.heartbeatIntervalMs : process.nowMs + BACKOFF_MS
-      answered(answer)
+    const done = (response: ConsumerGroupHeartbeatResponse | null): void => {
+      if (number !== this.#inFlight) return
+      this.#inFlight = 0
+      const isSuccess = response !== null && response.errorCode === 0
+      this.#dueMs = isSuccess ? this.#sentMs + response.heartbeatIntervalMs : process.nowMs + BACKOFF_MS
+      answered(response)
       this.send()
     }
     process.ask({ api: consumerGroupHeartbeatApi, version, body: next(), timeoutMs, isOnOneConnection: true, done })

@@ -4,39 +4,38 @@ import type { GroupProtocol, Swarm } from '../swarm.ts'
 
 export type Protocol = 'classic' | 'consumer'
 
-/** Which protocol the processes of a group are started with, and when that changes. */
 export class Migration {
   readonly kind: GroupProtocol
-  /** Of its members of the classic protocol: they must have an assignor in common. */
+  /** Applies to all classic members of the group, because they need a common assignor. */
   readonly isCooperative: boolean
-  readonly #first: Protocol
-  /** Rising: at each of them it becomes the other one. */
-  readonly #turnsMs: readonly number[]
-  readonly #otherShare: number
+  readonly #initialProtocol: Protocol
+  /** The times at which the group switches protocol, in ascending order. */
+  readonly #switchTimesMs: readonly number[]
+  readonly #wrongProtocolChance: number
 
   constructor(kind: GroupProtocol, random: Random, { troubleMs, rates }: Swarm) {
     this.kind = kind
     const isClassicFirst = random.chance(0.5)
     const turns = Array.from({ length: random.between(1, 3) }, () => random.between(8_000, troubleMs))
-    this.#first = kind === 'mixed' ? (isClassicFirst ? 'classic' : 'consumer') : kind
-    this.#turnsMs = kind === 'mixed' ? turns.sort((a, b) => a - b) : []
+    this.#initialProtocol = kind === 'mixed' ? (isClassicFirst ? 'classic' : 'consumer') : kind
+    this.#switchTimesMs = kind === 'mixed' ? turns.sort((a, b) => a - b) : []
     this.isCooperative = random.chance(rates.cooperative) && kind === 'mixed'
-    this.#otherShare = kind === 'mixed' ? 0.3 * rates['restart-as-other'] : 0
+    this.#wrongProtocolChance = kind === 'mixed' ? 0.3 * rates['restart-as-other'] : 0
   }
 
-  /** The one that processes shall speak. */
+  /** The protocol that members should use at `nowMs`. */
   at(nowMs: number): Protocol {
-    const turns = this.#turnsMs.filter(turnMs => turnMs <= nowMs).length
-    return turns % 2 === 0 ? this.#first : other(this.#first)
+    const turns = this.#switchTimesMs.filter(turnMs => turnMs <= nowMs).length
+    return turns % 2 === 0 ? this.#initialProtocol : otherProtocol(this.#initialProtocol)
   }
 
-  /** The one that a process is started with, perhaps by mistake not the one that it shall speak. */
+  /** The protocol for a new process. It is sometimes the wrong one, as with a misconfigured client. */
   start(nowMs: number, random: Random): Protocol {
     const wanted = this.at(nowMs)
-    return random.chance(this.#otherShare) ? other(wanted) : wanted
+    return random.chance(this.#wrongProtocolChance) ? otherProtocol(wanted) : wanted
   }
 }
 
-function other(protocol: Protocol): Protocol {
+function otherProtocol(protocol: Protocol): Protocol {
   return protocol === 'classic' ? 'consumer' : 'classic'
 }

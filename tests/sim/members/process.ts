@@ -1,18 +1,17 @@
-// A simulated client process that can pause, which delays its work, or end, which cancels it.
+// A simulated client process. A pause delays its callbacks, and an exit cancels them.
 import type { Timer } from '@streambus/base'
 import type { Sending } from '../broker-client.ts'
 import type { Surroundings } from './actor.ts'
 
-/** A process of a client: what it has begun happens while it runs, late when it stands still, never after its end. */
 export class Process {
   readonly name: string
-  readonly #in: Surroundings
+  readonly #env: Surroundings
   #isAlive = true
   #stalledUntilMs = 0
 
   constructor(name: string, surroundings: Surroundings) {
     this.name = name
-    this.#in = surroundings
+    this.#env = surroundings
   }
 
   get isAlive(): boolean {
@@ -20,15 +19,15 @@ export class Process {
   }
 
   get nowMs(): number {
-    return this.#in.timeline.nowMs
+    return this.#env.timeline.nowMs
   }
 
   get random(): Surroundings['random'] {
-    return this.#in.random
+    return this.#env.random
   }
 
   say(text: string): void {
-    this.#in.trace.add(`${this.name} ${text}`)
+    this.#env.trace.add(`${this.name} ${text}`)
   }
 
   end(how: string): void {
@@ -44,8 +43,8 @@ export class Process {
 
   later(delayMs: number, run: () => void): Timer {
     let isCancelled = false
-    const timer = this.#in.timeline.after(delayMs, () => {
-      this.#awake(() => {
+    const timer = this.#env.timeline.after(delayMs, () => {
+      this.#runWhenResumed(() => {
         if (!isCancelled) run()
       })
     })
@@ -57,21 +56,21 @@ export class Process {
     }
   }
 
-  /** `done` is called once, unless the process ends before. */
-  ask<Req, Res>(sending: Omit<Sending<Req, Res>, 'from'>): void {
-    const done = (answer: Res | null): void => this.#awake(() => sending.done(answer))
-    this.#in.network.send({ ...sending, from: this.name, done })
+  /** Sends a request. `done` is called once, unless the process exits first. */
+  ask<Req, Res>(request: Omit<Sending<Req, Res>, 'from'>): void {
+    const done = (response: Res | null): void => this.#runWhenResumed(() => request.done(response))
+    this.#env.network.send({ ...request, from: this.name, done })
   }
 
-  /** Nobody waits for the answer, so that it may be the last word. */
-  tell<Req, Res>(sending: Omit<Sending<Req, Res>, 'from' | 'done'>): void {
-    this.#in.network.send({ ...sending, from: this.name, done: () => {} })
+  /** Sends a request and ignores the response, so the process may exit right afterwards. */
+  tell<Req, Res>(request: Omit<Sending<Req, Res>, 'from' | 'done'>): void {
+    this.#env.network.send({ ...request, from: this.name, done: () => {} })
   }
 
-  #awake(run: () => void): void {
+  #runWhenResumed(run: () => void): void {
     if (!this.#isAlive) return
     const leftMs = this.#stalledUntilMs - this.nowMs
-    if (leftMs > 0) this.#in.timeline.after(leftMs, () => this.#awake(run))
+    if (leftMs > 0) this.#env.timeline.after(leftMs, () => this.#runWhenResumed(run))
     else run()
   }
 }

@@ -9,61 +9,61 @@ export interface ReconciliationOptions {
   readonly committer: Committer
   readonly rebalanceTimeoutMs: number
   readonly habits: () => Habits
-  /** Whether the member may still go on with what it has begun. */
+  /** Whether the member's state allows the reconciliation to continue. */
   readonly isWanted: () => boolean
-  /** It owns what it was told, and has to say so. */
+  /** Called when the member owns its target assignment, and must acknowledge it. */
   readonly done: () => void
 }
 
-/** How a member comes from what it owns to what it was told to own: commits, gives back, takes. */
+/** Reconciles in three steps: commits offsets, revokes the old partitions, and starts on the new ones. */
 export class Reconciliation {
   readonly #options: ReconciliationOptions
   #target = NO_ASSIGNMENT
   #current = NO_ASSIGNMENT
-  #used: ReadonlySet<string> = new Set()
-  /** Under way; another one only begins after it. */
-  #goal: LocalAssignment | null = null
+  #activePartitions: ReadonlySet<string> = new Set()
+  /** The assignment being reconciled. The next reconciliation waits until this one has finished. */
+  #pending: LocalAssignment | null = null
   #isHung = false
-  /** The application asks for records; only then does it give back and take. */
+  /** Whether the application is polling. Partitions are revoked and assigned only then. */
   isPolling = true
 
   constructor(options: ReconciliationOptions) {
     this.#options = options
   }
 
-  /** What it says that it owns. */
+  /** The assignment that the member reports in its heartbeats. */
   get current(): LocalAssignment {
     return this.#current
   }
 
-  /** What it works on. */
+  /** The partitions that the application is consuming. */
   get used(): ReadonlySet<string> {
-    return this.#used
+    return this.#activePartitions
   }
 
   get isDone(): boolean {
     return this.#target.localEpoch === this.#current.localEpoch
   }
 
-  /** It does not come back from giving something back. */
+  /** Whether the application hangs in its revocation callback. */
   get isHung(): boolean {
     return this.#isHung
   }
 
-  /** What the broker wants it to own. */
+  /** Sets the target assignment that the broker has sent. */
   aim(partitions: ReadonlySet<string>): void {
     const { localEpoch } = this.#target
     if (localEpoch !== -1 && isSame(partitions, this.#target.partitions)) return
     this.#target = { localEpoch: localEpoch + 1, partitions }
   }
 
-  /** Each step only if nothing has happened that makes it pointless. */
+  /** Starts reconciling. Each step first checks that the reconciliation is still wanted. */
   run(): void {
-    if (this.isDone || this.#goal !== null || !this.isPolling || !this.#options.isWanted()) return
+    if (this.isDone || this.#pending !== null || !this.isPolling || !this.#options.isWanted()) return
     const goal = this.#target
-    this.#goal = goal
-    const revoked = [...this.#used].filter(partition => !goal.partitions.has(partition))
-    if (revoked.length === 0) return this.#take(goal)
+    this.#pending = goal
+    const revoked = [...this.#activePartitions].filter(partition => !goal.partitions.has(partition))
+    if (revoked.length === 0) return this.#assign(goal)
     const { process, committer, rebalanceTimeoutMs, habits } = this.#options
     const { random } = process
     const { slowRevoke, hungRevoke } = habits()
@@ -76,28 +76,28 @@ export class Reconciliation {
       committer.pause(revoked)
       if (isHung) return this.#hang()
       process.later(isSlow ? slowMs : quickMs, () => {
-        if (!this.#abandons(goal)) this.#take(goal)
+        if (!this.#abandons(goal)) this.#assign(goal)
       })
     })
   }
 
-  /** What is under way is pointless; it works on what it has until `dropAll`. */
+  /** Cancels the reconciliation in progress. The application keeps its partitions until `dropAll`. */
   abandon(): void {
-    this.#goal = null
+    this.#pending = null
   }
 
   dropAll(): void {
-    this.#options.committer.drop(this.#used)
-    this.#used = new Set()
+    this.#options.committer.drop(this.#activePartitions)
+    this.#activePartitions = new Set()
     this.#current = NO_ASSIGNMENT
     this.#target = NO_ASSIGNMENT
-    this.#goal = null
+    this.#pending = null
   }
 
   #abandons(goal: LocalAssignment): boolean {
-    if (this.#goal !== goal) return true
+    if (this.#pending !== goal) return true
     if (this.#options.isWanted()) return false
-    this.#goal = null
+    this.#pending = null
     return true
   }
 
@@ -106,13 +106,13 @@ export class Reconciliation {
     this.#options.process.say('hangs while it gives back what it has')
   }
 
-  #take(goal: LocalAssignment): void {
+  #assign(goal: LocalAssignment): void {
     const { committer, done } = this.#options
-    const before = this.#used
+    const before = this.#activePartitions
     committer.drop([...before].filter(partition => !goal.partitions.has(partition)))
-    this.#used = goal.partitions
+    this.#activePartitions = goal.partitions
     this.#current = goal
-    this.#goal = null
+    this.#pending = null
     done()
     committer.take([...goal.partitions].filter(partition => !before.has(partition)))
   }

@@ -1,23 +1,22 @@
 // Chooses the topics that a simulated member subscribes to, by name or by pattern.
 import type { Topics } from '../topics.ts'
 
-/** What a member of the consumer protocol asks for: topics by name, or a regular expression. */
 export interface Subscription {
   readonly names: readonly string[]
-  /** Empty: none. */
+  /** Empty for a subscription by name. */
   readonly regex: string
 }
 
-/** In the common part of the syntaxes of RE2 and of this language; the internal topic matches none. */
+/** Valid in both RE2 and JavaScript. None matches the internal topic. */
 const REGEXES = ['t', 't+', '[tu]', 't|u', 'u', '[^_].*', '(nothing)?x'] as const
 
-/** Any subscription but an empty one. */
+/** Picks a random, non-empty subscription. */
 export function drawSubscription(
   random: { pick<T>(from: readonly T[]): T; chance(share: number): boolean },
   topics: Topics,
-  regexShare: number
+  regexChance: number
 ): Subscription {
-  const isRegex = random.chance(regexShare)
+  const isRegex = random.chance(regexChance)
   const regex = random.pick(REGEXES)
   const first = random.pick(topics.names)
   const isAll = random.chance(0.5)
@@ -25,7 +24,7 @@ export function drawSubscription(
   return { names: isAll ? topics.names : [first], regex: '' }
 }
 
-/** The topics that it comes to. */
+/** The topics that the subscription resolves to. */
 export function topicsOf({ names, regex }: Subscription, topics: Topics): string[] {
   const matching = regex === '' ? [] : topics.names.filter(name => new RegExp(`^(?:${regex})$`).test(name))
   return [...new Set([...names, ...matching])].sort()

@@ -1,4 +1,4 @@
-// Reads the records of committed transactions out of an answer to Fetch, as clients with read_committed do.
+// Extracts the records of committed transactions from a Fetch response, as a read_committed consumer does.
 import { committedBatches } from '@streambus/client'
 import { isControl, readRecords } from '@streambus/protocol/records'
 

@@ -4,7 +4,7 @@ import { GroupShard, MarkerWriter, PendingOffsets, TransactionShard, Watermark }
 import { simulateTransactions } from './simulate-transactions.ts'
 import type { TransactionBroker } from './transaction-broker.ts'
 
-// What a checker has never caught, it may not be able to catch.
+// Plants bugs, to prove that the simulation's checks detect them.
 
 const SEEDS_MAX = 30
 
@@ -14,7 +14,7 @@ async function expectFound(prepare?: (broker: TransactionBroker) => void): Promi
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
     const violation = await simulateTransactions(seed, prepare).then(
       found => found.violation,
-      // A start that finds records missing which were durable has noticed it, too.
+      // The bug also counts as detected if recovery finds that durable records are missing.
       error => (error instanceof LogCorrupt ? { invariant: 'R1' } : Promise.reject(error))
     )
     if (violation === null) continue

@@ -1,4 +1,4 @@
-// A simulated producer that writes transactions to several partitions, tries again, gives up, and is replaced.
+// A simulated transactional producer that writes to several partitions, retries, aborts, and gets fenced.
 import {
   type ApiSchema,
   addOffsetsToTxnApi,
@@ -35,20 +35,20 @@ const RETRIABLE: ReadonlySet<ErrorName | null> = new Set<ErrorName | null>([
 export interface Surroundings {
   readonly ledger: Ledger
   readonly random: Random
-  /** Null: no answer came. */
+  /** Sends a request. Resolves with null if there is no response. */
   readonly ask: <Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>) => Promise<Res | null>
   readonly pause: (ms: number) => Promise<void>
   readonly nowMs: () => number
-  /** No further transactions. */
+  /** True once the producer must begin no more transactions. */
   readonly isOver: () => boolean
   readonly count: (what: string) => void
 }
 
 export interface ProducerKind {
   readonly id: string
-  /** It speaks the newer protocol (KIP-890). */
+  /** Whether the producer uses transaction version 2 (KIP-890). */
   readonly isNew: boolean
-  /** The cluster switches from one protocol to the other now and then. */
+  /** Whether the cluster's transaction version changes during the run. */
   readonly changes: boolean
 }
 
@@ -57,81 +57,80 @@ interface Identity {
   readonly producerEpoch: number
 }
 
-/** One process. Another one with the same id makes it a zombie, which it notices or not. */
+/** One producer process. A newer process with the same transactional id makes it a zombie. */
 export class SimProducer {
-  readonly #around: Surroundings
+  readonly #env: Surroundings
   readonly #id: string
-  #isNew: boolean
-  readonly #changes: boolean
+  #isV2: boolean
+  readonly #changesVersion: boolean
   #identity: Identity = { producerId: -1, producerEpoch: -1 }
   #sequences: number[] = []
-  /** The epoch that it began with. */
-  #term = -1
+  #initialEpoch = -1
 
-  constructor(around: Surroundings, of: ProducerKind) {
-    this.#around = around
+  constructor(env: Surroundings, of: ProducerKind) {
+    this.#env = env
     this.#id = of.id
-    this.#isNew = of.isNew
-    this.#changes = of.changes
+    this.#isV2 = of.isNew
+    this.#changesVersion = of.changes
   }
 
-  /** Until it is fenced, or all is over. */
+  /** Runs transactions until the producer is fenced or the fault phase ends. */
   async run(): Promise<void> {
-    const { random, isOver, pause, count } = this.#around
-    if (!(await this.#begin())) return
+    const { random, isOver, pause, count } = this.#env
+    if (!(await this.#initProducerId())) return
     while (!isOver()) {
       await pause(random.between(0, 300))
-      if (this.#changes && random.chance(0.3) && !(await this.#changeProtocol())) return count('fenced')
+      if (this.#changesVersion && random.chance(0.3) && !(await this.#changeProtocol())) return count('fenced')
       if (!(await this.#transact())) return count('fenced')
     }
   }
 
-  async #begin(): Promise<boolean> {
-    const { ledger, nowMs } = this.#around
+  async #initProducerId(): Promise<boolean> {
+    const { ledger, nowMs } = this.#env
     const body = { transactionalId: this.#id, transactionTimeoutMs: TIMEOUT_MS }
-    const answer = await this.#insist(initProducerIdApi, 4, body, ({ errorCode }) => errorCode)
-    if (answer === null) return false
-    this.#identity = { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
+    const response = await this.#sendWithRetry(initProducerIdApi, 4, body, ({ errorCode }) => errorCode)
+    if (response === null) return false
+    this.#identity = { producerId: response.producerId, producerEpoch: response.producerEpoch }
     this.#sequences = []
-    this.#term = answer.producerEpoch
-    ledger.initialized(this.#id, this.#term, nowMs())
+    this.#initialEpoch = response.producerEpoch
+    ledger.initialized(this.#id, this.#initialEpoch, nowMs())
     return true
   }
 
-  /** The cluster has another transaction.version. Going up, clients get a new epoch first. */
+  /** Simulates a change of `transaction.version`. On an upgrade, clients first get a new epoch. */
   #changeProtocol(): Promise<boolean> {
-    this.#around.count('protocol changed')
-    this.#isNew = !this.#isNew
-    return this.#isNew ? this.#begin() : Promise.resolve(true)
+    this.#env.count('protocol changed')
+    this.#isV2 = !this.#isV2
+    return this.#isV2 ? this.#initProducerId() : Promise.resolve(true)
   }
 
-  /** False: somebody else has the id. */
+  /** Runs one transaction. Returns false if the producer must stop, for example because it was fenced. */
   async #transact(): Promise<boolean> {
-    const { ledger, random } = this.#around
-    const transaction = ledger.begin(this.#id, this.#term)
+    const { ledger, random } = this.#env
+    const transaction = ledger.begin(this.#id, this.#initialEpoch)
     const partitions = Array.from({ length: PARTITIONS }, (_, i) => i).filter(() => random.chance(0.6))
     let isGood = partitions.length > 0
     for (const partition of partitions) {
       for (let i = random.between(1, 2); i > 0 && isGood; i--) isGood = await this.#write(transaction, partition)
     }
     if (isGood && random.chance(0.5)) isGood = await this.#commitOffset(transaction)
-    if (random.chance(0.05)) await this.#around.pause(TIMEOUT_MS)
-    // Its machine is gone, and nobody comes after it.
-    if (this.#around.isOver() && random.chance(0.5)) return false
-    return this.#end(transaction, isGood && random.chance(0.8))
+    if (random.chance(0.05)) await this.#env.pause(TIMEOUT_MS)
+    // Simulates a crash without a successor, which leaves the transaction open.
+    if (this.#env.isOver() && random.chance(0.5)) return false
+    return this.#endTxn(transaction, isGood && random.chance(0.8))
   }
 
   async #write(transaction: KnownTransaction, partition: number): Promise<boolean> {
     const { written, number } = transaction
-    if (!this.#isNew) {
+    if (!this.#isV2) {
       const add = {
         v3AndBelowTransactionalId: this.#id,
         v3AndBelowProducerId: this.#identity.producerId,
         v3AndBelowProducerEpoch: this.#identity.producerEpoch,
         v3AndBelowTopics: [{ name: TOPIC, partitions: [partition] }]
       }
-      const added = await this.#insist(addPartitionsToTxnApi, 3, add, answer => {
-        return answer.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode ?? 0
+      const added = await this.#sendWithRetry(addPartitionsToTxnApi, 3, add, response => {
+        return response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode ?? 0
       })
       if (added === null) return false
     }
@@ -145,10 +144,10 @@ export class SimProducer {
       timeoutMs: 3_000,
       topicData: [{ name: TOPIC, partitionData: [{ index: partition, records }] }]
     }
-    const answer = await this.#insist(produceApi, this.#isNew ? 12 : 11, body, ({ responses }) => {
+    const result = await this.#sendWithRetry(produceApi, this.#isV2 ? 12 : 11, body, ({ responses }) => {
       return responses[0]?.partitionResponses[0]?.errorCode ?? 0
     })
-    if (answer === null) return false
+    if (result === null) return false
     this.#sequences[partition] = baseSequence + 1
     written.push({ partition, value })
     return true
@@ -156,56 +155,57 @@ export class SimProducer {
 
   async #commitOffset(transaction: KnownTransaction): Promise<boolean> {
     const of = { transactionalId: this.#id, ...this.#identity, groupId: this.#id }
-    if (!this.#isNew && (await this.#insist(addOffsetsToTxnApi, 3, of, each => each.errorCode)) === null) return false
+    if (!this.#isV2 && (await this.#sendWithRetry(addOffsetsToTxnApi, 3, of, each => each.errorCode)) === null)
+      return false
     const partitions = [{ partitionIndex: 0, committedOffset: transaction.number, committedMetadata: '' }]
     const body = { ...of, topics: [{ name: TOPIC, partitions }] }
-    const answer = await this.#insist(txnOffsetCommitApi, this.#isNew ? 5 : 3, body, ({ topics }) => {
+    const response = await this.#sendWithRetry(txnOffsetCommitApi, this.#isV2 ? 5 : 3, body, ({ topics }) => {
       return topics[0]?.partitions[0]?.errorCode ?? 0
     })
-    if (answer !== null) transaction.offset = transaction.number
-    return answer !== null
+    if (response !== null) transaction.offset = transaction.number
+    return response !== null
   }
 
-  async #end(transaction: KnownTransaction, committed: boolean): Promise<boolean> {
-    const { nowMs, count } = this.#around
+  async #endTxn(transaction: KnownTransaction, committed: boolean): Promise<boolean> {
+    const { nowMs, count } = this.#env
     if (committed) {
       transaction.commitSentMs = nowMs()
       transaction.outcome = 'unknown'
     }
     const body = { transactionalId: this.#id, ...this.#identity, committed }
-    const answer = await this.#insist(endTxnApi, this.#isNew ? 5 : 3, body, each => each.errorCode)
-    if (answer !== null) {
+    const response = await this.#sendWithRetry(endTxnApi, this.#isV2 ? 5 : 3, body, each => each.errorCode)
+    if (response !== null) {
       transaction.outcome = committed ? 'committed' : 'aborted'
       count(transaction.outcome)
-      if (this.#isNew) {
-        this.#identity = { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
+      if (this.#isV2) {
+        this.#identity = { producerId: response.producerId, producerEpoch: response.producerEpoch }
         this.#sequences = []
         return true
       }
-      // After an abort nobody knows which sequences have arrived.
+      // After an abort, the producer does not know which sequence numbers the broker has received.
       return committed || this.#restart()
     }
     return this.#restart()
   }
 
-  /** As a producer that has failed for good does: its process starts anew, unless another one has the id. */
+  /** After a fatal error, the producer at random either initializes again or exits. */
   #restart(): Promise<boolean> {
-    return this.#around.random.chance(0.5) ? this.#begin() : Promise.resolve(false)
+    return this.#env.random.chance(0.5) ? this.#initProducerId() : Promise.resolve(false)
   }
 
-  /** Tries again while that may help. Null: it did not. */
-  async #insist<Req, Res>(
+  /** Retries retriable errors. Resolves with null after any other error, or after the last attempt. */
+  async #sendWithRetry<Req, Res>(
     api: ApiSchema<Req, Res>,
     version: number,
     body: Input<Req>,
     errorOf: (answer: Res) => number
   ): Promise<Res | null> {
-    const { ask, pause, random, count } = this.#around
+    const { ask, pause, random, count } = this.#env
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const answer = await ask(api, version, body)
-      const error = answer === null ? null : (errorByCode(errorOf(answer))?.name ?? null)
+      const response = await ask(api, version, body)
+      const error = response === null ? null : (errorByCode(errorOf(response))?.name ?? null)
       count(`${api.name} ${error ?? 'lost'}`)
-      if (error === 'NONE') return answer
+      if (error === 'NONE') return response
       if (!RETRIABLE.has(error)) return null
       await pause(random.between(20, 500))
     }

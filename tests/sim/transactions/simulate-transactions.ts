@@ -1,4 +1,4 @@
-// Runs one seed of simulated transactions: trouble first, then quiet, then a look at what readers see.
+// Runs one seed of simulated transactions: a fault phase, a quiet phase, then a check of what consumers read.
 import {
   type ApiSchema,
   errorByCode,
@@ -20,11 +20,11 @@ import { Ledger } from './ledger.ts'
 import { SimProducer } from './producer.ts'
 import { PARTITIONS, TOPIC, TransactionBroker } from './transaction-broker.ts'
 
-const TROUBLE_MS = 60_000
-/** Transaction timeout and 30 s more, and what producers take to give up before. */
+const FAULT_PHASE_MS = 60_000
+/** Covers the producers' last retries, the transaction timeout, and another 30 s. */
 const QUIET_MS = 100_000
 const IDS = ['alice', 'bob', 'carol']
-const ANSWER_MS = 4_000
+const REQUEST_TIMEOUT_MS = 4_000
 
 export interface TransactionsOutcome {
   readonly seed: number
@@ -33,7 +33,7 @@ export interface TransactionsOutcome {
   readonly counts: ReadonlyMap<string, number>
 }
 
-/** `prepare` is called once the first broker is up; tests put their bugs in there. */
+/** `prepare` is called after the broker's first start. Tests plant their bugs there. */
 export async function simulateTransactions(
   seed: number,
   prepare: (broker: TransactionBroker) => void = () => {}
@@ -66,9 +66,9 @@ class Run {
   readonly #network: SimNetwork
   readonly #broker: TransactionBroker
   readonly #ledger = new Ledger()
-  readonly #isNew: boolean
-  readonly #changes: boolean
-  #isTroubled = true
+  readonly #isV2: boolean
+  readonly #changesVersion: boolean
+  #isFaultPhase = true
   #failure: Violation | null = null
   #restartMs = -1
 
@@ -76,10 +76,10 @@ class Run {
     this.#random = new Random(seed)
     this.#timeline = new Timeline(this.#random.fork('ties'))
     this.trace = new Trace(this.#timeline, 0)
-    this.#isNew = this.#random.fork('protocol').chance(0.7)
-    this.#changes = this.#random.fork('changes').chance(0.2)
-    // Clients of the older protocol rely on connections that deliver nothing late.
-    const faults = this.#isNew && !this.#changes ? LATE_AND_LOSSY : LOSSY
+    this.#isV2 = this.#random.fork('protocol').chance(0.7)
+    this.#changesVersion = this.#random.fork('changes').chance(0.2)
+    // Transaction version 1 is not safe against late duplicates, so only version 2 gets them.
+    const faults = this.#isV2 && !this.#changesVersion ? LATE_AND_LOSSY : LOSSY
     this.#network = new SimNetwork({ timeline: this.#timeline, random: this.#random.fork('network'), faults })
     this.#broker = new TransactionBroker({
       timeline: this.#timeline,
@@ -94,31 +94,31 @@ class Run {
   async play(prepare: (broker: TransactionBroker) => void): Promise<void> {
     await this.#broker.start()
     prepare(this.#broker)
-    for (const id of IDS) this.#employ(id)
-    this.#trouble()
-    this.#lookAgain()
-    await this.#until(TROUBLE_MS)
-    this.#isTroubled = false
+    for (const id of IDS) this.#runProducers(id)
+    this.#injectFaults()
+    this.#scheduleRead()
+    await this.#until(FAULT_PHASE_MS)
+    this.#isFaultPhase = false
     this.#network.heal(HEALTHY)
     if (!this.#broker.isUp) await this.#broker.start()
-    await this.#until(TROUBLE_MS + QUIET_MS)
-    await this.#judge()
+    await this.#until(FAULT_PHASE_MS + QUIET_MS)
+    await this.#checkFinalState()
   }
 
-  /** Somebody always uses the id; sometimes somebody else begins before that. */
-  #employ(id: string): void {
+  /** Keeps a producer running for the transactional id. Sometimes its successor starts early and fences it. */
+  #runProducers(id: string): void {
     let instance = 0
-    const isOver = (): boolean => !this.#isTroubled
+    const isOver = (): boolean => !this.#isFaultPhase
     const next = (): void => {
       if (isOver()) return
       const random = this.#random.fork(`${id} ${instance++}`)
       const pause = (ms: number) => new Promise<void>(resolve => void this.#timeline.after(ms, resolve))
       const ask = <Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>) =>
-        this.#ask(api, version, body)
+        this.#send(api, version, body)
       const count = (what: string): void => void this.counts.set(what, (this.counts.get(what) ?? 0) + 1)
       const nowMs = (): number => this.#timeline.nowMs
-      const around = { ledger: this.#ledger, random, ask, pause, nowMs, isOver, count }
-      const producer = new SimProducer(around, { id, isNew: this.#isNew, changes: this.#changes })
+      const env = { ledger: this.#ledger, random, ask, pause, nowMs, isOver, count }
+      const producer = new SimProducer(env, { id, isNew: this.#isV2, changes: this.#changesVersion })
       let isFollowed = false
       const follow = (): void => {
         if (isFollowed) return
@@ -136,10 +136,10 @@ class Run {
     next()
   }
 
-  #ask<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res | null> {
+  #send<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res | null> {
     return new Promise(resolve =>
       this.#network.request<Res>({
-        timeoutMs: ANSWER_MS,
+        timeoutMs: REQUEST_TIMEOUT_MS,
         duplicates: 'ignored',
         serve: respond =>
           this.#broker.execute(api, version, body, response => {
@@ -151,10 +151,10 @@ class Run {
     )
   }
 
-  #trouble(): void {
+  #injectFaults(): void {
     const random = this.#random.fork('trouble')
     const turn = (): void => {
-      if (!this.#isTroubled) return
+      if (!this.#isFaultPhase) return
       if (this.#broker.isUp && random.chance(0.4)) {
         const how = random.pick(['kill', 'power-cut'] as const)
         this.counts.set(how, (this.counts.get(how) ?? 0) + 1)
@@ -167,10 +167,10 @@ class Run {
     this.#timeline.after(3_000, turn)
   }
 
-  #lookAgain(): void {
+  #scheduleRead(): void {
     this.#timeline.after(2_500, () => {
-      this.#look().then(
-        () => this.#lookAgain(),
+      this.#readPartitions().then(
+        () => this.#scheduleRead(),
         error => {
           this.#failure ??= error as Violation
         }
@@ -190,24 +190,24 @@ class Run {
     }
   }
 
-  async #look(): Promise<void> {
+  async #readPartitions(): Promise<void> {
     for (let partition = 0; partition < PARTITIONS; partition++) {
       const values = await this.#readAll(partition)
       if (values !== null) this.#ledger.look(partition, values)
     }
   }
 
-  /** As a consumer with read_committed does; null when the broker is gone meanwhile. */
+  /** Reads a partition with read_committed. Null if a fetch fails, as when the broker exits. */
   async #readAll(partition: number): Promise<string[] | null> {
     const values: string[] = []
     for (let fetchOffset = 0; ; ) {
       const partitions = [{ partition, fetchOffset, partitionMaxBytes: 1 << 26 }]
       const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 26, isolationLevel: 1 }
       const body = { ...limits, topics: [{ topic: TOPIC, partitions }] }
-      const answer = await new Promise<FetchResponse | null>(resolve => {
+      const response = await new Promise<FetchResponse | null>(resolve => {
         this.#broker.execute(fetchApi, 11, body, resolve)
       })
-      const part = answer?.responses[0]?.partitions[0]
+      const part = response?.responses[0]?.partitions[0]
       if (part === undefined || part.errorCode !== 0) return null
       const records = part.records ?? Buffer.alloc(0)
       if (records.length === 0) return values
@@ -218,22 +218,22 @@ class Run {
     }
   }
 
-  async #judge(): Promise<void> {
-    await this.#look()
+  async #checkFinalState(): Promise<void> {
+    await this.#readPartitions()
     for (const { topic, index, highWatermark, lastStableOffset } of this.#broker.partitions?.all() ?? []) {
       const isOver = highWatermark === lastStableOffset
       holds(isOver, 'R14', () => `${topic}-${index}: a transaction is open at ${lastStableOffset}, of ${highWatermark}`)
     }
     this.#ledger.check()
-    for (const id of IDS) await this.#judgeOffset(id)
+    for (const id of IDS) await this.#checkOffset(id)
   }
 
-  async #judgeOffset(id: string): Promise<void> {
+  async #checkOffset(id: string): Promise<void> {
     const groups = [{ groupId: id, topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
-    const answer = await new Promise<OffsetFetchResponse | null>(resolve => {
+    const response = await new Promise<OffsetFetchResponse | null>(resolve => {
       this.#broker.execute(offsetFetchApi, 8, { groups, requireStable: true }, resolve)
     })
-    const part = answer?.groups[0]?.topics[0]?.partitions[0]
+    const part = response?.groups[0]?.topics[0]?.partitions[0]
     const wanted = this.#ledger.offsetOf(id)
     const error = errorByCode(part?.errorCode ?? -1)?.name
     holds(

@@ -1,4 +1,4 @@
-// A simulated broker with partitions, groups and transactions, which is killed and loses power, on one disk.
+// A simulated broker with partitions, groups and transactions. It restarts on the same disk after each crash.
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '@streambus/protocol'
 import {
   BROKER_DEFAULTS,
@@ -50,7 +50,7 @@ const ME = {
   advertised: { host: 'b', port: 9092 }
 }
 
-interface Life {
+interface Incarnation {
   readonly clock: ProcessClock
   readonly pipeline: Pipeline
   readonly partitions: ReplicaManager
@@ -68,9 +68,9 @@ export interface TransactionBrokerOptions {
 export class TransactionBroker {
   readonly disk: TimedDisk
   readonly #options: TransactionBrokerOptions
-  #life: Life | null = null
-  #boots = 0
-  /** The last one that has ended. */
+  #incarnation: Incarnation | null = null
+  #bootCount = 0
+  /** The boot number of the last process that has exited. */
   #endedBoot = 0
 
   constructor(options: TransactionBrokerOptions) {
@@ -81,20 +81,20 @@ export class TransactionBroker {
   }
 
   get isUp(): boolean {
-    return this.#life !== null
+    return this.#incarnation !== null
   }
 
-  /** Null while nobody is there. */
+  /** Null while the broker is down. */
   get partitions(): ReplicaManager | null {
-    return this.#life?.partitions ?? null
+    return this.#incarnation?.partitions ?? null
   }
 
   async start(): Promise<void> {
     const { timeline, random, trace } = this.#options
-    const boot = ++this.#boots
+    const boot = ++this.#bootCount
     const clock = new ProcessClock(timeline, timeline.nowMs)
     const bug = (error: unknown): void => {
-      // A process that was killed does nothing more; here its last promises still go on, without files.
+      // Ignores errors of a killed process, whose pending promises still run here although its files are closed.
       if (boot <= this.#endedBoot) return
       this.#options.onViolation(new Violation('bug', String((error as Error).stack ?? error)))
     }
@@ -156,37 +156,37 @@ export class TransactionBroker {
     )
     this.disk.forgetScheduledSyncs()
     coordinators.onLeadershipChange()
-    this.#life = { clock, pipeline, partitions, coordinators, unanswered: new Set() }
+    this.#incarnation = { clock, pipeline, partitions, coordinators, unanswered: new Set() }
     trace.add(`broker ${boot} is up`)
   }
 
   async end(how: 'kill' | 'power-cut'): Promise<void> {
-    const life = this.#life
+    const life = this.#incarnation
     if (life === null) return
-    this.#options.trace.add(`broker ${this.#boots} ends: ${how}`)
-    this.#life = null
-    this.#endedBoot = this.#boots
+    this.#options.trace.add(`broker ${this.#bootCount} ends: ${how}`)
+    this.#incarnation = null
+    this.#endedBoot = this.#bootCount
     life.clock.isOver = true
-    const index = this.#options.random.fork(`cut ${this.#boots}`).u32()
+    const index = this.#options.random.fork(`cut ${this.#bootCount}`).u32()
     if (how === 'power-cut') this.disk.crash({ choice: { kind: 'random', index } })
     else this.disk.kill()
     for (const disconnect of life.unanswered) disconnect()
     await letRun()
   }
 
-  /** `done` gets null when there will be no answer. */
+  /** `done` receives the response, or null if there will be none. */
   execute<Req, Res>(
     api: ApiSchema<Req, Res>,
     version: number,
     body: Input<Req>,
     done: (answer: Res | null) => void
   ): void {
-    const life = this.#life
+    const life = this.#incarnation
     if (life === null) return done(null)
     const disconnect = (): void => done(null)
     life.unanswered.add(disconnect)
-    const answered = (answer: Res): void => {
-      if (this.#life === life && life.unanswered.delete(disconnect)) done(answer)
+    const onResponse = (response: Res): void => {
+      if (this.#incarnation === life && life.unanswered.delete(disconnect)) done(response)
     }
     const exchange: Exchange = {
       throttle() {},
@@ -197,7 +197,7 @@ export class TransactionBroker {
       onSent: null,
       respond(chunks) {
         const bytes = Buffer.from(Buffer.concat(chunks as readonly Buffer[]).subarray(4))
-        answered(decodeResponse(api as unknown as ApiSchema<never, Res>, version, bytes).body)
+        onResponse(decodeResponse(api as unknown as ApiSchema<never, Res>, version, bytes).body)
         exchange.afterWrite?.()
       },
       close: (_reason, detail) => this.#options.onViolation(new Violation('bug', `${api.name}: ${detail}`))

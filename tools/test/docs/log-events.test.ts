@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 
 const ROOT = path.join(import.meta.dirname, '../../..')
 const SOURCES = path.join(ROOT, 'packages/broker/src')
-/** `event` means something else in there: what happens to a member of a group. */
+/** In the coordinator, `event` names a group membership event, not a log event. */
 const NOT_LOGGED = /coordinator\//
 
 function eventsOfSources(): string[] {

@@ -1,4 +1,4 @@
-// The page of settings against the settings that a broker takes.
+// Checks the settings reference against the settings that the broker accepts.
 import fs from 'node:fs'
 import path from 'node:path'
 import { loadConfig } from '@streambus/broker/config'

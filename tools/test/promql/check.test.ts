@@ -5,7 +5,7 @@ const known = seriesOf(
   [
     { name: 'connections', type: 'gauge', labels: ['listener'], buckets: null },
     { name: 'connections_limit', type: 'gauge', labels: ['listener'], buckets: null },
-    // A gauge by a misleading name.
+    // A gauge whose name suggests a counter.
     { name: 'topics_total', type: 'gauge', labels: [], buckets: null },
     { name: 'limit', type: 'gauge', labels: [], buckets: null },
     { name: 'requests_total', type: 'counter', labels: ['api', 'error'], buckets: null },

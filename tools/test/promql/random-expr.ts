@@ -37,7 +37,7 @@ const grouping: fc.Arbitrary<Aggregation['grouping']> = fc.option(
 )
 const OPERATORS = ['or', 'and', 'unless', '==', '>', '+', '-', '*', '/', '%', '^', 'atan2'] as const
 
-/** Well-formed expressions; whether their types fit is left to chance. */
+/** Syntactically valid expressions, which may have type errors. */
 export const randomExpr: fc.Arbitrary<Expr> = fc.letrec<{ expr: Expr }>(tie => ({
   expr: fc.oneof(
     { maxDepth: 4, depthSize: 'small', withCrossShrink: true },
@@ -73,7 +73,7 @@ export const randomExpr: fc.Arbitrary<Expr> = fc.letrec<{ expr: Expr }>(tie => (
   )
 })).expr
 
-/** Everything in brackets: what a parser reads must not hang on what its printer knows of precedence. */
+/** Parenthesizes everything, so that parser tests do not depend on the printer's precedence rules. */
 export function print(expr: Expr): string {
   switch (expr.kind) {
     case 'number':

@@ -8,7 +8,7 @@ import type { SimCluster } from '../sim-cluster.ts'
 import type { BrokerFault, WorkerFault } from './plan.ts'
 import type { Worker } from './workers.ts'
 
-/** Longer than a failover, and than most locks. */
+/** Longer than a failover and than most acquisition locks. */
 const FAULT_MS_MAX = 7_000
 const SLOW_DISK_MS = 600
 
@@ -37,7 +37,7 @@ export class Faults {
     const candidates = [...healthy, ...leaders, ...leaders].filter(id => healthy.includes(id))
     const ids = fault === 'blackout' ? healthy : [this.#random.pick(candidates)]
     for (const id of ids) this.#affected.add(id)
-    await Promise.all(ids.map(id => this.#disturb(fault, id)))
+    await Promise.all(ids.map(id => this.#inject(fault, id)))
     for (const id of ids) this.#affected.delete(id)
   }
 
@@ -51,20 +51,20 @@ export class Faults {
       clock.pause()
       await this.#wait()
       clock.resume()
-    } else if (fault === 'worker cut') await this.#cut(name, 0.5)
+    } else if (fault === 'worker cut') await this.#blockLinks(name, 0.5)
     else if (fault === 'worker restart') await worker.stop()
     else end(fault === 'worker kill' ? 'kill' : 'power')
     this.#affected.delete(worker)
     return clock.isOver
   }
 
-  async #disturb(fault: Exclude<BrokerFault, 'reassign' | 'dead-letter outage'>, id: number): Promise<void> {
+  async #inject(fault: Exclude<BrokerFault, 'reassign' | 'dead-letter outage'>, id: number): Promise<void> {
     const cluster = this.#cluster
-    if (fault === 'isolate' || fault === 'cut') return this.#cut(nameOf(id), fault === 'cut' ? 0.6 : 1)
+    if (fault === 'isolate' || fault === 'cut') return this.#blockLinks(nameOf(id), fault === 'cut' ? 0.6 : 1)
     if (fault === 'cut from controller') {
       // The broker loses its partitions without knowing it, and may still reach the coordinator.
       const controller = cluster.machine(id).running?.quorum.status.leader?.nodeId ?? id
-      return this.#cut(nameOf(id), 1, [controller])
+      return this.#blockLinks(nameOf(id), 1, [controller])
     }
     if (fault === 'slow disk') {
       cluster.trace.add('disks are slow')
@@ -79,8 +79,8 @@ export class Faults {
     cluster.start(id)
   }
 
-  /** Cuts each direction between `machine` and one of the brokers with the given probability. */
-  async #cut(machine: string, probability: number, ids = this.#cluster.ids): Promise<void> {
+  /** For a while, blocks each direction between `machine` and each broker with the given probability. */
+  async #blockLinks(machine: string, probability: number, ids = this.#cluster.ids): Promise<void> {
     const { trace, network } = this.#cluster
     const others = ids.map(nameOf).filter(other => other !== machine)
     const all = others.flatMap(other => [`${machine}>${other}`, `${other}>${machine}`])
@@ -116,7 +116,7 @@ export class Faults {
     void this.#keepOptedIn(topic)
   }
 
-  /** An attempt to opt out that has timed out can still arrive, at any later time. */
+  /** Keeps re-enabling dead letters on the topic, because a timed-out request to disable them can arrive late. */
   async #keepOptedIn(topic: TopicRef): Promise<void> {
     const cluster = this.#cluster
     for (;;) {

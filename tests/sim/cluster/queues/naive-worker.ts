@@ -1,6 +1,5 @@
-// A worker that tests the broker's checks. It never renews, acknowledges after its locks have expired, repeats
-// acknowledgements in new sessions, loses connections while it works, and stays with a broker until that returns an
-// error.
+// A misbehaving worker that tests the broker's checks. It never renews locks, acknowledges after they expire, repeats
+// acknowledgements in new sessions, drops connections, and changes brokers only after an error.
 import { coordinatorOf } from '@streambus/client'
 import { AcknowledgeType, shareAcknowledgeApi, shareFetchApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
@@ -34,7 +33,7 @@ export class NaiveWorker {
     await this.#running
   }
 
-  /** It joins once, which initializes the partitions, and is a member of its own for each of them. */
+  /** Joins the group once, which initializes the partitions, then consumes each as a separate member. */
   async #run(): Promise<void> {
     const { id: groupId, topic } = this.#group
     await retrying(this.#session, async () => {

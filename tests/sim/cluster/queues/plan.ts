@@ -1,4 +1,4 @@
-// Draws the cluster, the topics, the share groups and the kinds of faults of a seed.
+// Picks a seed's random cluster, topics, share groups and kinds of faults.
 import { BROKER_SETTINGS, type GroupSettings } from '../../../queues/groups.ts'
 import type { Random } from '../../kit/random.ts'
 
@@ -35,11 +35,11 @@ export interface Plan {
   readonly brokers: number
   readonly delayMsMax: number
   readonly diskMsMax: number
-  /** Between two batches to a partition. */
+  /** The longest pause between two batches to a partition. */
   readonly pauseMsMax: number
-  /** Between two faults, on average. */
+  /** The mean time between two faults. */
   readonly calmMs: number
-  /** Limits that the backlog reaches, and state writes that hold only a few pages. */
+  /** Sets limits so low that the backlog reaches them, and that a share state write holds only a few pages. */
   readonly hasTightLimits: boolean
   /** The log cleaner compacts the groups' state every second. */
   readonly compactsState: boolean

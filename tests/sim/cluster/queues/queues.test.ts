@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { simulated } from '../simulated.ts'
 
-// `planted.test.ts` checks some seeds for violations, `npm run test:long queues-sim` thousands.
+// `planted.test.ts` checks a few seeds for violations, and `npm run test:long queues-sim` checks thousands.
 test('a seed is the same run, whatever went before', () => {
   const alone = simulated('--scenario', 'queues', '--seed', '2', '--trace')
   const second = simulated('--scenario', 'queues', '--seed', '1,2', '--trace')

@@ -125,7 +125,7 @@ class QueueRun {
     this.#workers.set(new Worker(this.#cluster, group, this.record), group)
   }
 
-  /** Resolves when all have been repaired. */
+  /** Resolves when all injected faults have been repaired. */
   async #injectFaults(): Promise<void> {
     const [cluster, random] = [this.#cluster, this.#random]
     const faults = new Faults(cluster, random)

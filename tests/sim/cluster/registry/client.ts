@@ -5,7 +5,7 @@ import type { SimCluster } from '../sim-cluster.ts'
 const TIMEOUT_MS = 12_000
 
 export interface Answer {
-  /** 0: no response. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
   readonly body: { readonly id?: number; readonly version?: number; readonly schema?: string }
 }

@@ -4,7 +4,7 @@ import { withSimCluster } from '../scripted.ts'
 import { ask, schemaNamed, schemasLeader } from './client.ts'
 import type * as simulation from './simulate-registry.ts'
 
-// Loaded by Node, as in scripted.ts.
+// Loaded by Node instead of Vitest; see scripted.ts.
 const { simulateRegistry } = createRequire(import.meta.url)('./simulate-registry.ts') as typeof simulation
 
 test('a registration that timed out keeps its id from the next one', () =>
@@ -19,17 +19,20 @@ test('a registration that timed out keeps its id from the next one', () =>
     const pending = register(leader, 'Payments')
     await cluster.sleep(500)
     cluster.start(...cluster.ids)
-    let answer = await pending
+    let response = await pending
     await cluster.healed()
-    if (answer.status !== 200) answer = await register(leader, 'Payments')
-    expect((await ask(cluster, leader, `GET /schemas/ids/${answer.body.id}`)).body.schema).toBe(schemaNamed('Payments'))
+    if (response.status !== 200) response = await register(leader, 'Payments')
+    expect((await ask(cluster, leader, `GET /schemas/ids/${response.body.id}`)).body.schema).toBe(
+      schemaNamed('Payments')
+    )
   }))
 
 test('a broker that has not heard of the topic yet does not deny its first schema', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     cluster.isolate(5)
-    let answer = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
-    while (answer.status !== 200) answer = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    let response = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    while (response.status !== 200)
+      response = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
     expect([0, 503]).toContain((await ask(cluster, 5, 'GET /schemas/ids/1')).status)
   }))
 

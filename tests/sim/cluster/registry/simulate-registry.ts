@@ -39,10 +39,10 @@ class RegistryRun {
   /** The subject of each acknowledged id, deleted ones included. */
   readonly #owners = new Map<number, string>()
   /** Acknowledged ids that no client has tried to delete. */
-  readonly #live: number[] = []
-  #subjects = 0
+  readonly #liveIds: number[] = []
+  #subjectCount = 0
   #isOver = false
-  /** Clients send back to back around a fault, so that appends are in flight when it strikes. */
+  /** Set around a fault. Clients then send without pausing, so that the fault hits appends in flight. */
   #isBusy = false
 
   constructor(cluster: SimCluster) {
@@ -52,13 +52,13 @@ class RegistryRun {
   async script(): Promise<void> {
     const cluster = this.#cluster
     const clients = Array.from({ length: CLIENTS }, () => this.#client().catch(error => cluster.loop.fail(error)))
-    await cluster.until(() => (this.#live.length > 0 ? null : 'no schema is registered'))
+    await cluster.until(() => (this.#liveIds.length > 0 ? null : 'no schema is registered'))
     for (let count = 0; count < FAULTS_PER_SEED; count++) await this.#fault()
     while ((this.counts.get('leader changes') ?? 0) < LEADER_CHANGES_MIN) await this.#fault()
     this.#isOver = true
     await Promise.all(clients)
     await cluster.healed()
-    for (const id of this.#live) holds(await this.#verify(id), 'NOT_HEALED', () => `schema ${id} cannot be read`)
+    for (const id of this.#liveIds) holds(await this.#verify(id), 'NOT_HEALED', () => `schema ${id} cannot be read`)
   }
 
   async #fault(): Promise<void> {
@@ -91,14 +91,14 @@ class RegistryRun {
     const { random } = this.#cluster
     while (!this.#isOver) {
       await this.#register()
-      if (this.#live.length > 0) await this.#verify(this.#pick(this.#live.slice(-CLIENTS)))
+      if (this.#liveIds.length > 0) await this.#verify(this.#pick(this.#liveIds.slice(-CLIENTS)))
       await this.#cluster.sleep(random.between(0, this.#isBusy ? 5 : 300))
     }
   }
 
   async #register(): Promise<void> {
     const cluster = this.#cluster
-    const subject = `S${++this.#subjects}`
+    const subject = `S${++this.#subjectCount}`
     const broker = this.#pick(cluster.ids)
     const { status, body } = await ask(cluster, broker, `POST /subjects/${subject}/versions`, schemaNamed(subject))
     holds(status === 200 || status === 0 || status >= 500, 'REJECTED', () => `${subject} gets status ${status}`)
@@ -107,13 +107,13 @@ class RegistryRun {
     this.#count('registrations')
     holds(!this.#owners.has(id), 'ID_REUSED', () => `${this.#owners.get(id)} and ${subject} both have id ${id}`)
     this.#owners.set(id, subject)
-    if (cluster.random.between(0, 9) > 0) return void this.#live.push(id)
+    if (cluster.random.between(0, 9) > 0) return void this.#liveIds.push(id)
     await ask(cluster, broker, `DELETE /subjects/${subject}`)
     if ((await ask(cluster, broker, `DELETE /subjects/${subject}?permanent=true`)).status === 200)
       this.#count('deletes')
   }
 
-  /** False when the broker is unavailable. */
+  /** Checks that a random broker returns the schema of `id`. False if that broker is unavailable. */
   async #verify(id: number): Promise<boolean> {
     const broker = this.#pick(this.#cluster.ids)
     const { status, body } = await ask(this.#cluster, broker, `GET /schemas/ids/${id}`)

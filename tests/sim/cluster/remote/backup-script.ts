@@ -8,7 +8,7 @@ export function keysOf(cluster: SimCluster, prefix: string): string[] {
   return cluster.store.keys(STORE_URL, prefix)
 }
 
-/** Waits for a cut that was begun after the call. */
+/** Waits for a cut (a consistent restore point) that starts after this call. */
 export async function nextCut(cluster: SimCluster, timeoutMs = 45_000): Promise<StoredCut> {
   const sinceMs = cluster.newProcess().wallMs()
   const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
@@ -24,7 +24,7 @@ export function activeController(cluster: SimCluster): number {
   return cluster.ids.find(isActive) ?? -1
 }
 
-/** A topic with one partition. */
+/** Creates a topic with one partition. */
 export async function createPartition(
   cluster: SimCluster,
   name: string,

@@ -1,4 +1,4 @@
-// The collector deletes what nothing needs, and never what a retained cut needs.
+// The backup's garbage collector deletes unused objects, but none that a retained cut (restore point) needs.
 import { packKey, segmentKey } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
 import { remoteViewOf } from '../parts.ts'
@@ -159,7 +159,7 @@ test.each(['topic', 'records'])('deleted %s: no small or mostly live pack keeps 
       await gone(cluster, shared, 125_000)
       const packs = keysOf(cluster, 'packs/')
       expect([...cluster.store.objects.values()].filter(bytes => bytes.includes('SECRET'))).toEqual([])
-      // A pack without dead bytes is never rewritten.
+      // A pack (an object of backed-up batches) is never rewritten while all its bytes are in use.
       await cluster.sleep(2 * MINUTE_MS)
       expect([keysOf(cluster, 'packs/'), (await nextCut(cluster)).values(kept)]).toEqual([packs, ['a']])
     },
@@ -271,7 +271,7 @@ test("a controller that is paused during a listing deletes none of its successor
       if (operation !== 'list' || !path.endsWith('/packs/')) return 0
       store.latencyMs = () => 0
       cluster.pause(deposed)
-      // Only the successor's memory knows that its pack is needed.
+      // The new controller cannot store its cut, so nothing in the bucket refers to the data that it uploads.
       denyPuts('/cuts/')
       return 20_000
     }

@@ -1,4 +1,4 @@
-// The cuts of the continuous backup on five brokers: consistency, continuation, cost and outages.
+// The continuous backup's cuts (restore points) on five brokers: consistency, continuation, cost and outages.
 import { holdCommitsApi } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { applyDamage } from '../../../safety/damage.ts'
@@ -149,7 +149,7 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
     await write('kept', 1)
     expect(tableOf((await nextCut(cluster)).read(table).records)).toEqual({ gone: '0', kept: '0' })
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
-    // The pin is replaced by an expired one.
+    // Replaces the backup's pin on the replica's log with an expired pin.
     await cluster.sleep(1_000)
     const replica = cluster.machine(2).running!.partitions.find('table', 0)!
     replica.pinForBackup({
@@ -172,7 +172,7 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
 test('a key stays deleted when a less compacted leader replaces the extent of a sparse pack', () =>
   withTiering(
     async cluster => {
-      // The filler and the table's first records share the first pack.
+      // `filler` and the first records of `table` are backed up in the same object.
       const filler = await createPartition(cluster, 'filler', [2], { 'segment.bytes': '30000000' })
       const table = await createPartition(cluster, 'table', [2, 3], { ...COMPACTED, 'segment.bytes': '120000' })
       await cluster.healed()
@@ -345,7 +345,7 @@ test('a corrupt local batch is never uploaded, and stops the cuts only if the st
     await cluster.produce(orders, ['a'])
     await nextCut(cluster)
     corruptLastBatch()
-    // These make the first extent due for a merge.
+    // After these backups, the first extent (backed-up range of batches) is due to be merged.
     for (const value of 'bcdef') await Promise.all([cluster.produce(orders, [value]), nextCut(cluster)])
     expect((await nextCut(cluster)).values(orders).join('')).toBe('abcdef')
     await cluster.produce(orders, ['g'])

@@ -1,4 +1,5 @@
-// No client learns of a commit while a backup holds it, or the backup could have the client's next step without it.
+// While a backup delays a commit, no client learns of it. Otherwise the backup could contain the client's next write,
+// but not the commit.
 import { expect, test } from 'vitest'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { TransactionalProducer } from '../../../safety/producers.ts'

@@ -1,4 +1,4 @@
-// Cuts continue while a partition is below its minimum ISR, and stay consistent.
+// The backup keeps taking consistent cuts (restore points) while a partition is below its minimum ISR.
 import { coordinatorOf } from '@streambus/client'
 import { txnOffsetCommitApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
@@ -12,7 +12,7 @@ import { activeController, createPartition, nextCut } from './backup-script.ts'
 
 const TWO_IN_SYNC = { 'min.insync.replicas': '2' }
 
-/** `a` and `b` are not the active controller. */
+/** Passes `script` two brokers, `a` and `b`, neither of which is the active controller. */
 function withPair(script: (cluster: SimCluster, a: number, b: number) => Promise<void>, seed = 1): Promise<void> {
   const settings = {
     'remote.storage.url': STORE_URL,
@@ -144,7 +144,7 @@ test.each([1, 2, 6])('cuts have whole transactions after two of five brokers fai
   }, seed)
 )
 
-// The epoch does not tell one transaction of a producer from its next.
+// In transaction version 1, consecutive transactions of a producer have the same epoch.
 test.each([1, 2])('cuts have whole transactions of version 1, with slow markers and a changing ISR, seed %i', seed =>
   withPair(async (cluster, a, b) => {
     const ledgers = [

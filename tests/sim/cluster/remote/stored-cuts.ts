@@ -1,4 +1,4 @@
-// Reads the cuts in a simulated store without any request, and checks that every object that they need is intact.
+// Reads the backup's cuts (restore points) directly from a simulated store, and checks that their objects are intact.
 import { crc32 } from 'node:zlib'
 import {
   isControl,
@@ -44,7 +44,7 @@ export class StoredCut {
     )
   }
 
-  /** Undefined: the cut does not have it. */
+  /** Undefined if the cut does not include the partition. */
   partition({ topic, index }: PartitionRef): CutPartition | undefined {
     return this.cut.topics.find(({ topicId }) => topicId === topic.id)?.partitions[index]
   }
@@ -55,22 +55,22 @@ export class StoredCut {
   }
 
   /** What a read_committed consumer receives from both tiers after a restore. */
-  read(of: PartitionRef): ReplicaView {
-    const { startOffset: localStart = 0, endOffset = 0 } = this.partition(of) ?? {}
-    const log = this.remote.logOf(of.topic.id, of.index)
+  read(ref: PartitionRef): ReplicaView {
+    const { startOffset: localStart = 0, endOffset = 0 } = this.partition(ref) ?? {}
+    const log = this.remote.logOf(ref.topic.id, ref.index)
     const startOffset = log !== undefined && log.segments.length > 0 ? log.startOffset : localStart
-    const remote = this.#remoteBatches(of)
+    const remote = this.#remoteBatches(ref)
     const remoteEnd = remote.length === 0 ? localStart : (log?.endOffset ?? 0)
-    holds(remoteEnd === localStart, 'LOST', () => `${this.key}: the tiers of ${labelOf(of)} do not meet`)
-    const local = this.#localBatches(of).filter(batch => readLastOffset(batch, 0) >= localStart)
-    const records = committedIn([...remote, ...local], this.partition(of)?.unmarkedProducerIds).filter(
+    holds(remoteEnd === localStart, 'LOST', () => `${this.key}: the tiers of ${labelOf(ref)} do not meet`)
+    const local = this.#localBatches(ref).filter(batch => readLastOffset(batch, 0) >= localStart)
+    const records = committedIn([...remote, ...local], this.partition(ref)?.unmarkedProducerIds).filter(
       ({ offset }) => offset >= startOffset
     )
     return { records, startOffset, endOffset, problem: null }
   }
 
-  values(of: PartitionRef): (string | null)[] {
-    return this.read(of).records.map(({ value }) => value)
+  values(ref: PartitionRef): (string | null)[] {
+    return this.read(ref).records.map(({ value }) => value)
   }
 
   #remoteBatches({ topic, index }: PartitionRef): Buffer[] {
@@ -82,9 +82,9 @@ export class StoredCut {
     })
   }
 
-  #localBatches(of: PartitionRef): Buffer[] {
-    const { extents = [], startOffset = 0, endOffset = 0 } = this.partition(of) ?? {}
-    const where = `${this.key}: ${labelOf(of)}`
+  #localBatches(ref: PartitionRef): Buffer[] {
+    const { extents = [], startOffset = 0, endOffset = 0 } = this.partition(ref) ?? {}
+    const where = `${this.key}: ${labelOf(ref)}`
     const batches = extents.flatMap(({ key, position, length, crc }) => {
       const bytes = this.#object(key).subarray(position, position + length)
       holds(crc32(bytes) === crc, 'CORRUPT', () => `${where} has a corrupt extent in ${key}`)

@@ -1,4 +1,4 @@
-// What the parts of one seed share.
+// The state that all components of one safety simulation run share.
 import type { Random } from '../../kit/random.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import type { MetadataChecks } from './metadata-checks.ts'
@@ -14,6 +14,6 @@ export interface Context {
   readonly oracle: Oracle
   readonly random: Random
   readonly has: (feature: Feature) => boolean
-  /** For the summary, which shows that faults and operations have really happened. */
+  /** Counts a fault or operation, so that the summary shows that it was exercised. */
   readonly count: (what: string) => void
 }

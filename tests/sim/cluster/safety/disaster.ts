@@ -1,5 +1,5 @@
-// Copies the bucket at random moments of a seed. In the end every cut of each copy must verify, and a cluster that is
-// restored from one must have all that was acknowledged before its cut, with whole transactions.
+// Copies the backup bucket at random times. At the end, every cut (restore point) in each copy must verify, and a
+// restored cluster must have all records acknowledged before its cut, with no partial transaction.
 import { listCuts } from '@streambus/tiered-storage'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
@@ -22,7 +22,7 @@ export class Disaster {
   readonly #context: Context
   readonly #clock
   readonly #random
-  readonly #copies: Bucket[] = []
+  readonly #bucketCopies: Bucket[] = []
   /** A wall time by which each record was known to be committed. */
   readonly #committedMs = new Map<Entry, number>()
   #isWatching = true
@@ -42,8 +42,8 @@ export class Disaster {
       for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
         if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
       if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
-      if (this.#copies.push(new Map(cluster.store.objects)) > COPIES_MAX)
-        this.#copies.splice(this.#random.below(this.#copies.length), 1)
+      if (this.#bucketCopies.push(new Map(cluster.store.objects)) > COPIES_MAX)
+        this.#bucketCopies.splice(this.#random.below(this.#bucketCopies.length), 1)
     }
   }
 
@@ -55,21 +55,21 @@ export class Disaster {
     this.#isWatching = false
     checks.isStopped = oracle.isStopped = true
     await cluster.stop('power', ...cluster.ids)
-    const copies = [...this.#copies, new Map(cluster.store.objects)]
+    const copies = [...this.#bucketCopies, new Map(cluster.store.objects)]
     for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
     for (const copy of copies) await this.#verify(copy)
     const saved = await this.#open(this.#random.pick(copies))
     this.#restoredCut = storedCuts(cluster.store, STORE_URL).at(-1)
     const missing = await this.#restore(saved)
     settings['remote.storage.url'] = `${STORE_URL}-restored`
-    // The other replicas of the broker that was not restored may start much later.
+    // Some brokers start much later than the broker that was not restored.
     cluster.start(...cluster.ids.filter((id, at) => at === 0 || id === missing || this.#random.chance(0.5)))
     await cluster.sleep(missing < 0 ? 0 : LATE_START_MS)
     cluster.start(...cluster.ids)
     const isLost = ({ partitions }: TopicImage, index: number): boolean =>
       partitions[index]?.replicas.join() === String(missing)
     await cluster.healed({ mayHang: oracle.hasUncleanElection, isExempt: isLost })
-    // Such a partition has to be offline: an empty log would hide the loss.
+    // A partition whose only replica was not restored must be offline, because an empty log would hide the loss.
     for (const ledger of model.partitions.filter(
       each => cluster.partition(each)?.replicas.join() === String(missing)
     )) {
@@ -78,7 +78,7 @@ export class Disaster {
       ledger.isAbandoned = true
     }
     await this.#checkRecords(Date.parse(saved.createdAt))
-    // An offline partition copies none of its segments.
+    // An offline partition does not copy its remote segments to the new prefix, so the remaining checks are skipped.
     if ([...cluster.image.topics()].some(topic => topic.partitions.some(({ index }) => isLost(topic, index)))) return
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
@@ -101,24 +101,24 @@ export class Disaster {
     const paths = [...bucket.keys()]
     const arrivalOf = (key: string): number => paths.indexOf(`${STORE_URL}/${key}`)
     for (const { key, sequence, term } of cuts) {
-      // A deposed controller's PUT has arrived after its successor's cut. The next collection deletes it.
+      // Skips a deposed controller's cut that arrived after its successor's. Garbage collection will delete it.
       if (cuts.some(other => other.key > key && other.term > term && arrivalOf(other.key) < arrivalOf(key))) continue
       const saved = await this.#open(bucket, `cut-${sequence}-${term}`)
       const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: saved.brokerIds, restoreId: '' })
       const remote = await saved.cut?.checkRemote({ plan, isDeep: true, onBytes() {} })
-      const [damage] = [...(await verifyLogs(saved, () => {})), ...(remote ?? [])]
-      holds(damage === undefined, 'BROKEN_CUT', () => `${saved.cut?.name}: ${damage}`)
+      const [problem] = [...(await verifyLogs(saved, () => {})), ...(remote ?? [])]
+      holds(problem === undefined, 'BROKEN_CUT', () => `${saved.cut?.name}: ${problem}`)
       count('verified cuts')
     }
   }
 
-  /** Resolves with the broker whose restore has failed, which leaves its disk empty; −1: none. */
+  /** Returns the id of a broker whose disk is left empty to simulate a failed restore, or −1 if there is none. */
   async #restore(saved: Saved): Promise<number> {
     const { cluster, count } = this.#context
     cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
     const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: cluster.ids, restoreId: 'sim' })
     for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
-    // The first broker has the only vote.
+    // The first broker is the only voter, so it is always restored.
     const spare = cluster.ids.slice(1)
     const missing = spare.length > 0 && this.#random.chance(0.6) ? this.#random.pick(spare) : -1
     if (missing >= 0) count('restore with a missing directory')
@@ -147,7 +147,7 @@ export class Disaster {
       views.set(ledger, await this.#readSettled(ledger))
     const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
     for (const [ledger, served] of views) {
-      for (const entry of ledger.committed().filter(each => !isReflected(ledger, served, each))) {
+      for (const entry of ledger.committed().filter(each => !isAccountedFor(ledger, served, each))) {
         const what = `the restored ${labelOf(ledger)} lacks offset ${entry.offset}`
         holds((this.#committedMs.get(entry) ?? cutMs) >= cutMs, 'LOST', () => `${what}, which is older than the cut`)
         const isTorn = entry.transaction !== null && transactions.has(entry.transaction)
@@ -169,7 +169,7 @@ export class Disaster {
     if (cluster.partition(ledger) === undefined) return []
     const { records, problem } = await cluster.read(ledger)
     holds(problem === null, 'UNREADABLE', () => `the restored ${labelOf(ledger)}: ${problem}`)
-    // Below its minimum ISR a partition is cut at its log end, and the next leader may have replaced those records.
+    // Below its minimum ISR, a partition is backed up to its log end. A later leader may have replaced that tail.
     const { committedOffset = Number.POSITIVE_INFINITY } = this.#restoredCut?.partition(ledger) ?? {}
     const idAt = new Map(ledger.committed().map(({ offset, id }) => [offset, id]))
     const committed = records.filter(({ offset, id }) => offset < committedOffset || idAt.get(offset) === id)
@@ -177,8 +177,8 @@ export class Disaster {
   }
 }
 
-/** Whether the records that are served show the effect of `entry`, or of something that may have removed it. */
-function isReflected(ledger: PartitionLedger, served: readonly Entry[], entry: Entry): boolean {
+/** Whether `entry` is served, or its absence is explained by deletion or compaction. */
+function isAccountedFor(ledger: PartitionLedger, served: readonly Entry[], entry: Entry): boolean {
   if (served.includes(entry) || entry.offset < ledger.deletableBefore) return true
   if (!ledger.isCompacted) return false
   const latest = served.findLast(({ key }) => key === entry.key)

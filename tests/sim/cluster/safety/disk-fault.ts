@@ -1,5 +1,5 @@
-// The events of the features `damage`, `metadata-damage`, `rollback`, `open-errors` and `disk-pressure`. One disk per
-// episode loses data.
+// Injects the disk faults of the features `damage`, `metadata-damage`, `rollback`, `open-errors` and `disk-pressure`.
+// At most one disk loses data per episode (one round of faults and repair).
 import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
 import type { PartitionRef } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
@@ -14,7 +14,7 @@ export class DiskFaults {
   readonly #scene: Scene
   /** The brokers that cannot open the partition's files. */
   readonly #openErrors = new Set<number>()
-  /** By broker, what ends its full or hanging disk. */
+  /** For each broker with a full or hanging disk, the function that clears the fault. */
   readonly #pressures = new Map<number, () => void>()
   #copy: { readonly id: number; readonly disk: DiskCopy; readonly records: ReadonlyMap<object, Records> } | null = null
 
@@ -22,26 +22,26 @@ export class DiskFaults {
     this.#scene = scene
   }
 
-  /** The brokers on which no progress may depend. */
+  /** The brokers with a disk fault. The cluster must make progress without them. */
   get troubled(): number[] {
     return [this.#scene.oracle.faultyId, ...this.#openErrors, ...this.#pressures.keys()]
   }
 
   steps(): Step[] {
     return [
-      [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
-      [3, 'damage', () => this.#damageStopped(() => false, true)],
-      [2, 'damage', () => this.#damageStopped(target => this.#isSegment(target))],
-      [2, 'damage', () => this.#damageRunning()],
-      [1, 'damage', () => this.#damageInheritedTail(), 'lasting'],
+      [3, 'damage', () => this.#corruptStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
+      [3, 'damage', () => this.#corruptStopped(() => false, true)],
+      [2, 'damage', () => this.#corruptStopped(target => this.#isSegment(target))],
+      [2, 'damage', () => this.#corruptRunning()],
+      [1, 'damage', () => this.#corruptLeaderTail(), 'lasting'],
       [1, 'damage', () => this.#loseSegment()],
       [2, 'damage', () => this.#reportCorruption()],
       [
         4,
         'metadata-damage',
-        () => this.#damageStopped(({ class: kind }) => kind === 'metadata' || kind === 'identity')
+        () => this.#corruptStopped(({ class: kind }) => kind === 'metadata' || kind === 'identity')
       ],
-      [6, 'rollback', () => (this.#copy === null ? this.#takeCopy() : this.#rollBack())],
+      [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.#rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.#addPressure('full disk'), 'lasting'],
@@ -52,7 +52,7 @@ export class DiskFaults {
 
   endPressure(): void {
     for (const [id, end] of this.#pressures) {
-      // First, or the killed process would still run what follows its fsyncs.
+      // Kill before clearing the fault, or the process would still run the callbacks of its stalled fsyncs.
       this.#stopForRepair(id)
       end()
     }
@@ -80,13 +80,13 @@ export class DiskFaults {
     this.#openErrors.clear()
   }
 
-  /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */
+  /** Kills a broker with several log directories, because one that failed at startup is offline until a restart. */
   #stopForRepair(id: number): void {
     const machine = this.#scene.cluster.machines.get(id)
     if (machine !== undefined && machine.logDirs.length > 1 && !machine.isLeaving) machine.end('kill')
   }
 
-  /** The broker may exit for it, and a log that it opens meanwhile is offline. */
+  /** Makes `open` fail for the partition's files. The broker may exit, or the log may go offline. */
   async #failOpen(): Promise<void> {
     const { cluster, random, processes, ledger, count } = this.#scene
     const id = drawVictim(this.#scene)
@@ -102,15 +102,15 @@ export class DiskFaults {
     await processes.startAndWait(id)
   }
 
-  /** Not while brokers join or leave, which decides where the copies of the metadata are. */
-  get #isPossible(): boolean {
+  /** False during another disk fault, and while brokers join or leave, which moves the metadata replicas. */
+  get #mayLoseData(): boolean {
     const { oracle, operator } = this.#scene
     return oracle.faultyId < 0 && !operator.isChangingMembers && this.#openErrors.size + this.#pressures.size === 0
   }
 
-  async #damageStopped(isChosen: (target: Target) => boolean, losesTail = false): Promise<void> {
+  async #corruptStopped(isChosen: (target: Target) => boolean, losesTail = false): Promise<void> {
     const { cluster, random, count } = this.#scene
-    if (!this.#isPossible) return
+    if (!this.#mayLoseData) return
     const id = drawVictim(this.#scene)
     const isOnlyVoter = cluster.voterIds.join() === String(id)
     await this.#stop(id)
@@ -122,7 +122,7 @@ export class DiskFaults {
       return isChosen(target) && !(isMetadata && isOnlyVoter && hasOneCopy) && this.#sparesInternalTopics(id, target)
     }
     const targets: Target[] = []
-    // A single voter survives damage to one of its two copies only.
+    // A single voter keeps two copies of its metadata, and survives the corruption of only one.
     for (let left = isOnlyVoter ? 1 : random.pick([1, 1, 2, 4]); left > 0; left--) {
       const target = drawTarget(random, [...cluster.files(id), WHOLE_DISK].filter(isAllowed), targets)
       if (target === null) break
@@ -139,7 +139,7 @@ export class DiskFaults {
     return target.class === 'segment' && target.directory === directoryOf(this.#scene.ledger)
   }
 
-  /** The loss that recovery cannot see: the last segment ends early, and so does every record of where it ended. */
+  /** Truncates the last segment, and deletes the checkpoints and journal so that recovery cannot detect the loss. */
   #loseTail(id: number): Target[] {
     const { cluster, random, count } = this.#scene
     const files = cluster.files(id).filter(({ isDirectory }) => !isDirectory)
@@ -153,12 +153,12 @@ export class DiskFaults {
     return [last, ...evidence]
   }
 
-  /** One of several segments is gone, so that the log has a lost range. */
+  /** Deletes one of several segments, which leaves a gap in the log. */
   async #loseSegment(): Promise<void> {
     const { cluster, random, workload, ledger, count } = this.#scene
     workload.append(ledger, 14)
     await cluster.sleep(random.pick([300, 1_200]))
-    if (!this.#isPossible) return
+    if (!this.#mayLoseData) return
     const id = drawVictim(this.#scene)
     await this.#stop(id)
     const closed = cluster
@@ -172,59 +172,59 @@ export class DiskFaults {
     await this.#afterStoppedFault(id, [target])
   }
 
-  /** A leader is elected with records that its followers have to copy before they join the ISR, and those rot. */
-  async #damageInheritedTail(): Promise<void> {
+  /** Corrupts records on a newly elected leader that its followers must fetch before they can join the ISR. */
+  async #corruptLeaderTail(): Promise<void> {
     const { cluster, processes, workload, ledger } = this.#scene
     const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
-    if (!this.#isPossible || !cluster.machines.has(leader)) return
+    if (!this.#mayLoseData || !cluster.machines.has(leader)) return
     const followers = replicas.filter(id => id !== leader)
     await processes.stop(followers, 'kill')
     workload.append(ledger, 3)
     await processes.stop([leader], 'graceful')
     await processes.startAndWait(leader)
-    this.#damageRunning(leader, true)
+    this.#corruptRunning(leader, true)
     processes.start(...followers)
   }
 
   /** Bit rot in the records of a running broker, which the scrubber, a read or a follower has to find. */
-  #damageRunning(id = drawVictim(this.#scene), isAtEnd = false): void {
+  #corruptRunning(id = drawVictim(this.#scene), isAtEnd = false): void {
     const { cluster, random, oracle, count } = this.#scene
     const { disk } = cluster.machine(id)
     const segments = cluster.files(id).filter(target => this.#isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
-    if (!this.#isPossible || segments.length === 0) return
+    if (!this.#mayLoseData || segments.length === 0) return
     const target = random.pick(isAtEnd ? segments.slice(-1) : segments)
     const sizeBytes = disk.sizeOf(target.path) ?? 0
     // No checksum covers the first 16 bytes of a batch.
     const position = isAtEnd ? sizeBytes - 1 : random.below(random.pick([Math.min(16, sizeBytes), sizeBytes]))
-    const damage = { kind: 'flip', path: target.path, position, bit: random.below(8) } as const
+    const bitFlip = { kind: 'flip', path: target.path, position, bit: random.below(8) } as const
     count('damage (running)')
-    cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: ${describeDamage(damage)}`)
-    applyDamage(disk, damage)
-    oracle.diskFailed(id, { isDamaged: ({ path }) => path === target.path, destroys: of => destroys(target, of) })
+    cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: ${describeDamage(bitFlip)}`)
+    applyDamage(disk, bitFlip)
+    oracle.diskFailed(id, { isDamaged: ({ path }) => path === target.path, destroys: ref => destroys(target, ref) })
   }
 
-  /** A read of a running broker has failed. The records may since be deleted, or be the first of a lost segment. */
+  /** Reports a corrupt read on a running broker. The records may since be deleted, or begin a lost segment. */
   async #reportCorruption(): Promise<void> {
     const { cluster, random, oracle, operator, topic, ledger, count, has } = this.#scene
-    if (this.#isPossible && has('delete-records') && random.chance(0.5)) {
+    if (this.#mayLoseData && has('delete-records') && random.chance(0.5)) {
       operator.deleteRecords(topic, ledger)
       await cluster.sleep(200)
     }
     const { id, isServing, life, running } = cluster.machine(drawVictim(this.#scene))
     const replica = running?.partitions.find(ledger.topic.name, ledger.index)
-    if (!this.#isPossible || !isServing || life?.isPaused !== false || replica?.isSoleReplica !== false) return
+    if (!this.#mayLoseData || !isServing || life?.isPaused !== false || replica?.isSoleReplica !== false) return
     const { logStartOffset, logEndOffset } = replica.log
     count('damage (reported)')
     cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: a read fails`)
-    oracle.diskFailed(id, { isDamaged: () => false, destroys: of => directoryOf(of) === directoryOf(ledger) })
+    oracle.diskFailed(id, { isDamaged: () => false, destroys: ref => directoryOf(ref) === directoryOf(ledger) })
     replica.markCorrupt(new Error('a read has failed'), random.between(logStartOffset, logEndOffset) + 1)
   }
 
-  /** As an operator's snapshot of the volume, taken after a graceful shutdown or from under the running broker. */
-  async #takeCopy(): Promise<void> {
+  /** Simulates a volume snapshot, taken after a graceful shutdown or while the broker runs. */
+  async #snapshotDisk(): Promise<void> {
     const { cluster, random, oracle, processes, workload, ledger } = this.#scene
     const id = drawVictim(this.#scene)
-    if (!this.#isPossible) return
+    if (!this.#mayLoseData) return
     if (random.chance(0.7)) await processes.stop([id], 'graceful')
     oracle.observe()
     cluster.trace.add(`the disk of ${nameOf(id)} is copied`)
@@ -236,13 +236,13 @@ export class DiskFaults {
   }
 
   /**
-   * Raft cannot detect a voter that goes back in time, so all others must have what it forgets: see "Durability" in
-   * docs/CLUSTER.md.
+   * Restores the disk snapshot. Raft cannot detect a rolled-back voter, so all other voters must have the entries that
+   * it loses: see "Durability" in docs/CLUSTER.md.
    */
   async #rollBack(): Promise<void> {
     const { cluster, random, oracle, processes, count } = this.#scene
     const { id = -1, disk, records } = this.#copy ?? {}
-    if (!this.#isPossible || disk === undefined || cluster.voterIds.length < 3) return
+    if (!this.#mayLoseData || disk === undefined || cluster.voterIds.length < 3) return
     if (!cluster.isQuorumSettled || !this.#sparesInternalTopics(id, WHOLE_DISK)) return
     await processes.stop(random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
     oracle.observe()
@@ -256,7 +256,7 @@ export class DiskFaults {
     const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = this.#scene
     const mayCommitAlone = this.#scene.model.minIsr(topic.ref.id, oracle.historyOf(ledger).image) === 1
     const how = random.pick([mayCommitAlone ? 'last' : 'all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
-    // Several segments, and a checkpoint of the high watermark.
+    // Sometimes writes several segments first, and leaves time for a high watermark checkpoint.
     if (random.chance(0.4)) {
       workload.append(ledger, 12)
       await cluster.sleep(random.pick([200, 900]))
@@ -271,7 +271,7 @@ export class DiskFaults {
       await cluster.sleep(100)
     }
     if (how === 'rejoining') {
-      // Its leader's proposal to add it to the ISR may still be in flight.
+      // Restarts the broker first, so that the leader's request to add it to the ISR may still be in flight.
       await processes.stop([id], 'kill')
       await processes.startAndWait(id)
       await cluster.sleep(random.pick([0, 30, 100]))
@@ -280,21 +280,21 @@ export class DiskFaults {
     oracle.observe()
   }
 
-  /** Often the bad broker returns before the other replicas, and restarts once more before they do. */
+  /** Reports the fault to the oracle. Often starts the faulty broker, once or twice, before the other replicas. */
   async #afterStoppedFault(id: number, targets: readonly Target[]): Promise<void> {
     const { cluster, random, oracle, processes, ledger } = this.#scene
     const isWhole = targets.includes(WHOLE_DISK)
     oracle.suspect(id)
     oracle.diskFailed(id, {
       isDamaged: ({ path }) => isWhole || targets.some(target => target.path === path),
-      destroys: of => targets.some(target => destroys(target, of))
+      destroys: ref => targets.some(target => destroys(target, ref))
     })
     if (isWhole || targets.some(({ path }) => /start/.test(path))) this.#forgetDeletions(id, targets)
     if (random.chance(0.15)) return
     const { replicas = [] } = cluster.partition(ledger) ?? {}
     const early = cluster.ids.filter(each => each !== id && !replicas.includes(each))
     const late = cluster.ids.filter(each => each !== id && replicas.includes(each))
-    // The quorum comes first.
+    // Starts enough other brokers for a metadata quorum.
     processes.start(
       ...early,
       ...shuffled(random, late).slice(0, Math.max(0, Math.floor(cluster.ids.length / 2) - early.length))
@@ -305,7 +305,10 @@ export class DiskFaults {
     await processes.startAndWait(id)
   }
 
-  /** Until the next checkpoint, two files are a replica's only record of a DeleteRecords request. */
+  /**
+   * Allows deleted records to reappear if the replica may have lost its log start offset. Until the next checkpoint,
+   * only the two `log-start-offset` files store it.
+   */
   #forgetDeletions(id: number, targets: readonly Target[]): void {
     const { model, oracle } = this.#scene
     for (const ledger of model.partitions) {
@@ -316,7 +319,7 @@ export class DiskFaults {
     }
   }
 
-  /** Without the only copy of an internal topic, nothing could be checked. */
+  /** False if losing `target` destroys the only replica of an internal topic, which all checks depend on. */
   #sparesInternalTopics(id: number, target: Target): boolean {
     const internal = this.#scene.oracle.histories.filter(({ topic }) => !this.#scene.model.topics.has(topic.id))
     return !internal.some(each => !each.isAbandoned && isOnlyCopy(this.#scene, each, id) && destroys(target, each))
@@ -327,7 +330,7 @@ function directoryOf({ topic, index }: PartitionRef): string {
   return `${topic.name}-${index}`
 }
 
-/** Indexes, checkpoints and producer snapshots can be rebuilt from the segments. */
+/** Whether losing `target` can lose records. Indexes, checkpoints and producer snapshots can be rebuilt. */
 function destroys(target: Target, partition: PartitionRef): boolean {
   if (target.class === 'journal' || target === WHOLE_DISK) return true
   return target.directory === directoryOf(partition) && target.class !== 'other'

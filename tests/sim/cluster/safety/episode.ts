@@ -10,7 +10,7 @@ import { replicationSteps } from './replication-steps.ts'
 import type { Scene, Step } from './scene.ts'
 import { disturbStore, healStore } from './store-faults.ts'
 
-/** Between two events. The longest exceeds `broker.session.timeout.ms`. */
+/** The possible pauses between two events. The longest exceeds `broker.session.timeout.ms`. */
 const PAUSES_MS = [0, 0, 0, 5, 5, 30, 30, 30, 100, 100, 100, 300, 300, 300, 300, 2_200]
 
 /** Leaves all brokers started. `forfeits` fills with the partitions that lose their only complete replica. */

@@ -8,7 +8,7 @@ import type { Context } from './context.ts'
 import type { PartitionHistory } from './history.ts'
 import { completeReplicas } from './model.ts'
 
-/** Such a partition may stay offline. `ledger` null: it belongs to an internal topic. */
+/** A partition that lost its only complete replica, and may stay offline. `ledger` is null for internal topics. */
 export interface Forfeit extends PartitionRef {
   readonly ledger: PartitionLedger | null
   /** The records that had an intact copy on some disk. */
@@ -16,8 +16,8 @@ export interface Forfeit extends PartitionRef {
 }
 
 /**
- * With a minimum ISR above 1 there is always another copy, whatever the metadata says, until an unclean election. A
- * cluster of protocol version 0 does not compare logs, so any replica may be taken for the only one.
+ * Whether broker `id` may have the only complete replica. A minimum ISR above 1 guarantees another, whatever the
+ * metadata says, until an unclean election. Protocol version 0 does not compare logs, so there any replica counts.
  */
 export function isOnlyCopy({ model, cluster }: Context, history: PartitionHistory, id: number): boolean {
   const { image, topic, uncleanEpoch } = history
@@ -28,7 +28,7 @@ export function isOnlyCopy({ model, cluster }: Context, history: PartitionHistor
   return mayBeOnly && (isOnly(completeReplicas(image)) || isOnly(target))
 }
 
-/** `isDamaged` selects the files that the fault has changed. */
+/** Stops checking the partition, and lists the records that must survive. `isDamaged` selects the corrupted files. */
 export function forfeit(context: Context, history: PartitionHistory, isDamaged: FileFilter): Forfeit {
   const { cluster, model, count } = context
   const { topic, index, image } = history
@@ -69,7 +69,7 @@ export function checkSurvivors(context: Context, { ledger, survivors }: Forfeit)
 
 export type FileFilter = (target: Target, broker: number) => boolean
 
-/** A deposed leader may have an attempt that was never committed, whose retry was. Truncating it is correct. */
+/** Omits uncommitted batches: a deposed leader rightly truncates a first attempt whose retry was committed. */
 function committedBatches(segments: readonly Buffer[], history: PartitionHistory): Buffer {
   const batches: Buffer[] = []
   for (const segment of segments) {

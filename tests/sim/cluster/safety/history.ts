@@ -13,7 +13,7 @@ export interface HistoryOptions {
   readonly image: PartitionImage
   /** Whether some file of that broker contains the bytes. */
   readonly isOnDisk: (id: number, bytes: Buffer) => boolean
-  /** The broker has the episode's bad disk. */
+  /** Whether the broker's disk is the one that loses data in this episode. */
   readonly isFaulty: (id: number) => boolean
 }
 
@@ -24,20 +24,20 @@ export class PartitionHistory implements PartitionRef {
   readonly proposals = new Proposals()
   readonly #isOnDisk: HistoryOptions['isOnDisk']
   readonly #isFaulty: HistoryOptions['isFaulty']
-  readonly #known = new Map<string, StoredRecord>()
+  readonly #knownRecords = new Map<string, StoredRecord>()
   readonly #states = new Map<number, ReplicaState>()
   /** The replicas that have changed since their producer state was checked. */
-  readonly #unchecked = new Set<ReplicaState>()
+  readonly #uncheckedReplicas = new Set<ReplicaState>()
   /** Committed records that an unclean election has lost. */
-  readonly #givenUp: StoredRecord[] = []
+  readonly #lostRecords: StoredRecord[] = []
   /** The offsets of the DeleteRecords requests that have no acknowledgement, and so may still take effect. */
-  readonly #deletions = new Set<{ readonly offset: number }>()
+  readonly #pendingDeletions = new Set<{ readonly offset: number }>()
   #committed: Records = []
   /** The highest leader epoch that has committed records. */
   #commitEpoch = -1
-  /** No leader has shown yet what the last unclean election has left. */
-  #isUnknown = false
-  /** The latest that any broker has applied. */
+  /** True from an unclean election until the new leader's log shows which records survived. */
+  #awaitsUncleanLeader = false
+  /** The latest partition metadata that any broker has applied. */
   image: PartitionImage
   /** The offset of the last acknowledged DeleteRecords. */
   deletedBefore = 0
@@ -49,7 +49,7 @@ export class PartitionHistory implements PartitionRef {
   mayLoseUnflushed = false
   /** The topic is being deleted, or a disk fault has hit the only complete replica. Nothing is checked any more. */
   isAbandoned = false
-  /** The next election compares logs, although the only complete replica is on a bad disk. */
+  /** Whether the next election must pick the longest log, although the only complete replica is on a bad disk. */
   expectsFurthest = false
 
   constructor({ topic, image, isOnDisk, isFaulty }: HistoryOptions) {
@@ -71,7 +71,7 @@ export class PartitionHistory implements PartitionRef {
   }
 
   stateOf(id: number): ReplicaState {
-    const state = this.#states.get(id) ?? new ReplicaState(id, this.#known)
+    const state = this.#states.get(id) ?? new ReplicaState(id, this.#knownRecords)
     this.#states.set(id, state)
     return state
   }
@@ -80,9 +80,11 @@ export class PartitionHistory implements PartitionRef {
     return this.#committed[offset]
   }
 
-  /** What a complete replica of `image` must have at least; 0 if that is not known. */
+  /** The minimum log end offset of a complete replica, or 0 if it is unknown. */
   requiredEnd({ partitionEpoch }: PartitionImage): number {
-    return this.#isUnknown || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch ? 0 : this.endOffset
+    return this.#awaitsUncleanLeader || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch
+      ? 0
+      : this.endOffset
   }
 
   /** The leaders from before the last unclean election that have not learnt of it, and may acknowledge requests. */
@@ -90,12 +92,12 @@ export class PartitionHistory implements PartitionRef {
     return [...this.#states.values()].filter(({ leaderEpoch }) => leaderEpoch >= 0 && leaderEpoch < this.uncleanEpoch)
   }
 
-  /** For a request that may reach the winner of a later unclean election. Call the result when it is acknowledged. */
+  /** Tracks a DeleteRecords request, which may outlast an unclean election. Call the result once it is acknowledged. */
   beginDeletion(offset: number): () => void {
     const deletion = { offset }
-    this.#deletions.add(deletion)
+    this.#pendingDeletions.add(deletion)
     this.allowDeletion(offset)
-    return () => void this.#deletions.delete(deletion)
+    return () => void this.#pendingDeletions.delete(deletion)
   }
 
   /** Called before a DeleteRecords request is sent. */
@@ -115,33 +117,34 @@ export class PartitionHistory implements PartitionRef {
     // A broker that crashed before it created a new partition's directory cannot tell that from having lost it.
     const isUnwritten = this.endOffset === 0 && completeReplicas(before).every(id => !this.stateOf(id).wasOpened)
     holds(this.isUncleanAllowed || isUnwritten, 'UNCLEAN_ELECTION', () => what)
-    this.#isUnknown = true
+    this.#awaitsUncleanLeader = true
     this.deletedBefore = 0
   }
 
-  /** `formerEpoch`: its `leaderEpoch` before the event. It may have committed or deleted records as that ended. */
+  /** `formerEpoch` is the leader epoch before the event, in which the replica may have committed or deleted. */
   replicaChanged(state: ReplicaState, formerEpoch: number): void {
     const epoch = Math.max(state.leaderEpoch, formerEpoch)
     if (epoch >= 0 || this.isExpiring) for (const record of state.deleted) record.isDeletable ||= record.wasCommitted
-    this.#unchecked.add(state)
+    this.#uncheckedReplicas.add(state)
     this.#checkDiscarded(state)
     if (this.expectsFurthest && state.leaderEpoch > formerEpoch) this.#checkFurthest(state)
     if (epoch < 0 || this.isAbandoned) return
     if (epoch < this.uncleanEpoch) {
-      // A deposed leader that is its own ISR commits until it learns of the election.
+      // A deposed leader that is alone in its ISR keeps committing until it learns of the election.
       for (const record of state.records.slice(0, state.highWatermark)) if (record) record.wasCommitted = true
       return
     }
-    if (this.#isUnknown) this.#adopt(state)
+    if (this.#awaitsUncleanLeader) this.#adoptLog(state)
     if (state.leaderEpoch > Math.max(formerEpoch, this.#commitEpoch)) this.#checkComplete(state, 'is elected')
     this.#commit(state, epoch)
-    if ([...this.#deletions].some(({ offset }) => offset === state.startOffset)) this.allowDeletion(state.startOffset)
+    if ([...this.#pendingDeletions].some(({ offset }) => offset === state.startOffset))
+      this.allowDeletion(state.startOffset)
     this.#compare(state, Math.min(state.highWatermark, this.endOffset))
   }
 
   /** Called after each change of the metadata or of a replica. */
   check(): void {
-    if (this.isAbandoned || this.#isUnknown) return
+    if (this.isAbandoned || this.#awaitsUncleanLeader) return
     for (const id of [...completeReplicas(this.image), ...this.proposals.joining(this.image)]) {
       const state = this.stateOf(id)
       if (state.isSuspect) continue
@@ -155,20 +158,20 @@ export class PartitionHistory implements PartitionRef {
         () => what
       )
       this.#checkDeleted(state)
-      // Recovery replays the producer state from batch headers, before the scrubber has verified their checksums.
-      if (replica === null || this.#isFaulty(id) || !this.#unchecked.delete(state)) continue
+      // Skips a faulty disk: recovery rebuilds producer state from batch headers whose CRCs are not yet verified.
+      if (replica === null || this.#isFaulty(id) || !this.#uncheckedReplicas.delete(state)) continue
       const records = this.#committed.concat(state.records.slice(this.endOffset, endOffset))
       checkProducers(replica, records, this.endOffset, `${this.label} on ${nameOf(id)}`)
     }
   }
 
-  /** Called after healing, unless a disk has lost data: one of the brokers `ids` has each record that was given up. */
+  /** Checks that records lost in an unclean election remain on some disk. Runs after healing if no disk lost data. */
   checkCopies(ids: readonly number[]): void {
     const isCompacted = this.stateOf(this.image.leader).replica?.settings.isCompacted !== false
     if (this.isAbandoned || this.isExpiring || isCompacted) return
     const isGone = ({ isDeletable, header }: StoredRecord): boolean =>
       !isDeletable && !ids.some(id => this.#isOnDisk(id, header))
-    const gone = this.#givenUp.splice(0).find(isGone)
+    const gone = this.#lostRecords.splice(0).find(isGone)
     holds(
       gone === undefined,
       'DESTROYED',
@@ -176,15 +179,15 @@ export class PartitionHistory implements PartitionRef {
     )
   }
 
-  /** An unclean election may lose whatever its winner has not fsynced. */
-  #adopt(winner: ReplicaState): void {
+  /** Resets the history to the log of an unclean election's winner, which may lose whatever it has not fsynced. */
+  #adoptLog(winner: ReplicaState): void {
     let endOffset = winner.highWatermark
     const isShared = (offset: number): boolean => winner.records[offset] === this.#committed[offset]
     while (endOffset < Math.min(winner.durableEndOffset, this.endOffset) && isShared(endOffset)) endOffset++
-    this.#givenUp.push(...this.#committed.flatMap((each, offset) => (each && !isShared(offset) ? [each] : [])))
+    this.#lostRecords.push(...this.#committed.flatMap((each, offset) => (each && !isShared(offset) ? [each] : [])))
     this.#committed = Array.from({ length: endOffset }, (_, offset) => winner.records[offset])
     this.allowDeletion(winner.startOffset)
-    this.#isUnknown = false
+    this.#awaitsUncleanLeader = false
     for (const state of this.#states.values()) state.comparedOffset = 0
   }
 
@@ -212,7 +215,7 @@ export class PartitionHistory implements PartitionRef {
     this.#compare(state, this.endOffset)
   }
 
-  /** A clean election does not prefer a log that has lost its tail to one that continues it. */
+  /** Checks that a clean election did not prefer a log that lost its tail to a log that still has it. */
   #checkFurthest({ id, endOffset }: ReplicaState): void {
     this.expectsFurthest = false
     const next = this.#committed[endOffset]
@@ -227,7 +230,7 @@ export class PartitionHistory implements PartitionRef {
     holds(longer === undefined, 'LOST', () => `${what}; ${nameOf(longer ?? -1)} has the next committed record`)
   }
 
-  /** No offset is committed twice, on any replica. */
+  /** Checks that the replica has the committed record at each offset below `untilOffset`. */
   #compare(state: ReplicaState, untilOffset: number): void {
     const isCompacted = state.replica?.settings.isCompacted ?? true
     for (let offset = Math.max(state.comparedOffset, state.startOffset); offset < untilOffset; offset++) {
@@ -243,7 +246,7 @@ export class PartitionHistory implements PartitionRef {
     state.comparedOffset = Math.max(state.comparedOffset, untilOffset)
   }
 
-  /** An election that compares logs gives its winner the log start, which the winner applies when it takes over. */
+  /** Checks that deleted records stay deleted. An election may assign a log start that the winner has yet to apply. */
   #checkDeleted({ id, startOffset, leaderEpoch }: ReplicaState): void {
     const promised = leaderEpoch < 0 ? (this.image.logStart?.offset ?? 0) : 0
     const what = `${nameOf(id)} can be elected for ${this.label}, and starts at ${startOffset}`

@@ -1,4 +1,4 @@
-// Sends the controller commands that it must reject. rules/ judges the responses to most of them.
+// Sends the controller commands that it must reject. The checks in rules/ verify most of the responses.
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { errorName } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
@@ -9,13 +9,13 @@ import type { PartitionHistory } from './history.ts'
 
 const UNKNOWN = 99
 
-/** Called before the first topic is created, when no replica stands in the way. */
+/** Call before the first topic is created, so that replicas are not the reason for the rejection. */
 export async function unregisterOnlyBroker({ cluster }: Context): Promise<void> {
   const { errorCode } = await (cluster.machine(1).running as RunningSubsystems).cluster.unregister(1)
   holds(errorName(errorCode) === 'INVALID_REQUEST', 'INVALID_COMMAND', () => 'the only broker is unregistered')
 }
 
-/** The last ISR member resigns, although no replica may replace it. */
+/** Requests that the last ISR member leave the ISR, although no replica may replace it. */
 export function resignLastMember({ cluster }: Context, { topic, image }: PartitionHistory): void {
   const { index, leader: nodeId, leaderEpoch, partitionEpoch, isr, eligible = [] } = image
   if (isr.length !== 1 || (cluster.image.protocolVersion === 0 && eligible.length > 0)) return
@@ -24,7 +24,7 @@ export function resignLastMember({ cluster }: Context, { topic, image }: Partiti
     void running?.cluster.alterPartition([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
 }
 
-/** To a healthy cluster. */
+/** The cluster must be healthy. */
 export async function sendInvalidCommands({ cluster, count }: Context, ledger: PartitionLedger): Promise<void> {
   const commands = (cluster.machine(cluster.controllerId ?? -1).running as RunningSubsystems).cluster
   const name = { topicId: ledger.topic.id, index: ledger.index }
@@ -55,7 +55,7 @@ export async function sendInvalidCommands({ cluster, count }: Context, ledger: P
   if (follower === undefined) return
   await commands.alterPartition([proposal(follower, isr)])
   expect(await commands.alterPartition([proposal(follower, [])]), 'INVALID_REQUEST')
-  // The second one would be decided on the state before the first.
+  // The duplicate must be rejected, because it would be validated against the state before the first entry.
   const reversed = { ...name, replicas: replicas.toReversed() }
   expect(await commands.reassign([reversed, reversed]), 'NONE,INVALID_REQUEST')
 }

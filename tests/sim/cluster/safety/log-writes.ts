@@ -1,9 +1,9 @@
-// Records the header of every batch that a log is given. The oracle must not read the logs themselves: a read verifies
-// checksums and opens files, which would change what the broker does next.
+// Records the header of every appended batch. The oracle must not read the logs themselves: a read verifies checksums
+// and opens files, which would change what the broker does next.
 import { HEADER_BYTES, walkBatches } from '@streambus/protocol/records'
 import { Log } from '@streambus/storage-log'
 
-/** `append`: the log ended at `fromOffset`, and the batches took it to `untilOffset`. `reset`: it was emptied. */
+/** An `append` moved the log end from `fromOffset` to `untilOffset`. A `reset` emptied the log. */
 export type LogWrite =
   | { readonly kind: 'append'; readonly fromOffset: number; readonly untilOffset: number; readonly headers: Buffer[] }
   | { readonly kind: 'reset' }
@@ -19,21 +19,22 @@ export function takeWrites(log: Log): readonly LogWrite[] {
   return taken
 }
 
-function note(log: Log, write: LogWrite): void {
+function recordWrite(log: Log, write: LogWrite): void {
   const earlier = writes.get(log)
   if (earlier === undefined) writes.set(log, [write])
   else earlier.push(write)
 }
 
 /** An append that throws may have written its first batches. */
-function appending<T>(log: Log, batches: Buffer, write: () => T): T {
+function recordAppend<T>(log: Log, batches: Buffer, write: () => T): T {
   const fromOffset = log.logEndOffset
   try {
     return write()
   } finally {
     const headers: Buffer[] = []
     walkBatches(batches, at => void headers.push(Buffer.from(batches.subarray(at, at + HEADER_BYTES))))
-    if (log.logEndOffset > fromOffset) note(log, { kind: 'append', fromOffset, untilOffset: log.logEndOffset, headers })
+    if (log.logEndOffset > fromOffset)
+      recordWrite(log, { kind: 'append', fromOffset, untilOffset: log.logEndOffset, headers })
   }
 }
 
@@ -41,12 +42,12 @@ function appending<T>(log: Log, batches: Buffer, write: () => T): T {
 const { append, appendAsFollower, restartAt } = Log.prototype
 Log.prototype.append = function (this: Log, ...args) {
   const [bytes, start, end] = args
-  return appending(this, bytes.subarray(start, end), () => append.apply(this, args))
+  return recordAppend(this, bytes.subarray(start, end), () => append.apply(this, args))
 }
 Log.prototype.appendAsFollower = function (this: Log, ...args) {
-  appending(this, args[0], () => appendAsFollower.apply(this, args))
+  recordAppend(this, args[0], () => appendAsFollower.apply(this, args))
 }
 Log.prototype.restartAt = function (this: Log, offset) {
   restartAt.call(this, offset)
-  note(this, { kind: 'reset' })
+  recordWrite(this, { kind: 'reset' })
 }

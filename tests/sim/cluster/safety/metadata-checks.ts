@@ -6,20 +6,20 @@ import { holds } from '../../kit/violation.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { completeReplicas, type Model, replicationFactorOf } from './model.ts'
 
-interface Seen {
+interface ObservedPartition {
   readonly partition: PartitionImage
-  /** When its replica set last changed. */
+  /** When the partition's replica set last changed. */
   readonly reassignedMs: number
 }
 
 export class MetadataChecks {
   readonly #cluster: SimCluster
   readonly #model: Model
-  readonly #seen = new Map<string, Seen>()
+  readonly #partitions = new Map<string, ObservedPartition>()
   #checkedIndex = -1
-  /** From a damage until the cluster has healed, replicas may be reset. */
+  /** True from a disk corruption until the cluster has healed. Replicas may be reset meanwhile. */
   isRepairing = false
-  /** The cluster is being replaced by a restored one. */
+  /** Disables the checks when the cluster is replaced by a restored one. */
   isStopped = false
 
   constructor(cluster: SimCluster, model: Model) {
@@ -28,10 +28,10 @@ export class MetadataChecks {
     cluster.loop.afterEach(() => this.#afterEvent())
   }
 
-  /** Counts the brokers that have the batch, or may have had it when they exited. */
+  /** Checks that at least the minimum ISR of brokers have an acknowledged batch, or may have had it at their exit. */
   acknowledged({ ledger, lastOffset, sentMs }: Acknowledgement): void {
     const { topic, index } = ledger
-    const seen = this.#seen.get(`${topic.id}/${index}`)
+    const seen = this.#partitions.get(`${topic.id}/${index}`)
     if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing || ledger.isUnchecked) return
     const holders = seen.partition.replicas.filter(id => {
       const { exitedMs = sentMs, running } = this.#cluster.machines.get(id) ?? {}
@@ -49,7 +49,7 @@ export class MetadataChecks {
   #afterEvent(): void {
     const { metadataIndex } = this.#cluster
     if (this.isStopped || metadataIndex === this.#checkedIndex) return
-    // Entries that were applied together hide the states between them.
+    // When several metadata entries are applied together, the states between them cannot be observed.
     const isOneStep = metadataIndex === this.#checkedIndex + 1
     this.#checkedIndex = metadataIndex
     for (const topic of this.#cluster.image.topics())
@@ -59,11 +59,11 @@ export class MetadataChecks {
   #observe(topic: TopicImage, partition: PartitionImage, isOneStep: boolean): void {
     const { index, leader, leaderEpoch, partitionEpoch, replicas, isr, eligible, adding, removing } = partition
     const key = `${topic.id}/${index}`
-    const seen = this.#seen.get(key)
+    const seen = this.#partitions.get(key)
     const before = seen?.partition
     if (before !== undefined && before.partitionEpoch >= partitionEpoch) return
     const isSameSet = seen !== undefined && before?.replicas.join() === replicas.join()
-    this.#seen.set(key, { partition, reassignedMs: isSameSet ? seen.reassignedMs : this.#cluster.nowMs })
+    this.#partitions.set(key, { partition, reassignedMs: isSameSet ? seen.reassignedMs : this.#cluster.nowMs })
     const lists = Object.entries({ replicas, isr, eligible, adding, removing }).filter(([, ids]) => ids?.length)
     const label = labelOf({ topic, index })
     const sets = lists.map(([name, ids]) => `${name}=${ids?.join()}`)

@@ -1,4 +1,4 @@
-// What the operator has asked for: topics with their ledgers, and the minimum ISR that each partition is promised.
+// The expected state after the operator's requests: topics, their record ledgers, and each partition's minimum ISR.
 import type { Configs } from '../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import type { TopicRef } from '../../../safety/session.ts'
@@ -7,11 +7,11 @@ import type { MetadataImage, PartitionImage } from '../../broker-parts.ts'
 /** A setting that changes asynchronously: until the cluster is quiescent, a broker may use any recent value. */
 export class Setting {
   #latest: number | null
-  #possible: (number | null)[]
+  #possibleValues: (number | null)[]
 
   constructor(value: number | null) {
     this.#latest = value
-    this.#possible = [value]
+    this.#possibleValues = [value]
   }
 
   get latest(): number | null {
@@ -20,27 +20,27 @@ export class Setting {
 
   /** `send` resolves with whether the change was accepted. */
   async change(value: number | null, send: () => Promise<boolean>): Promise<void> {
-    this.#possible.push(value)
+    this.#possibleValues.push(value)
     if (await send()) this.#latest = value
   }
 
-  /** `fallback` applies while it is not set. */
+  /** The lowest value that a broker may be using. `fallback` stands for an unset value. */
   lowest(fallback: number): number {
-    return Math.min(...this.#possible.map(value => value ?? fallback))
+    return Math.min(...this.#possibleValues.map(value => value ?? fallback))
   }
 
   highest(fallback: number): number {
-    return Math.max(...this.#possible.map(value => value ?? fallback))
+    return Math.max(...this.#possibleValues.map(value => value ?? fallback))
   }
 
   settle(): void {
-    this.#possible = [this.#latest]
+    this.#possibleValues = [this.#latest]
   }
 }
 
 export interface TopicModel {
   readonly ref: TopicRef
-  /** Without `min.insync.replicas`. */
+  /** The topic's settings, except `min.insync.replicas`. */
   configs: Configs
   readonly minIsr: Setting
   readonly partitions: PartitionLedger[]
@@ -48,7 +48,7 @@ export interface TopicModel {
   fewestReplicas: number
   /** The operations in flight. They may overlap, except for a deletion and for changes of the settings. */
   readonly running: Set<{ readonly isExclusive: boolean }>
-  /** Its deletion was requested. */
+  /** Whether the topic's deletion was requested. */
   isDeleted: boolean
 }
 
@@ -61,12 +61,12 @@ export class Model {
     this.#staticMinIsr = staticMinIsr
   }
 
-  /** Those that clients use. */
+  /** The partitions that clients still use. */
   get partitions(): PartitionLedger[] {
     return [...this.topics.values()].flatMap(({ partitions }) => partitions.filter(each => !each.isAbandoned))
   }
 
-  /** The least that the settings promise now, capped at the replication factor. Internal topics have no model. */
+  /** The lowest minimum ISR that a broker may be using, capped at the replication factor. Also for internal topics. */
   minIsr(topicId: string, partition: PartitionImage): number {
     const topic = this.topics.get(topicId)
     const replicationFactor = replicationFactorOf(partition)
@@ -75,14 +75,14 @@ export class Model {
     return Math.min(topic?.minIsr.lowest(inherited) ?? inherited, replicationFactor)
   }
 
-  /** The most that a broker may require now. */
+  /** The highest minimum ISR that a broker may be using. */
   highestMinIsr(topicId: string, { replicas, adding = [] }: PartitionImage): number {
     const replicationFactor = replicas.length - adding.length
     const inherited = this.clusterMinIsr.highest(this.#staticMinIsr ?? (replicationFactor >= 3 ? 2 : 1))
     return Math.min(this.topics.get(topicId)?.minIsr.highest(inherited) ?? inherited, replicationFactor)
   }
 
-  /** All brokers have applied all changes. */
+  /** Forgets superseded values. Call when all brokers have applied all changes. */
   settle(image: MetadataImage): void {
     this.clusterMinIsr.settle()
     for (const topic of this.topics.values()) {
@@ -92,7 +92,7 @@ export class Model {
   }
 }
 
-/** During a reassignment, the lower of the old and the new one. */
+/** During a reassignment, returns the lower of the old and the new replication factor. */
 export function replicationFactorOf({ replicas, adding = [], removing = [] }: PartitionImage): number {
   return replicas.length - Math.max(adding.length, removing.length)
 }

@@ -1,8 +1,8 @@
-// The events of the features `partitions`, `connections` and `bandwidth`.
+// Injects the network faults of the features `partitions`, `connections` and `bandwidth`.
 import { nameOf } from '../machine.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
-/** Per connection. A response with one segment of the bulk data takes three seconds. */
+/** The bandwidth of each slow connection. Fetching one segment of bulk data takes three seconds. */
 const SLOW_BYTES_PER_SECOND = 16_000
 
 export function networkSteps(scene: Scene): Step[] {
@@ -38,7 +38,7 @@ export function networkSteps(scene: Scene): Step[] {
     [2, 'partitions', fault('cut link', cut)],
     [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
     [2, 'partitions', () => cutFromReplicas(scene), 'lasting'],
-    [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => cutLiveLeader(scene), 'lasting'],
+    [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => isolateUnfencedLeader(scene), 'lasting'],
     [2, 'partitions', () => cluster.reconnect()],
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
@@ -50,7 +50,7 @@ export function networkSteps(scene: Scene): Step[] {
   ]
 }
 
-/** The followers crash, and cannot connect to their leader again. So it yields to logs that are not verified. */
+/** The followers crash and cannot reconnect to their leader, which then resigns in favor of unverified logs. */
 async function restartBehindFirewall({ cluster, random, processes, workload, ledger, count }: Scene): Promise<void> {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (leader < 0) return
@@ -67,7 +67,7 @@ async function restartBehindFirewall({ cluster, random, processes, workload, led
   await cluster.sleep(random.pick([0, 5_000]))
 }
 
-/** A follower reconnects to its leader. One of its first requests arrives only after it has connected once more. */
+/** A follower reconnects to its leader twice. A request on the first connection arrives after the second opens. */
 async function stallReconnection(scene: Scene): Promise<void> {
   const { cluster, random, ledger, count } = scene
   const { tcp } = cluster
@@ -83,7 +83,7 @@ async function stallReconnection(scene: Scene): Promise<void> {
   cluster.reconnect()
 }
 
-/** Holds up one broker, or one direction between two, and ends by itself before a session expires. */
+/** Pauses one broker, or blocks one direction between two brokers, for less than the session timeout. */
 export function glitch(scene: Scene): void {
   const { cluster, random, ledger } = scene
   const { leader = -1 } = cluster.partition(ledger) ?? {}
@@ -99,7 +99,7 @@ export function glitch(scene: Scene): void {
   }
 }
 
-/** Holds up all traffic of a broker. Each link returns after its own one of `durationsMs`. */
+/** Blocks all links of a broker, each for a duration picked at random from `durationsMs`. */
 export function holdLinks(scene: Scene, id: number, durationsMs: readonly number[]): void {
   for (const other of scene.cluster.ids.filter(each => each !== id)) {
     const ms = scene.random.pick(durationsMs)
@@ -115,7 +115,7 @@ export function holdDirection({ cluster }: Scene, from: number, to: number, ms: 
   void cluster.sleep(ms).then(() => cluster.network.restore(nameOf(from), nameOf(to)))
 }
 
-/** The leader may still reach the controller. */
+/** Disconnects the leader from its followers. It may still reach the controller. */
 export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (leader < 0) return
@@ -127,8 +127,8 @@ export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
   }
 }
 
-/** The controller has no replica, so it does not fence the leader, which has to give up the partition itself. */
-async function cutLiveLeader(scene: Scene): Promise<void> {
+/** Disconnects a leader from its followers but not from the controller. It is not fenced, so it has to resign. */
+async function isolateUnfencedLeader(scene: Scene): Promise<void> {
   const { cluster, operator, topic, ledger } = scene
   const replicas = cluster.ids.filter(id => id !== cluster.controllerId).slice(0, 3)
   cluster.reconnect()

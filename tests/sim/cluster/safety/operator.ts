@@ -23,7 +23,7 @@ export class Operator {
   readonly tasks = new Tasks()
   #topicCount = 0
   #isChangingDefault = false
-  /** A broker is joining or leaving, until the cluster has healed. Nothing else is placed or deleted meanwhile. */
+  /** True from a broker's join or leave until the cluster has healed. Suspends other placements and deletions. */
   isChangingMembers = false
 
   constructor(context: Context) {
@@ -40,7 +40,7 @@ export class Operator {
     )
   }
 
-  /** `isRecreated`: a topic of the same name follows at once. */
+  /** With `isRecreated`, a topic of the same name is created right afterwards. */
   deleteTopic(topic: TopicModel, isRecreated: boolean): void {
     const { ref } = topic
     if (this.isChangingMembers || topic.running.size > 0) return
@@ -72,7 +72,7 @@ export class Operator {
     })
   }
 
-  /** A move, growth or shrink; for a partition that is being reassigned, a new target or a cancellation. */
+  /** Moves, adds or removes replicas. A reassignment in progress gets a new target, or is cancelled. */
   reassign(topic: TopicModel, ledger: PartitionLedger, wanted?: readonly number[]): void {
     const { cluster, random } = this.#context
     const { replicas = [], adding = [], removing = [] } = cluster.partition(ledger) ?? {}
@@ -88,7 +88,7 @@ export class Operator {
     })
   }
 
-  /** The broker may apply both changes at once, or delete its log in between. */
+  /** Removes the replica on `id` and adds it back. The broker may apply both at once, or delete its log in between. */
   removeAndAdd(topic: TopicModel, ledger: PartitionLedger, id: number): void {
     const { cluster, random } = this.#context
     const { replicas = [] } = cluster.partition(ledger) ?? {}
@@ -148,7 +148,7 @@ export class Operator {
     })
   }
 
-  /** AlterConfigs with all that the operator has set before, and a new retention. */
+  /** Sends AlterConfigs with all previous settings and a new `retention.ms`. */
   replaceConfigs(topic: TopicModel): void {
     const { latest } = topic.minIsr
     const retention = String(this.#context.random.between(1, 9) * 86_400_000)
@@ -178,7 +178,7 @@ export class Operator {
     })
   }
 
-  /** Mostly of everything, because an empty log has no leader epoch; or up to the end of a replica that is behind. */
+  /** Usually empties the log, which leaves it without a leader epoch; or deletes up to a lagging replica's end. */
   deleteRecords(topic: TopicModel, ledger: PartitionLedger, isPartial = false): void {
     const { cluster, random, oracle } = this.#context
     const history = oracle.historyOf(ledger)
@@ -217,7 +217,7 @@ export class Operator {
     cluster.start(cluster.addMachine())
   }
 
-  /** Repeats `streambus cluster leave` until it succeeds. No partition may lose a replica that has a place. */
+  /** Retries `streambus cluster leave` until it succeeds. No replica may be dropped if another broker could host it. */
   leave(id: number): void {
     const { cluster, model } = this.#context
     const all = [...cluster.image.topics()].flatMap(({ partitions }) => partitions)
@@ -232,7 +232,7 @@ export class Operator {
     })
     this.#start('leave', `broker ${id}`, async () => {
       while (!(await cluster.leave(id))) await cluster.sleep(1_000)
-      // The replicas of a broker that is down move only to live ones, after a warning, so that several can be removed.
+      // The replicas of a broker that is down move only to live brokers, so that several dead brokers can be removed.
       const targets = cluster.ids.filter(other => !wasDown.has(id) || !wasDown.has(other))
       for (const [ledger, size] of sizes.filter(([{ topic }]) => cluster.image.topicById(topic.id))) {
         const replicas = cluster.partition(ledger)?.replicas ?? []
@@ -258,7 +258,7 @@ export class Operator {
       if (others.length > 0) assignment.push([...others, ...first].slice(0, size))
     }
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
-    // A segment holds all bulk data on a slow link, and one batch of it under a throttle.
+    // With `bandwidth`, one segment holds all the bulk data. With `throttle`, a segment holds one bulk batch.
     const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
     const configs: Configs = {
       'segment.bytes': segmentBytes,
@@ -274,14 +274,16 @@ export class Operator {
     }
     const all = { ...configs, ...(minIsr !== null && { [MIN_ISR]: String(minIsr) }) }
     cluster.trace.add(`new topic ${name}: ${JSON.stringify({ assignment, ...all })}`)
-    const ref = await this.#admin.createTopic({ name, assignment, configs: all }, this.#deletedIds).catch(ifNoLeader)
+    const ref = await this.#admin
+      .createTopic({ name, assignment, configs: all }, this.#deletedIds)
+      .catch(ignoreInvalidAssignment)
     if (ref === null) return
     const partitions = assignment.map((_, index) => new PartitionLedger({ topic: ref, index }, isCompacted))
     const state = { minIsr: new Setting(minIsr), fewestReplicas: size, running: new Set<never>(), isDeleted: false }
     model.topics.set(ref.id, { ref, configs, partitions, ...state })
   }
 
-  /** Among the registered brokers, whether they are live or not. */
+  /** Picks random registered brokers, live or not. */
   #drawReplicas(size: number): number[] {
     const { cluster, random } = this.#context
     return shuffled(random, cluster.ids).slice(0, size)
@@ -321,8 +323,8 @@ export class Operator {
   }
 }
 
-/** A topic is rejected if all replicas of one of its partitions are fenced. */
-function ifNoLeader(error: Error): null {
+/** Topic creation is rejected if all replicas of a partition are fenced. */
+function ignoreInvalidAssignment(error: Error): null {
   if (!error.message.includes('INVALID_REPLICA_ASSIGNMENT')) throw error
   return null
 }

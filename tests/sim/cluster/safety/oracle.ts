@@ -29,15 +29,15 @@ export class Oracle {
   /** The process that last opened a replica, by broker. */
   readonly #processes = new Map<number, RunningSubsystems>()
   readonly #openCounts = new Map<RunningSubsystems, number>()
-  readonly #changed = new Set<PartitionHistory>()
+  readonly #changedHistories = new Set<PartitionHistory>()
   readonly #distrusted = new WeakSet<Replica>()
   #metadataIndex = -1
   #hasHadFault = false
-  /** The one bad disk since the cluster last healed. */
+  /** The disk fault since the cluster last healed. There is at most one. */
   fault: DiskFault | null = null
   /** Called after a history's metadata or replicas have changed, before its electable replicas are checked. */
   onChange: (history: PartitionHistory, isNewFault?: boolean) => void = () => {}
-  /** The cluster is being replaced by a restored one. */
+  /** Disables the checks when the cluster is replaced by a restored one. */
   isStopped = false
   /** Counts the followers' fetches, and those that failed or began a session. */
   readonly traffic = { fetches: 0, restarts: 0 }
@@ -51,7 +51,7 @@ export class Oracle {
     return [...this.#histories.values()]
   }
 
-  /** The broker with the bad disk; −1: none. */
+  /** The id of the broker with the disk fault, or −1 if there is none. */
   get faultyId(): number {
     return this.fault?.id ?? -1
   }
@@ -81,14 +81,14 @@ export class Oracle {
     const history = this.find(proposal.topicId, proposal.index)
     if (history === undefined) return
     const withdraw = history.proposals.add(proposal)
-    this.#changed.add(history)
+    this.#changedHistories.add(history)
     response.then(
       ({ kind }) => kind === 'refused' && withdraw(),
       () => {}
     )
   }
 
-  /** Until they join the ISR again, the broker's replicas may lack records although the metadata says otherwise. */
+  /** Allows the broker's replicas to lack committed records, whatever the metadata says, until they rejoin the ISR. */
   suspect(id: number): void {
     for (const history of this.#histories.values()) history.stateOf(id).isSuspect = true
   }
@@ -100,15 +100,15 @@ export class Oracle {
     this.#metadataIndex = metadataIndex
     for (const [replica, watched] of this.#watched) this.#observeReplica(replica, watched)
     for (const machine of machines.values()) this.#findReplicas(machine)
-    if (this.#changed.size === 0) return
-    for (const history of this.#changed) {
+    if (this.#changedHistories.size === 0) return
+    for (const history of this.#changedHistories) {
       this.onChange(history)
       history.check()
     }
-    this.#changed.clear()
+    this.#changedHistories.clear()
   }
 
-  /** Opening a replica opens a file, which few events do. */
+  /** Looks for new replicas only if a file was opened since the last call, which skips most events. */
   #findReplicas({ id, running, disk }: Machine): void {
     if (running === null || this.#openCounts.get(running) === disk.counts.open) return
     this.#openCounts.set(running, disk.counts.open)
@@ -128,7 +128,7 @@ export class Oracle {
         history.proposals.update(history.image, partition, image, history.label)
         if (history.image === partition) continue
         history.update(partition)
-        this.#changed.add(history)
+        this.#changedHistories.add(history)
       }
     }
   }
@@ -154,7 +154,7 @@ export class Oracle {
     // The topic was created and deleted within one event.
     if (history === undefined) return
     if (this.#processes.get(id) !== running) this.#watchProcess(id, running)
-    // The disk fault excuses a damaged log, but not the empty one with which the broker replaces it.
+    // A disk fault excuses missing records in a corrupt log, but not in the empty log that replaces it.
     const state = history.stateOf(id)
     if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.needsRepair)
       state.isSuspect = false
@@ -165,14 +165,14 @@ export class Oracle {
 
   #watchProcess(id: number, running: RunningSubsystems): void {
     this.#processes.set(id, running)
-    // Recovery may only now find what the fault has done.
+    // The new process's recovery may be the first to detect the corruption.
     if (id === this.faultyId) this.suspect(id)
   }
 
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
-    // A resync would hide a check that takes an intact log for a corrupt one.
+    // Fails on a false report of corruption, which the replica's resync would otherwise hide.
     if (replica.corruption !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
       throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.corruption.message}`)
     if (replica.needsRepair && !replica.isCorrupt && !this.#distrusted.has(replica)) {
@@ -192,7 +192,7 @@ export class Oracle {
     const formerEpoch = state.leaderEpoch
     if (state.refresh(replica, typeof leadership === 'object' ? leadership.epoch : -1)) {
       history.replicaChanged(state, formerEpoch)
-      this.#changed.add(history)
+      this.#changedHistories.add(history)
     }
     if (!isClosed) return
     this.#watched.delete(replica)

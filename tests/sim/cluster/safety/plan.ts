@@ -1,5 +1,5 @@
-// Draws the cluster of a seed and its features: the kinds of faults and operations that the seed may use. Short runs
-// with few features find what long runs with all of them miss, so consecutive seeds enumerate all triples.
+// Picks a seed's cluster and its features (the kinds of faults and operations that it may use). Short runs with few
+// features find bugs that long runs with all of them miss, so consecutive seeds enumerate all triples.
 import { Random, shuffled } from '../../kit/random.ts'
 
 export const FEATURES = [
@@ -31,14 +31,14 @@ export const FEATURES = [
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
-/** In a fixed random order, so that any range of seeds has every feature about equally often. */
+/** All sets of three features, in a fixed random order so that any range of seeds covers the features evenly. */
 export const TRIPLES: readonly (readonly Feature[])[] = shuffled(
   new Random(1),
   FEATURES.flatMap((a, i) => FEATURES.slice(i + 1).flatMap((b, j) => FEATURES.slice(i + j + 2).map(c => [a, b, c])))
 )
 
-/** Most faults need a failover or a deletion to show, so these shares of the seeds add them to their triple. */
-const COMPANIONS: Partial<Record<Feature, number>> = {
+/** The probability that a seed gets each of these features too. Most faults show only after a failover or deletion. */
+const EXTRA_FEATURE_CHANCES: Partial<Record<Feature, number>> = {
   crashes: 0.5,
   'delete-records': 0.4,
   tails: 0.25,
@@ -56,21 +56,21 @@ export interface Plan {
   readonly delayMsMax: number
   readonly diskMsMax: number
   readonly hasFaultSites: boolean
-  /** How often an event coincides with a pause or a cut that is too short for a failover. */
+  /** The probability that an event coincides with a pause or network partition too short to cause a failover. */
   readonly glitchChance: number
-  /** How often progress is checked after an event. The check repairs some faults, so most seeds rarely do. */
+  /** The probability of a progress check after an event. Usually low, because the check repairs some faults. */
   readonly progressChance: number
-  /** `min.insync.replicas` in the brokers' configuration; null: not set. */
+  /** `min.insync.replicas` in the brokers' configuration. Null if it is not set. */
   readonly staticMinIsr: number | null
   /** `replica.lag.time.max.ms` */
   readonly lagMsMax: number
   /** How often recovery points are written. */
   readonly checkpointMs: number
-  /** The highest inter-broker protocol version of the brokers until they are upgraded; null: the latest. */
+  /** The brokers' highest inter-broker protocol version until they are upgraded. Null means the latest. */
   readonly version: number | null
-  /** Topics may get `flush.policy=os`, which promises nothing after a power loss, so the seed has none. */
+  /** Whether topics may use `flush.policy=os`. Such a seed has no power losses, which that policy does not cover. */
   readonly mayLoseUnflushed: boolean
-  /** Replaces the size limit of a follower's fetch; null: the broker's own. */
+  /** Overrides the size limit of a follower's fetch, unless null. */
   readonly fetchBytesMax: number | null
   /** `log.cleaner.replica.wait.max.ms` */
   readonly purgeWaitMsMax: number
@@ -86,10 +86,10 @@ export interface FeatureChoice {
 export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const random = new Random(seed).fork('plan')
   const triple = TRIPLES[seed % TRIPLES.length] ?? []
-  const companions = FEATURES.filter(feature => random.chance(COMPANIONS[feature] ?? 0))
+  const extras = FEATURES.filter(feature => random.chance(EXTRA_FEATURE_CHANCES[feature] ?? 0))
   // Protocol versions differ most in how they treat a bad disk.
-  if (triple.includes('old-version') && random.chance(0.5)) companions.push('damage')
-  const drawn = [...(choice.only ?? [...triple, ...companions]), ...(choice.with ?? [])]
+  if (triple.includes('old-version') && random.chance(0.5)) extras.push('damage')
+  const drawn = [...(choice.only ?? [...triple, ...extras]), ...(choice.with ?? [])]
   const features = FEATURES.filter(feature => drawn.includes(feature) && choice.without?.includes(feature) !== true)
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
   return {

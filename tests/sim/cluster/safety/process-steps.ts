@@ -1,4 +1,4 @@
-// The events of the features `crashes`, `blackouts`, `pauses` and `old-version`.
+// Injects the process faults of the features `crashes`, `blackouts`, `pauses` and `old-version`.
 
 import { shuffled } from '../../kit/random.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'

@@ -17,7 +17,7 @@ export class Processes {
   start(...ids: readonly number[]): void {
     const { cluster } = this.#context
     for (const id of ids) {
-      const hasLeft = this.#isSpared(id) && !cluster.image.brokers.has(id)
+      const hasLeft = this.#isLeaving(id) && !cluster.image.brokers.has(id)
       if (!hasLeft || cluster.machines.get(id)?.life?.isPaused === true) cluster.start(id)
     }
   }
@@ -26,7 +26,7 @@ export class Processes {
     const { cluster, plan, count } = this.#context
     const kind = how === 'power' && plan.mayLoseUnflushed ? 'kill' : how
     count(ids.length > 1 ? `stop of several (${kind})` : kind)
-    await cluster.stop(kind, ...ids.filter(id => !this.#isSpared(id)))
+    await cluster.stop(kind, ...ids.filter(id => !this.#isLeaving(id)))
   }
 
   async stopAll(): Promise<void> {
@@ -46,8 +46,8 @@ export class Processes {
     for (let left = 20; left > 0 && cluster.machines.get(id)?.isServing === false; left--) await cluster.sleep(100)
   }
 
-  /** A broker that is leaving is spared: it would come back as a member after it has been unregistered. */
-  #isSpared(id: number): boolean {
+  /** A decommissioned broker is not restarted, because it would register again after it has been unregistered. */
+  #isLeaving(id: number): boolean {
     return this.#context.cluster.machines.get(id)?.isLeaving !== false
   }
 }

@@ -10,14 +10,14 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
   const open = openTransactions(records)
   for (const { producerId, txnFirstOffset } of log.openTransactions()) {
     const what = `${name} has the transaction of producer ${producerId} open since offset ${txnFirstOffset}`
-    // The winner of an unclean election may have lacked both its first record and its marker.
+    // The winner of an unclean election may have lacked both the transaction's first record and its marker.
     holds(
       open.has(producerId) || records[txnFirstOffset] === undefined,
       'PRODUCER_STATE',
       () => `${what}, and it has ended`
     )
   }
-  // A restart lowers the high watermark, but does not bring back the decided records that compaction has removed.
+  // A restart lowers the high watermark, but compaction may already have removed completed transactions above it.
   const decidedEnd = settings.isCompacted ? Math.max(highWatermark, committedEnd) : highWatermark
   for (const written of openTransactions(records.slice(0, decidedEnd)).values()) {
     const undecided = written.find(({ offset }) => offset >= logStartOffset)?.offset ?? highWatermark
@@ -26,7 +26,7 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
     const readEnd = replica.readableEndOffset('committed')
     holds(readEnd <= undecided, 'LAST_STABLE_OFFSET', () => `${what}, but read_committed ends at ${readEnd}`)
   }
-  // A copy of a compacted log lacks some batches.
+  // A replica of a compacted log lacks some batches, so the remaining checks do not apply.
   if (settings.isCompacted) return
   const latest = new Map<number, StoredRecord>()
   for (const record of records.slice(logStartOffset)) if (record !== undefined) latest.set(record.producerId, record)

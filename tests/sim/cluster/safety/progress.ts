@@ -1,4 +1,4 @@
-// Checks progress while faults last: a core of brokers is repaired, the others are not, and writes must commit.
+// Checks liveness during faults: only some brokers (the core) are repaired, and writes must still commit.
 
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
@@ -6,19 +6,19 @@ import { nameOf } from '../machine.ts'
 import { completeReplicas } from './model.ts'
 import type { Scene } from './scene.ts'
 
-/** The longest chain of timeouts: a silent connection, a Raft election, a broker's session, and a fetch. */
+/** Covers the longest chain of timeouts: a dead connection, a Raft election, a broker session, and a fetch. */
 const COMMIT_MS_MAX = 10_000
-/** Fault sites also delay the core's brokers. This is their longest delay, that of an overdue ISR proposal. */
+/** The longest delay that fault injection sites add, even on repaired brokers: that of an ISR change request. */
 const INJECTED_MS_MAX = 3_500
 const POLL_MS = 50
-/** A new leader needs a write of its own. */
+/** The write is repeated at this interval, because the leader may have changed. */
 const RETRY_MS = 500
 
-/** `troubled`: brokers whose disk has a fault. */
-export async function checkProgress(scene: Scene, troubled: readonly number[]): Promise<void> {
+/** `faultyIds` lists the brokers with a disk fault. */
+export async function checkProgress(scene: Scene, faultyIds: readonly number[]): Promise<void> {
   const { cluster, random, plan, processes, operator, count } = scene
   if (operator.isChangingMembers || scene.ledger.isAbandoned) return
-  const core = drawCore(scene, troubled)
+  const core = drawCore(scene, faultyIds)
   if (core === null) return
   cluster.trace.add(`PROGRESS with ${core.map(nameOf).join(' ')}`)
   count(core.length < cluster.ids.length ? 'progress during a fault' : 'progress')
@@ -27,26 +27,26 @@ export async function checkProgress(scene: Scene, troubled: readonly number[]): 
   processes.start(...core)
   await commitWrite(scene, core)
   if (random.chance(0.6)) return
-  // The other brokers may have been harmless only for a moment.
+  // Checks again later, because the unrepaired brokers may interfere only after a delay.
   await cluster.sleep(random.pick([500, 3_500]))
   await commitWrite(scene, core)
 }
 
-/** Leaves out as many faulty brokers as the promise allows. Null: even all brokers are not enough. */
-function drawCore(scene: Scene, troubled: readonly number[]): number[] | null {
+/** Picks the brokers to repair, with as few faulty ones as progress needs. Null if even all are not enough. */
+function drawCore(scene: Scene, faultyIds: readonly number[]): number[] | null {
   const { cluster, random } = scene
-  let core = cluster.ids.filter(id => !troubled.includes(id))
+  let core = cluster.ids.filter(id => !faultyIds.includes(id))
   const { leader = -1 } = cluster.partition(scene.ledger) ?? {}
   for (const id of [...(core.includes(leader) && random.chance(0.7) ? [leader] : []), ...shuffled(random, core)]) {
     const rest = core.filter(each => each !== id)
     const isFaulty = cluster.machine(id).life?.isPaused !== false || cluster.isDisconnected(id)
-    if (isFaulty && isPromised(scene, rest)) core = rest
+    if (isFaulty && canCommit(scene, rest)) core = rest
   }
-  return isPromised(scene, core) ? core : null
+  return canCommit(scene, core) ? core : null
 }
 
-/** The core has a quorum, a minimum ISR, and replicas among which an election is safe. */
-function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: readonly number[]): boolean {
+/** Whether `core` has a metadata quorum, a minimum ISR, and replicas among which an election is safe. */
+function canCommit({ cluster, model, oracle, ledger, plan }: Scene, core: readonly number[]): boolean {
   const partition = cluster.partition(ledger)
   const voters = cluster.voterIds
   if (partition === undefined || ledger.isAbandoned) return false
@@ -57,10 +57,10 @@ function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: reado
   const { replicas, adding = [], isr } = partition
   const able = replicas.filter(id => isReachable(id) && !cluster.tcp.slowLinks.has(nameOf(id)))
   const isIntact = (id: number): boolean => !oracle.historyOf(ledger).stateOf(id).isSuspect
-  // A throttled or slow copy takes as long as it takes, and the core's replicas may have to fetch from any leader.
+  // A throttled or slow catch-up has no time limit, and the core's replicas may have to fetch from any leader.
   const isQuick = cluster.tcp.slowLinks.size === 0 || able.every(id => isr.includes(id))
   const present = able.filter(id => !adding.includes(id) || isr.includes(id))
-  // For brokers of protocol version 0, the default of the original replication factor is stored with the topic.
+  // In protocol version 0, a topic stores the default minimum ISR for its original replication factor.
   const stored = Number(cluster.image.topicById(ledger.topic.id)?.configs.get('min.insync.replicas') ?? 1)
   const minIsr = Math.max(
     model.highestMinIsr(ledger.topic.id, partition),
@@ -86,8 +86,8 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   let writtenEpoch: number | undefined
   let isCommitted = false
   for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {
-    // An operation that was in flight, or a change of the ISR before the failover, can end the promise.
-    if (!isPromised(scene, core)) return
+    // An operation in flight, or an ISR change before the failover, can leave the core unable to commit.
+    if (!canCommit(scene, core)) return
     const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
     holds(waitedMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
     if (waitedMs % RETRY_MS === 0) {
@@ -102,7 +102,7 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   await checkDirectories(scene, core)
 }
 
-/** Without the record, a replica whose directory is lost would count as a new one. */
+/** Checks that the metadata has each replica's log directory. Otherwise a lost replica would count as new. */
 function checkDirectories({ cluster, ledger }: Scene, core: readonly number[]): Promise<void> {
   return cluster.until(() => {
     const { replicas = [], isr = [], directories = [] } = cluster.partition(ledger) ?? {}

@@ -21,52 +21,52 @@ export interface StoredRecord {
   readonly kind: 'plain' | 'transactional' | 'marker'
   readonly producerId: number
   readonly producerEpoch: number
-  /** Of its batch, like `header`. */
+  /** The last sequence number and the header of the record's batch. */
   readonly lastSequence: number
   readonly header: Buffer
-  /** It was committed at some time. An unclean election may have given it up since. */
+  /** Whether the record was ever committed. An unclean election may have lost it since. */
   wasCommitted: boolean
-  /** DeleteRecords or retention may remove it. */
+  /** Whether DeleteRecords or retention may remove the record. */
   isDeletable: boolean
 }
 
-/** By offset. A hole is a compaction gap, or lies below the offset at which the log began. */
+/** Records indexed by offset. Undefined in a compaction gap, and below the offset at which the log began. */
 export type Records = (StoredRecord | undefined)[]
 
 export class ReplicaState {
   readonly id: number
-  readonly #known: Map<string, StoredRecord>
-  /** Valid below `endOffset`, also where the replica has deleted them. */
+  readonly #recordsByKey: Map<string, StoredRecord>
+  /** Entries below `endOffset` are valid, including records that the replica has since deleted. */
   records: Records = []
-  /** Null: the broker is down, or the log is not open. */
+  /** Null if the broker is down or the log is not open. */
   replica: Replica | null = null
   wasOpened = false
   startOffset = 0
   endOffset = 0
   durableEndOffset = 0
   highWatermark = 0
-  /** −1: it does not lead. */
+  /** The epoch in which this replica leads, or −1 if it is not the leader. */
   leaderEpoch = -1
-  /** Its records below are known to equal the committed ones. */
+  /** Records below this offset are known to equal the committed ones. */
   comparedOffset = 0
-  /** Its disk had a fault, and it has not joined the ISR since its last start. */
+  /** Whether the replica may lack records: its disk had a fault, and it has not joined the ISR since its last start. */
   isSuspect = false
-  /** The process that closed its last log, if it knew that log to be damaged. */
+  /** The broker process that last closed this log, if it knew that the log was corrupt. */
   closedDamagedBy: object | null = null
-  /** What the last `refresh` has seen disappear from the end, and from the start. */
+  /** The records that the last `refresh` found removed from the log's end (`discarded`) and start (`deleted`). */
   discarded: readonly StoredRecord[] = []
   deleted: readonly StoredRecord[] = []
-  /** The high watermark before that `refresh`. */
+  /** The high watermark before the last `refresh`. */
   formerHighWatermark = 0
   #truncationCount = 0
 
-  /** `known`: the partition's records, shared by its replicas. */
-  constructor(id: number, known: Map<string, StoredRecord>) {
+  /** `recordsByKey` interns the partition's records, so that all replicas share the same objects. */
+  constructor(id: number, recordsByKey: Map<string, StoredRecord>) {
     this.id = id
-    this.#known = known
+    this.#recordsByKey = recordsByKey
   }
 
-  /** False: nothing has changed. */
+  /** Updates this state from the replica. Returns false if nothing has changed. */
   refresh(replica: Replica, leaderEpoch: number): boolean {
     const { log, highWatermark, truncationCount } = replica
     const { logStartOffset, logEndOffset, durableEndOffset } = log
@@ -80,13 +80,13 @@ export class ReplicaState {
       highWatermark === this.highWatermark &&
       leaderEpoch === this.leaderEpoch
     if (isSame && isSameReplica && !isTruncated && writes.length === 0) return false
-    const had = isTruncated ? this.#between(this.startOffset, this.endOffset) : []
+    const had = isTruncated ? this.#recordsBetween(this.startOffset, this.endOffset) : []
     const kept = Math.min(logEndOffset, ...writes.map(write => (write.kind === 'reset' ? 0 : write.fromOffset)))
     for (const write of writes) this.#apply(write, replica.settings.isCompacted)
     this.discarded = had.filter(({ offset }) => offset >= kept)
-    this.deleted = isSameReplica && !isTruncated ? this.#between(this.startOffset, logStartOffset) : []
+    this.deleted = isSameReplica && !isTruncated ? this.#recordsBetween(this.startOffset, logStartOffset) : []
     this.comparedOffset = Math.min(this.comparedOffset, kept)
-    // Recovery fsyncs again what was durable before, and reports it only then.
+    // After a restart, the log reports a lower durable offset until recovery has fsynced it again.
     this.durableEndOffset = Math.max(durableEndOffset, Math.min(this.durableEndOffset, kept))
     this.#truncationCount = truncationCount
     this.wasOpened = true
@@ -95,14 +95,14 @@ export class ReplicaState {
     return true
   }
 
-  /** The disk was replaced by an earlier copy, which had `records`. */
+  /** Called when the disk is rolled back to a snapshot that had `records`. */
   rollBack(records: Records): void {
     this.records = records.slice()
     this.comparedOffset = 0
     this.durableEndOffset = 0
   }
 
-  #between(fromOffset: number, untilOffset: number): StoredRecord[] {
+  #recordsBetween(fromOffset: number, untilOffset: number): StoredRecord[] {
     return this.records.slice(fromOffset, Math.max(fromOffset, untilOffset)).filter(record => record !== undefined)
   }
 
@@ -114,8 +114,8 @@ export class ReplicaState {
       for (let offset = Math.max(readBaseOffset(header, 0), write.fromOffset); offset < untilOffset; offset++) {
         // Compaction rewrites batches, and so changes their checksums.
         const key = `${readLeaderEpoch(header, 0)}/${offset}/${isCompacted ? '' : readCrc(header, 0)}`
-        if (!this.#known.has(key)) this.#known.set(key, recordOf(header, offset))
-        this.records[offset] = this.#known.get(key)
+        if (!this.#recordsByKey.has(key)) this.#recordsByKey.set(key, recordOf(header, offset))
+        this.records[offset] = this.#recordsByKey.get(key)
       }
     }
   }

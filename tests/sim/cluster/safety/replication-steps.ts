@@ -1,4 +1,4 @@
-// The events that work on a partition's records and replicas: writes, tails, deletions, elections and reassignments.
+// Simulation steps on a partition: writes, uncommitted tails, deletions, elections and reassignments.
 
 import { shuffled } from '../../kit/random.ts'
 import { completeReplicas } from './model.ts'
@@ -18,7 +18,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [1, null, () => model.partitions.forEach(each => workload.append(each, random.between(1, 3)))],
     [1, null, () => operator.elect(topic, ledger, 'preferred')],
     [3, 'crashes', () => rejoinWithDelay(scene)],
-    [4, 'tails', () => leaveTail(scene)],
+    [4, 'tails', () => leaveUncommittedTail(scene)],
     [4, 'delete-records', () => operator.deleteRecords(topic, ledger)],
     [1, 'delete-records', () => deleteBeforeFailover(scene)],
     [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
@@ -38,7 +38,7 @@ export function replicationSteps(scene: Scene): Step[] {
   ]
 }
 
-/** A follower restarts, and its leader's request to add it to the ISR, or the response, is held up. */
+/** Restarts a follower, and delays the leader's request to add it to the ISR, or the response. */
 async function rejoinWithDelay(scene: Scene): Promise<void> {
   const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = scene
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
@@ -54,13 +54,13 @@ async function rejoinWithDelay(scene: Scene): Promise<void> {
   for (let leftMs = 1_000; leftMs > 0 && !isProposed(); leftMs--) await cluster.sleep(1)
   if (!isProposed()) return
   scene.count('delayed ISR proposal')
-  // The request is still on its way, and a cut holds it too.
+  // The request is still in flight, so blocking the link delays it.
   if (random.chance(0.5)) holdDirection(scene, leader, cluster.controllerId ?? leader, 1_100)
   else holdLinks(scene, leader, [1_400, 3_000])
   workload.append(ledger, 1)
 }
 
-/** A leader that is held up meanwhile applies both changes at once, before it hears from the new replica. */
+/** Removes and re-adds a replica. A disconnected leader applies both changes at once, before the replica fetches. */
 function removeAndAdd(scene: Scene): void {
   const { cluster, random, operator, topic, ledger } = scene
   const { leader = -1 } = cluster.partition(ledger) ?? {}
@@ -73,7 +73,7 @@ function removeAndAdd(scene: Scene): void {
 }
 
 /** The leader appends records that some or all followers do not get. Often it then fails. */
-async function leaveTail(scene: Scene): Promise<void> {
+async function leaveUncommittedTail(scene: Scene): Promise<void> {
   const { cluster, random, processes, workload, ledger, count } = scene
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (!cluster.machines.has(leader)) return
@@ -93,7 +93,7 @@ async function leaveTail(scene: Scene): Promise<void> {
   await cluster.sleep(random.pick([0, 300]))
 }
 
-/** The followers hang during the request, and the leader fails after its response. */
+/** The followers hang during a DeleteRecords request, and the leader fails after responding. */
 async function deleteBeforeFailover({ cluster, processes, operator, topic, ledger }: Scene): Promise<void> {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (!cluster.machines.has(leader)) return
@@ -105,7 +105,7 @@ async function deleteBeforeFailover({ cluster, processes, operator, topic, ledge
   processes.start(...followers)
 }
 
-/** A replica misses some records, and is then the only one that runs. */
+/** Elects a stale replica uncleanly while all other replicas are down. */
 async function electUnclean(scene: Scene): Promise<void> {
   const { cluster, random, processes, workload, operator, topic, ledger } = scene
   const partition = cluster.partition(ledger)
@@ -133,7 +133,7 @@ async function electUnclean(scene: Scene): Promise<void> {
   await cluster.sleep(100)
   if (scene.has('delete-records') && random.chance(0.3)) operator.deleteRecords(topic, ledger)
   if (random.chance(0.65)) return
-  // Its log is then compared with one from before the election.
+  // Forces a second election, which compares the new leader's log with a log from before the first.
   await processes.stop([id], 'kill')
   await processes.startAndWait(random.pick(others))
   await processes.startAndWait(id)
@@ -159,7 +159,7 @@ async function reassignToStoppedBroker(scene: Scene): Promise<void> {
   operator.reassign(topic, ledger)
 }
 
-/** The copy of the bulk data takes longer than a write may wait. */
+/** Adds a replica whose throttled catch-up takes longer than a write may wait. */
 async function addThrottledReplica({ cluster, random, workload, operator, topic, ledger }: Scene): Promise<void> {
   const { replicas = [], adding = [] } = cluster.partition(ledger) ?? {}
   const [id] = shuffled(random, cluster.ids).filter(each => !replicas.includes(each))
@@ -211,7 +211,7 @@ async function fetchFromStaleLeader({ cluster, workload, ledger }: Scene): Promi
   await cluster.sleep(100)
 }
 
-/** Gives the leader segments to upload, and time to begin. */
+/** Writes segments for the leader to upload, and waits so that the upload can begin. */
 async function fillSegments({ cluster, random, workload, ledger }: Scene): Promise<void> {
   workload.append(ledger, random.between(6, 20))
   await cluster.sleep(random.pick([100, 400, 1_200]))

@@ -1,4 +1,4 @@
-// What the events of an episode work with.
+// The state that the steps of an episode (one round of faults and repair) share.
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import type { Context } from './context.ts'
 import type { TopicModel } from './model.ts'
@@ -17,12 +17,12 @@ export interface Scene extends Context {
 }
 
 /**
- * An event that an episode can draw. Without a feature, every seed has it. `lasting`: its fault has no failover that
- * would hide it, so progress is often checked right after it.
+ * A step that an episode can pick. With a null feature, every seed may use it. `lasting` marks a fault that no failover
+ * resolves, so progress is often checked right after it.
  */
 export type Step = readonly [weight: number, feature: Feature | null, run: () => Promise<void> | void, kind?: 'lasting']
 
-/** Mostly the partition's leader or another of its replicas. */
+/** Picks the broker for a fault, usually the partition's leader or one of its followers. */
 export function drawVictim({ cluster, random, ledger }: Scene): number {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   const ids = [leader, ...replicas, ...replicas, ...replicas, random.pick(cluster.ids)]

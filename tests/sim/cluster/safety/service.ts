@@ -1,5 +1,5 @@
-// Checks the service of a cluster without faults: commits take a few round trips, replication is quiet, and requests
-// get their proper responses. Retries and timeouts would otherwise hide a fault that only makes the cluster slow.
+// Checks a healed cluster: commits take a few round trips, idle followers send few fetches, and requests get the right
+// responses. Retries and timeouts would otherwise hide a bug that only makes the cluster slow.
 import { listOffsetsApi } from '@streambus/protocol'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { readReplica } from '../../../safety/read-replica.ts'
@@ -8,9 +8,9 @@ import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import type { Workload } from './workload.ts'
 
-/** Backoffs and retransmissions outlast a fault, and leadership returns to the preferred leader. */
+/** Checks are retried, because backoffs, retransmissions and preferred leader elections continue after a fault. */
 const RETRY = { attempts: 12, pauseMs: 500 }
-/** Less than a follower's fetch waits for records. */
+/** Shorter than the maximum wait of a follower's fetch. */
 const IDLE_MS = 200
 
 export async function checkService(context: Context, workload: Workload, session: Session): Promise<void> {
@@ -74,7 +74,7 @@ async function writeProblem({ cluster, model, oracle, plan }: Context, workload:
   return isStable ? null : 'a leader or an ISR changes'
 }
 
-/** Also for a retry, which has nothing left to delete. */
+/** Checks that DeleteRecords completes promptly, even for a retry that has nothing left to delete. */
 async function deletionProblem({ cluster, oracle, plan }: Context, ledger: PartitionLedger): Promise<string | null> {
   const history = oracle.historyOf(ledger)
   const { endOffset, label } = history

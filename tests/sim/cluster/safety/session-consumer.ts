@@ -16,23 +16,23 @@ export class SessionConsumer {
     this.#context = context
     this.#session = context.cluster.session()
     this.#ledger = ledger
-    void retrying(this.#session, () => this.#follow())
+    void retrying(this.#session, () => this.#runSession())
   }
 
-  /** Null once it has read all that is committed. */
+  /** Describes where the consumer is waiting. Null once it has read all committed records. */
   problem(): string | null {
     const { endOffset, label } = this.#context.oracle.historyOf(this.#ledger)
     return this.#isOver || this.#offset >= endOffset ? null : `a consumer of ${label} waits at offset ${this.#offset}`
   }
 
-  /** After an unclean election a consumer has to truncate, and bit rot is for it to detect. */
+  /** This consumer stops once the partition is no longer checked: it handles neither truncation nor bit rot. */
   get #isOver(): boolean {
     const { oracle } = this.#context
     return this.#ledger.isAbandoned || this.#ledger.isUnchecked || oracle.isStopped
   }
 
-  /** One session. A request names the partition only if the position has changed. Throws to start another. */
-  async #follow(): Promise<void> {
+  /** Requests list the partition only when the position has changed. Throwing starts a new fetch session. */
+  async #runSession(): Promise<void> {
     const { topic, index } = this.#ledger
     if (this.#isOver) return
     const { connection, leaderEpoch } = await this.#session.client.leader(topic.name, index)
@@ -49,11 +49,11 @@ export class SessionConsumer {
       if (error === 'OFFSET_OUT_OF_RANGE') this.#offset = Math.max(this.#offset, part?.logStartOffset ?? 0)
       if (error !== 'NONE') throw new Error(error)
       sessionId = response.sessionId
-      if (part?.records != null && !this.#isOver) this.#take(part.records)
+      if (part?.records != null && !this.#isOver) this.#consumeBatches(part.records)
     }
   }
 
-  #take(batches: Buffer): void {
+  #consumeBatches(batches: Buffer): void {
     const { oracle } = this.#context
     const history = oracle.historyOf(this.#ledger)
     const isExact = !this.#ledger.isCompacted && oracle.faultyId < 0

@@ -29,7 +29,7 @@ import { Workload } from './workload.ts'
 
 /** How long a replica of a healthy cluster may serve less than it should, while it detects corruption. */
 const VERIFY = { attempts: 20, pauseMs: 250 }
-/** How long a partition whose only copy was damaged gets to harm the other replicas before its topic is deleted. */
+/** The wait before deleting a topic whose only complete replica is corrupt, so that harm to other replicas shows. */
 const FORFEIT_MS = 1_000
 /** The scrubber verifies all logs of a seed within this time. */
 const SCRUB_MS = 4_000
@@ -39,11 +39,11 @@ export interface SafetyOptions extends FeatureChoice {
   readonly linesMax?: number
 }
 
-/** `loadPoints` must have been called before this module is imported, or the seed has no marks and fault sites. */
+/** Call `loadPoints` before importing this module, or coverage marks and fault injection sites are disabled. */
 export async function simulateSafety(options: SafetyOptions): Promise<ClusterOutcome> {
   const { seed, linesMax = 0 } = options
   const plan = drawPlan(seed, options)
-  // A store needs the latest version.
+  // An object store requires the latest protocol version.
   const hasStore = plan.features.includes('restore') && plan.version === null
   const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS) }
   const cluster = new SimCluster({ ...plan, seed, linesMax, settings })
@@ -81,20 +81,13 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts, marks }
 }
 
-/** For the trace of a seed that fails. */
+/** Describes each replica, for the trace of a failing seed. */
 function* replicaStates({ machines }: SimCluster): Generator<string> {
   for (const { id, running } of machines.values()) {
-    for (const {
-      topic,
-      index,
-      log,
-      lastStableOffset,
-      highWatermark,
-      needsRepair: isDamaged
-    } of running?.partitions.all() ?? []) {
+    for (const { topic, index, log, lastStableOffset, highWatermark, needsRepair } of running?.partitions.all() ?? []) {
       const offsets = `start=${log.logStartOffset} lso=${lastStableOffset} hw=${highWatermark}`
       const ends = `durable=${log.durableEndOffset} end=${log.logEndOffset}`
-      yield `n${id} has ${topic.slice(0, 20)}-${index}: ${offsets} ${ends}${isDamaged ? ' damaged' : ''}`
+      yield `n${id} has ${topic.slice(0, 20)}-${index}: ${offsets} ${ends}${needsRepair ? ' damaged' : ''}`
     }
   }
 }
@@ -118,7 +111,7 @@ class SafetyRun {
     context.oracle.onChange = (history, isNewFault) => this.#onChange(history, isNewFault === true)
   }
 
-  /** False: an internal topic has lost its only copy, so the seed ends early. */
+  /** Returns false if the run ended early because an internal topic lost its only complete replica. */
   async play(): Promise<boolean> {
     const { cluster, plan, model, random, has } = this.#context
     if (plan.brokers === 1) await unregisterOnlyBroker(this.#context)
@@ -133,7 +126,7 @@ class SafetyRun {
       if (!(await this.#playEpisode(random.pick(model.partitions), number))) return false
     }
     if (random.chance(0.5)) await checkService(this.#context, this.#workload, this.#verifier)
-    // Every partition accepts writes again.
+    // Checks that every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
     await this.#quiesce()
     if (committer === null) return true
@@ -151,7 +144,7 @@ class SafetyRun {
     await playEpisode({ ...this.#context, ...parts, ledger, topic }, this.#forfeits)
     this.#workload.endTransaction()
     await cluster.sleep(0)
-    // Until the scrubber has seen the bad disk, its corruption can still reach a partition's only copy.
+    // Waits for the scrubber: until it has run, a corrupt log can still become a partition's only complete replica.
     if (oracle.fault !== null) {
       await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
       await cluster.sleep(SCRUB_MS)
@@ -159,7 +152,7 @@ class SafetyRun {
     await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
-    if (this.#forfeits.length > 0) await this.#giveUp()
+    if (this.#forfeits.length > 0) await this.#deleteLostTopics()
     await this.#verify()
     cluster.tcp.slowLinks.clear()
     return true
@@ -184,12 +177,12 @@ class SafetyRun {
     if (ledger !== undefined) ledger.isUnchecked ||= history.uncleanEpoch >= 0
     checks.isRepairing = fault !== null
     if (fault === null || history.isAbandoned || !fault.destroys(history)) return
-    // An election of the bad replica is judged first, when its broker takes over.
+    // Waits for a newly elected leader to take over, so that an election of the corrupt replica is checked first.
     const { leader, leaderEpoch } = history.image
     const isElecting = !isNewFault && leader >= 0 && history.stateOf(leader).leaderEpoch !== leaderEpoch
     if (isElecting || !isOnlyCopy(this.#context, history, fault.id)) return
     const lost = forfeit(this.#context, history, (target, id) => id === fault.id && fault.isDamaged(target))
-    // An operation in flight may remove the other copies.
+    // An admin operation in flight may remove the other replicas.
     const isChecked = this.#operator.tasks.problem() === null && isNewFault
     history.expectsFurthest = isChecked && lost.survivors.length > 0 && history.stateOf(fault.id).replica === null
     this.#forfeits.push(isChecked ? lost : { ...lost, survivors: [] })
@@ -209,11 +202,11 @@ class SafetyRun {
     return committer
   }
 
-  /** The one thing that needs an operator: topics with a partition that has lost its only copy are deleted. */
-  async #giveUp(): Promise<void> {
+  /** Deletes topics in which a partition lost its only complete replica. No other fault needs an operator. */
+  async #deleteLostTopics(): Promise<void> {
     const { cluster, model } = this.#context
     await cluster.sleep(FORFEIT_MS)
-    // A broker cannot leave until the offline partition that it is handing over has been deleted.
+    // A broker cannot leave until an offline partition that is being reassigned away from it has been deleted.
     const isStuck = (lost: Forfeit): boolean => {
       const { leader, removing = [] } = cluster.partition(lost) ?? {}
       return leader === -1 && removing.length > 0

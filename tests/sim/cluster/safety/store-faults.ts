@@ -6,7 +6,7 @@ import type { Context } from './context.ts'
 
 export const STORE_URL = 's3://bucket/first'
 
-/** Short enough that a seed sees many uploads, cuts and collections. */
+/** The intervals are short, so that one run has many uploads, backups and garbage collections. */
 export const STORE_SETTINGS = {
   'remote.storage.url': STORE_URL,
   'remote.log.manager.task.interval.ms': '300',
@@ -21,16 +21,16 @@ export function drawTiering(random: Random): Configs {
   return { 'remote.storage.enable': 'true', ...local }
 }
 
-/** Lasts until `healStore`. */
+/** Injects a random object store fault, which lasts until `healStore`. */
 export function disturbStore({ cluster, random, count }: Context): void {
   const { store } = cluster
-  const own = random.fork(`store ${cluster.nowMs}`)
+  const storeRandom = random.fork(`store ${cluster.nowMs}`)
   const kind = random.pick(['store outage', 'slow store', 'flaky store'])
   count(kind)
   cluster.trace.add(`FAULT: ${kind}`)
-  if (kind === 'slow store') store.latencyMs = () => own.pick([5, 200, 3_000])
+  if (kind === 'slow store') store.latencyMs = () => storeRandom.pick([5, 200, 3_000])
   else if (kind === 'store outage') store.faultOf = () => 'unavailable'
-  else store.faultOf = () => (own.chance(0.3) ? own.pick(FAULTS) : null)
+  else store.faultOf = () => (storeRandom.chance(0.3) ? storeRandom.pick(FAULTS) : null)
 }
 
 export function healStore({ cluster: { store } }: Context): void {

@@ -10,7 +10,7 @@ export class Tasks {
     void run().then(() => this.#running.delete(task))
   }
 
-  /** Null if all have ended, except those whose names match `ignored`. */
+  /** Names an unfinished task that does not match `ignored`. Null if there is none. */
   problem(ignored?: RegExp): string | null {
     const task = [...this.#running].find(({ name }) => ignored?.test(name) !== true)
     return task === undefined ? null : `${task.name} is not done`

@@ -15,7 +15,7 @@ import type { Context } from './context.ts'
 import { SessionConsumer } from './session-consumer.ts'
 import { Tasks } from './tasks.ts'
 
-/** More partitions than a broker reads without yielding. */
+/** More partitions than a broker reads without yielding to the event loop. */
 const WIDE_FETCH_PARTITIONS = 100
 export const PRODUCE_VERSION = 13
 const COMMIT_TIMEOUT_MS = 60_000
@@ -30,10 +30,10 @@ export class Workload {
   readonly #producers = new Map<PartitionLedger, { readonly producer: IdempotentProducer; backlog: number }>()
   readonly tasks = new Tasks()
   readonly #consumers = new Map<PartitionLedger, SessionConsumer>()
-  readonly #bulky = new Set<PartitionLedger>()
+  readonly #bulkWritten = new Set<PartitionLedger>()
   /** Far above the ids that the cluster assigns, also after a restore. */
   #nextProducerId = 2 ** 40
-  /** Lets the open transaction end; null: none is open. */
+  /** Lets the open transaction finish. Null if none is open. */
   #endTransaction: (() => void) | null = null
 
   constructor(context: Context) {
@@ -107,16 +107,16 @@ export class Workload {
     }
   }
 
-  /** Once per partition. */
+  /** Writes the BULK data, at most once per partition. */
   async writeBulk(ledger: PartitionLedger): Promise<void> {
-    if (this.#bulky.has(ledger)) return
-    this.#bulky.add(ledger)
+    if (this.#bulkWritten.has(ledger)) return
+    this.#bulkWritten.add(ledger)
     await this.#context.cluster.sleep(100)
     this.append(ledger, BULK.batches, undefined, BULK.valueBytes)
     await this.#context.cluster.sleep(300)
   }
 
-  /** With an idempotent producer, which retries until its batches are acknowledged. */
+  /** Writes with an idempotent producer, which retries until its batches are acknowledged. */
   write(ledger: PartitionLedger, batches: number): void {
     const state = this.#producers.get(ledger) ?? { producer: new IdempotentProducer(this.#session, ledger), backlog: 0 }
     this.#producers.set(ledger, state)

@@ -1,4 +1,4 @@
-// Judges each command of a controller against the metadata on which it was decided: what it changes, and its response.
+// Checks the changes and the response of each controller command against the metadata on which it was decided.
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage, TopicImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
@@ -10,20 +10,20 @@ import { intercept, isLive as isLiveNow, keyOf, type WatchedBroker } from './wat
 
 export function watchController(broker: WatchedBroker): void {
   const { local, peers, check } = broker
-  // A command enqueues its decision before it returns.
+  // The command being called. A command enqueues its decision synchronously, so the queue's hook can read this.
   let current: Command = {}
-  const as = <T>(command: Command, run: () => T): T => {
+  const withCommand = <T>(command: Command, run: () => T): T => {
     current = command
     const result = run()
     current = {}
     return result
   }
-  intercept(local.cluster, 'register', (run, registration) => as({ registration }, () => run(registration)))
-  intercept(local.cluster, 'changeBrokerState', (run, state) => as({ state }, () => run(state)))
-  intercept(local.cluster, 'reportDiskFull', (run, space) => as({ space }, () => run(space)))
-  intercept(local.cluster, 'alterPartition', (run, proposals) => as({ proposals }, () => run(proposals)))
-  intercept(local.cluster, 'reassign', (run, reassignments) => as({ reassignments }, () => run(reassignments)))
-  watchDuties(broker)
+  intercept(local.cluster, 'register', (run, registration) => withCommand({ registration }, () => run(registration)))
+  intercept(local.cluster, 'changeBrokerState', (run, state) => withCommand({ state }, () => run(state)))
+  intercept(local.cluster, 'reportDiskFull', (run, space) => withCommand({ space }, () => run(space)))
+  intercept(local.cluster, 'alterPartition', (run, proposals) => withCommand({ proposals }, () => run(proposals)))
+  intercept(local.cluster, 'reassign', (run, reassignments) => withCommand({ reassignments }, () => run(reassignments)))
+  watchPeriodicTasks(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
   intercept(peers, 'surveyLogs', async (run, partitions) => {
     const reportsOf = await run(partitions)
@@ -33,9 +33,9 @@ export function watchController(broker: WatchedBroker): void {
       return reports
     }
   })
-  intercept(local.queue, 'run', (run, event, decide, onRefused) => {
+  intercept(local.queue, 'run', (run, event, decide, onRejected) => {
     const command = { ...current, event }
-    const judged: typeof decide = () => {
+    const checkedDecide: typeof decide = () => {
       surveyed.clear()
       const { records, respond } = decide()
       const changes = changesOf(broker, command, records)
@@ -56,12 +56,12 @@ export function watchController(broker: WatchedBroker): void {
       }
       return { records, respond: checkedResponse }
     }
-    return run(event, judged, onRefused)
+    return run(event, checkedDecide, onRejected)
   })
 }
 
-/** The controller's periodic work finds exactly the partitions that need it. */
-function watchDuties(broker: WatchedBroker): void {
+/** Checks that the controller's periodic tasks run exactly when a partition needs them. */
+function watchPeriodicTasks(broker: WatchedBroker): void {
   const { local, model, check } = broker
   const some = (test: (partition: PartitionImage, topic: TopicImage) => boolean): boolean =>
     [...local.store.image.topics()].some(topic => topic.partitions.some(partition => test(partition, topic)))
@@ -98,7 +98,7 @@ function watchDuties(broker: WatchedBroker): void {
   })
 }
 
-/** Every partition, also those that the records leave as they are. */
+/** Returns a Change for every partition, including those that `records` leave unchanged. */
 function changesOf(broker: WatchedBroker, command: Command, records: readonly MetadataRecord[]): Map<string, Change> {
   const { image } = broker.local.store
   const brokers = new Map(image.brokers)
@@ -162,7 +162,7 @@ function checkResults(command: Command, changes: ReadonlyMap<string, Change>, re
   }
 }
 
-/** KIP-497 and KIP-903. */
+/** Checks the result of an AlterPartition request against KIP-497 and KIP-903. */
 function checkProposal(
   { before, after, brokers, isLive, comparesLogs, rule }: Change,
   proposal: IsrChange,
@@ -194,7 +194,7 @@ function checkProposal(
   rule(isRejected && after.isr.join() === before.isr.join(), 'STALE_REQUEST', `an ineligible member gets ${result}`)
 }
 
-/** KIP-455. */
+/** Checks the result of a reassignment request against KIP-455. */
 function checkReassignment(
   { before, after, brokers, rule }: Change,
   { replicas }: Reassignment,

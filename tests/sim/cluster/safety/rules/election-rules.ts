@@ -5,7 +5,7 @@ import type { LogReport } from '../../parts.ts'
 import type { Change } from './partition-rules.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-/** An election need not wait for a second log if this one has not been closed since it was in the ISR. */
+/** Checks that a log that stayed open since it was in the ISR counts as verified, so that no election is delayed. */
 export function watchReports({ replication, oracle, machine, check }: WatchedBroker): void {
   intercept(replication, 'describeLog', (describe, topicId, index) => {
     const report = describe(topicId, index)
@@ -53,8 +53,8 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   }
   if (isUnclean && history?.isUncleanAllowed !== false) return rule(!isStaleWinner(change, reports), 'a stale log wins')
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
-  const isDamagedMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
-  rule(isUnclean !== isDamagedMember, 'followers keep their logs only for a damaged leader that was eligible')
+  const isCorruptElrMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
+  rule(isUnclean !== isCorruptElrMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
 
 /** The winner was emptied before the previous unclean election, and another replica has records that survived it. */
@@ -69,8 +69,8 @@ function isStaleWinner({ before, after }: Change, reports: ReadonlyMap<number, L
 }
 
 /**
- * `intact`: the eligible logs without known damage, of which `proven` are verified. `others`: the logs that may show
- * that a sole one is short.
+ * `intact` lists the eligible replicas without known corruption, and `proven` those of them that are verified. `others`
+ * lists the replicas whose logs may reveal that the only intact log is too short.
  */
 function checkWinner(
   { before, after }: Change,

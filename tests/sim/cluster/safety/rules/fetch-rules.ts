@@ -8,7 +8,7 @@ import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 type Response = Input<FetchResponse>
 
-/** How often a request is preceded by copies with a wrong session or registration. */
+/** The probability that a request is preceded by forged copies with a wrong session or broker epoch. */
 const FORGERY_CHANCE = 0.01
 
 /** A partition's latest request, and what the leader has sent for it since. */
@@ -31,7 +31,7 @@ interface FetchSession {
 
 export class FetchRules {
   readonly #broker: WatchedBroker
-  /** By follower. */
+  /** Keyed by follower id. */
   readonly #sessions = new Map<number, FetchSession>()
   #requestCount = 0
 
@@ -40,20 +40,20 @@ export class FetchRules {
     const random = cluster.random.fork(`forgeries ${broker.machine.id} ${cluster.nowMs}`)
     this.#broker = broker
     intercept(replication, 'handleFetch', (respond, sent, context) => {
-      // The broker's own limit is far above what a seed writes.
+      // Lowers `maxBytes`, because a simulation never writes enough to reach the broker's own limit.
       const request = { ...sent, maxBytes: plan.fetchBytesMax ?? sent.maxBytes }
       const { replicaId } = request.replicaState
       const number = ++this.#requestCount
       if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE))
-        for (const forged of forgeriesOf(request)) check(() => this.#checkRefused(replicaId, respond(forged, context)))
+        for (const forged of forgeriesOf(request)) check(() => this.#checkRejected(replicaId, respond(forged, context)))
       const response = respond(request, context)
       if (response === null) return response
       const isDelayed = response instanceof Promise
       check(() => {
-        if (isDelayed || response.errorCode === 0) this.#accepted(request, context.session?.connectionId ?? 0)
+        if (isDelayed || response.errorCode === 0) this.#onAccepted(request, context.session?.connectionId ?? 0)
         if (!isDelayed) this.#checkRanges(replicaId, response)
       })
-      void Promise.resolve(response).then(own => check(() => this.#responded(request, own, number)))
+      void Promise.resolve(response).then(own => check(() => this.#onResponse(request, own, number)))
       return response
     })
   }
@@ -67,12 +67,12 @@ export class FetchRules {
     return this.#sessions.get(followerId)?.partitions.get(keyOf(partition))
   }
 
-  #checkRefused(followerId: number, response: Response | Promise<Response> | null): void {
-    const isRefused = !(response instanceof Promise) && response?.errorCode !== 0
-    this.#rule(isRefused, 'STALE_REQUEST', followerId, 'accepts a fetch with a wrong session or broker epoch')
+  #checkRejected(followerId: number, response: Response | Promise<Response> | null): void {
+    const isRejected = !(response instanceof Promise) && response?.errorCode !== 0
+    this.#rule(isRejected, 'STALE_REQUEST', followerId, 'accepts a fetch with a wrong session or broker epoch')
   }
 
-  #accepted({ replicaState, sessionId, topics, forgottenTopicsData }: FetchRequest, connectionId: number): void {
+  #onAccepted({ replicaState, sessionId, topics, forgottenTopicsData }: FetchRequest, connectionId: number): void {
     const { replicaId, replicaEpoch: brokerEpoch } = replicaState
     const fresh: FetchSession = { brokerEpoch, connectionId, partitions: new Map(), requestedMs: 0 }
     const known = this.#sessions.get(replicaId) ?? fresh
@@ -108,7 +108,7 @@ export class FetchRules {
     }
   }
 
-  /** OFFSET_OUT_OF_RANGE makes the follower reset its log. */
+  /** Checks that each OFFSET_OUT_OF_RANGE is justified, because it makes the follower reset its log. */
   #checkRanges(followerId: number, { responses }: Response): void {
     for (const { topicId = '', partitions } of responses) {
       for (const { partitionIndex, errorCode } of partitions) {
@@ -128,7 +128,7 @@ export class FetchRules {
     }
   }
 
-  #responded(
+  #onResponse(
     { replicaState, sessionId, maxBytes }: FetchRequest,
     { responses, errorCode }: Response,
     number: number
@@ -140,11 +140,11 @@ export class FetchRules {
     const sizes = partitions.map(({ records }) => records?.length ?? 0).filter(bytes => bytes > 0)
     const isWithin = sizes.length <= 1 || sizes.reduce((sum, bytes) => sum + bytes) <= maxBytes
     this.#rule(isWithin, 'FETCH', replicaState.replicaId, `exceeds the limit of ${maxBytes} bytes`)
-    this.#checkNews(replicaState.replicaId, responses, number)
+    this.#checkIncremental(replicaState.replicaId, responses, number)
   }
 
   /** KIP-227: a response has only the partitions with something that the follower does not know. */
-  #checkNews(followerId: number, responses: Response['responses'], number: number): void {
+  #checkIncremental(followerId: number, responses: Response['responses'], number: number): void {
     for (const { topicId = '', partitions } of responses) {
       for (const { partitionIndex: index, highWatermark, logStartOffset = -1, ...rest } of partitions) {
         const known = this.partitionOf(followerId, { topicId, index })

@@ -6,15 +6,15 @@ import { nameOf } from '../../machine.ts'
 import { THROTTLED_BYTES_PER_SECOND } from '../plan.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
-/** Silence is counted in ticks, so that a pause of the process counts as one. */
+/** Time without a response is counted in timer ticks, so that a process pause counts as only one tick. */
 const TICK_MS = 500
-/** The fetcher gives up after 2 s, and notices a part of a response up to 2 s late. */
+/** The fetcher times out after 2 s, and notices a partial response up to 2 s late. */
 const SILENT_TICKS_MAX = { afterResponse: 6, afterPart: 11 }
 /** The first fetch size of a new replica that shares its connection with an ISR member. */
 const CATCH_UP_BYTES = 16 * 1024
 
 interface LinkState {
-  /** The partitions of its fetch session, with their leaders. */
+  /** The leader of each partition in the connection's fetch session. */
   readonly session: Map<string, number>
   inFlight: number
   receivedBytes: number | undefined
@@ -27,7 +27,7 @@ export class FetcherRules {
   readonly #links = new Map<LeaderLink, LinkState>()
   /** When the throttle allows the next request of a new replica. */
   readonly #dueMs = new WeakMap<FollowerFetchState, number>()
-  /** By leader, the responses that have measured the connection, because they left a new replica behind. */
+  /** Per leader, the number of responses that left a new replica still behind, and so measured the bandwidth. */
   readonly #measurements = new Map<number, number>()
 
   constructor(broker: WatchedBroker) {

@@ -12,7 +12,7 @@ interface LogState {
   readonly truncationCount: number
 }
 
-/** The replica before it began to follow. */
+/** The replica's state before it became a follower. */
 interface InitialState {
   readonly truncationCount: number
   readonly latestEpoch: number
@@ -25,7 +25,7 @@ function stateOf({ log, truncationCount }: Replica): LogState {
 export class FollowerRules {
   readonly #broker: WatchedBroker
   readonly #replica: Replica
-  #requested: FollowedPartition | null = null
+  #lastRequest: FollowedPartition | null = null
 
   constructor(broker: WatchedBroker, following: FollowerFetchState, initial: InitialState) {
     const { replica, isWithdrawn } = following
@@ -34,8 +34,8 @@ export class FollowerRules {
     broker.check(() => this.#checkStart(initial))
     intercept(following, 'request', (request, bytesMax) => {
       const requested = request(bytesMax)
-      if (this.#requested === null) broker.check(() => this.#checkFirstRequest(requested))
-      this.#requested = requested
+      if (this.#lastRequest === null) broker.check(() => this.#checkFirstRequest(requested))
+      this.#lastRequest = requested
       return requested
     })
     intercept(following, 'accept', (accept, response) => {
@@ -52,7 +52,7 @@ export class FollowerRules {
     })
   }
 
-  /** An empty log joins the ISR without a comparison of epochs, so nothing in it may be from lost records. */
+  /** An empty log joins the ISR without an epoch check, so it must keep no state from records lost in an election. */
   #checkStart({ truncationCount, latestEpoch }: InitialState): void {
     const isReset = this.#replica.truncationCount > truncationCount
     const { log, uncleanEpoch, isInIsr } = this.#replica
@@ -62,16 +62,16 @@ export class FollowerRules {
     this.#rule(!isStale, 'keeps the producer state from before an unclean election')
   }
 
-  /** An unfinished copy of a compacted log starts over, so it must not join the ISR before the response. */
+  /** A follower with a partial copy of a compacted log will start over, so it must not yet qualify for the ISR. */
   #checkFirstRequest({ fetchOffset, lastFetchedEpoch, logStartOffset }: FollowedPartition): void {
     if (lastFetchedEpoch < 0 || this.#broker.machine.hasDiskErrors) return
     const isUnfinished = fetchOffset < this.#replica.purgedOffset
     this.#rule(isUnfinished === logStartOffset < 0, `reports the log start ${logStartOffset}`)
   }
 
-  /** The response has neither an error nor a divergence. */
+  /** Checks that a log reset is justified when the response has neither an error nor a diverging epoch. */
   #checkReset({ endOffset }: LogState, { records, logStartOffset, compaction }: LeaderResponse): void {
-    const { fetchOffset, logStartOffset: reportedStart = -1, lastFetchedEpoch = -1 } = this.#requested ?? {}
+    const { fetchOffset, logStartOffset: reportedStart = -1, lastFetchedEpoch = -1 } = this.#lastRequest ?? {}
     const isInsideBatch = records !== null && records.length >= HEADER_BYTES && readBaseOffset(records, 0) < endOffset
     const isUnprovable = endOffset === logStartOffset && lastFetchedEpoch >= 0
     const hasCause = isInsideBatch || isUnprovable || endOffset < compaction.purgedOffset
@@ -85,7 +85,7 @@ export class FollowerRules {
     const { logStartOffset, logEndOffset, durableEndOffset } = log
     this.#rule(logStartOffset <= Math.max(before.startOffset, response.logStartOffset), 'deletes more than its leader')
     if (step === 'later') return
-    // Before a reset, each response saves a part of the records that an unclean election may have given up.
+    // Before a reset, the follower saves the records that an unclean election may have lost, some per response.
     const isSaving = uncleanEpoch >= 0 && logEndOffset === response.logStartOffset && logStartOffset < logEndOffset
     if (logEndOffset > before.endOffset) {
       const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset

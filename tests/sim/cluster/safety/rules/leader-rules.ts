@@ -16,12 +16,12 @@ interface Report {
   readonly offset: number
   readonly logStartOffset: number
   readonly contact: { readonly lastContactMs: number }
-  /** When it first reported this offset, and when it last reported the leader's log end. */
+  /** When the follower first reported this offset, and when it last reported the leader's log end. */
   readonly advancedMs: number
   readonly caughtUpMs: number
   /** The leader's log end at that fetch. */
   readonly leaderEnd: number
-  /** Until when it is one fetch behind, so that commits may wait for it although it is outside the ISR. */
+  /** Until this time the follower counts as one fetch behind, so commits may wait for it even outside the ISR. */
   readonly almostCaughtUpUntilMs: number
 }
 
@@ -32,12 +32,12 @@ export class LeaderRules {
   readonly #startOffset: number
   readonly #startMs: number
   readonly #reports = new Map<number, Report>()
-  /** By follower, a log end that it has not reached, and when the leader had it. */
-  readonly #behind = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
+  /** For each lagging follower, a log end offset that it has not reached, and when the leader reached it. */
+  readonly #lagging = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
   /** The last proposal. `failedMs` is Infinity while it is in flight, and after it has been applied or superseded. */
-  #last = { partitionEpoch: -1, failedMs: 0 }
-  readonly #stuck: StuckRules
-  /** By follower, whether it was live at its last fetch or review. */
+  #lastProposal = { partitionEpoch: -1, failedMs: 0 }
+  readonly #stuckRules: StuckRules
+  /** Whether each follower was live at its last fetch or at the leader's last periodic check. */
   readonly #wasLive = new Map<number, boolean>()
 
   constructor(broker: WatchedBroker, leadership: Leadership, fetches: FetchRules) {
@@ -46,7 +46,7 @@ export class LeaderRules {
     this.#fetches = fetches
     this.#startOffset = leadership.replica.log.logEndOffset
     this.#startMs = this.#nowMs
-    this.#stuck = new StuckRules(broker, leadership, fetches)
+    this.#stuckRules = new StuckRules(broker, leadership, fetches)
     intercept(leadership, 'onFollowerFetch', (fetched, contact, offset, logStartOffset = 0) => {
       const [known, nowMs] = [this.#reports.get(contact.brokerId), this.#nowMs]
       const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
@@ -62,9 +62,9 @@ export class LeaderRules {
         leaderEnd,
         almostCaughtUpUntilMs
       })
-      if (offset >= (this.#behind.get(contact.brokerId)?.offset ?? 0)) this.#behind.delete(contact.brokerId)
+      if (offset >= (this.#lagging.get(contact.brokerId)?.offset ?? 0)) this.#lagging.delete(contact.brokerId)
       this.#wasLive.set(contact.brokerId, isLive(broker, contact.brokerId))
-      this.#stuck.fetched(contact.brokerId, offset)
+      this.#stuckRules.fetched(contact.brokerId, offset)
       const isCounted = fetched(contact, offset, logStartOffset)
       const { inSync } = leadership
       const isReplica = inSync?.followerIds.includes(contact.brokerId) || inSync?.isAdding(contact.brokerId) || false
@@ -74,22 +74,23 @@ export class LeaderRules {
     })
     intercept(leadership, 'checkFollowers', review => {
       for (const id of this.#wasLive.keys()) this.#wasLive.set(id, isLive(broker, id))
-      this.#stuck.review(review, id => this.#reports.get(id)?.offset ?? -1)
+      this.#stuckRules.review(review, id => this.#reports.get(id)?.offset ?? -1)
       broker.check(() => this.#checkFollowers())
     })
   }
 
   proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {
-    if (proposal.isYielding === true) return this.#stuck.checkYield()
+    if (proposal.isYielding === true) return this.#stuckRules.checkYield()
     const { partitionEpoch, isRetry } = proposal
-    const isDue = partitionEpoch > this.#last.partitionEpoch || this.#nowMs >= this.#last.failedMs + BACKOFF_MS.min
+    const isDue =
+      partitionEpoch > this.#lastProposal.partitionEpoch || this.#nowMs >= this.#lastProposal.failedMs + BACKOFF_MS.min
     this.#rule(
       isDue,
       'PROPOSAL',
       `proposes again for partition epoch ${partitionEpoch}, without a failure and a backoff`
     )
     const last = { partitionEpoch, failedMs: Number.POSITIVE_INFINITY }
-    this.#last = last
+    this.#lastProposal = last
     const failed = (): void => void (last.failedMs = this.#nowMs)
     response.then(each => {
       if (each.kind === 'refused' || (each.kind === 'accepted' && each.partitionEpoch === partitionEpoch)) failed()
@@ -126,7 +127,7 @@ export class LeaderRules {
       this.#rule(!this.#isHealthy(id), 'PROPOSAL', `removes ${nameOf(id)} from the ISR, which keeps up`)
   }
 
-  /** This leader has confirmed that it knows that the follower is about to reset its log. */
+  /** Whether this leader has acknowledged that the follower is about to reset its log. */
   #isWithdrawn(id: number): boolean {
     const { replica, epoch } = this.leadership
     const history = this.#broker.oracle.find(replica.topicId, replica.index)
@@ -168,14 +169,16 @@ export class LeaderRules {
     const { partitionEpoch = 0 } = local.store.image.topicById(replica.topicId)?.partitions[replica.index] ?? {}
     const isApplied = local.controller.appliedIndex === local.store.knownIndex
     const isFree =
-      (isApplied && partitionEpoch > this.#last.partitionEpoch) || nowMs > this.#last.failedMs + BACKOFF_MS.max
+      (isApplied && partitionEpoch > this.#lastProposal.partitionEpoch) ||
+      nowMs > this.#lastProposal.failedMs + BACKOFF_MS.max
     if (isFree) this.#checkCommit(inSync)
     for (const id of inSync.followerIds) {
       const { offset = -1, advancedMs = this.#startMs } = this.#reports.get(id) ?? {}
       const { logEndOffset } = replica.log
-      if (offset < logEndOffset && !this.#behind.has(id)) this.#behind.set(id, { offset: logEndOffset, sinceMs: nowMs })
-      const lagMs = nowMs - (this.#behind.get(id)?.sinceMs ?? nowMs)
-      const isLate = lagMs > replication.lagMsMax(id) + SLACK_MS || this.#stuck.isOverdue(id)
+      if (offset < logEndOffset && !this.#lagging.has(id))
+        this.#lagging.set(id, { offset: logEndOffset, sinceMs: nowMs })
+      const lagMs = nowMs - (this.#lagging.get(id)?.sinceMs ?? nowMs)
+      const isLate = lagMs > replication.lagMsMax(id) + SLACK_MS || this.#stuckRules.isOverdue(id)
       const isOut = isLate || (offset >= 0 && offset < replica.highWatermark)
       this.#rule(!isFree || !isOut || !inSync.members.includes(id), 'PROPOSAL', `keeps ${nameOf(id)} in the ISR`)
       const hasPurgeWaitExpired = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.needsRepair

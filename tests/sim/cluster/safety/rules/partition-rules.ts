@@ -1,4 +1,4 @@
-// The rules for one partition's metadata before and after a command: each change has a cause, and each cause a change.
+// The rules for how a command changes a partition's metadata: it makes every required change, and no other.
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../broker-parts.ts'
 import type { ControllerEvent, IsrChange, LocalMetadata, Reassignment } from '../../parts.ts'
 import { completeReplicas } from '../model.ts'
@@ -20,13 +20,13 @@ export interface Change {
   readonly topic: TopicImage
   readonly before: PartitionImage
   readonly after: PartitionImage
-  /** The command's proposals for the state `before`. */
+  /** The command's ISR changes that are based on the state `before`. */
   readonly proposals: readonly IsrChange[]
-  /** As the command leaves them, like `isLive`. */
+  /** `brokers` and `isLive` reflect the state after the command. */
   readonly brokers: MetadataImage['brokers']
   readonly isLive: (id: number) => boolean
   readonly comparesLogs: boolean
-  /** `flush.policy=os` */
+  /** Whether the topic has `flush.policy=os`. */
   readonly mayLoseUnflushed: boolean
   /** Throws a Violation that describes the change, unless `condition` holds. */
   readonly rule: (condition: boolean, invariant: string, what: string) => void

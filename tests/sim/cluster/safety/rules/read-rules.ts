@@ -5,13 +5,13 @@ import { nameOf } from '../../machine.ts'
 import type { Replica } from '../../parts.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-/** Reads each offset once, when the replica first has no leader to follow. The broker already knows of the damage. */
+/** Reads each offset once, the first time that a replica with a known lost range has no leader to follow. */
 export function watchLostRanges({ replication, machine, check }: WatchedBroker): void {
   const checked = new WeakSet<Replica>()
   intercept(replication, 'unfollow', (unfollow, replica) => {
     unfollow(replica)
-    const { log, topic, index, isSoleReplica: isAlone, isClosed: isGone, needsRepair: isDamaged } = replica
-    if (checked.has(replica) || isAlone || isGone || !isDamaged || log.lostRanges.length === 0) return
+    const { log, topic, index, isSoleReplica, isClosed, needsRepair } = replica
+    if (checked.has(replica) || isSoleReplica || isClosed || !needsRepair || log.lostRanges.length === 0) return
     checked.add(replica)
     check(() => {
       for (let offset = replica.sharedLogStart; offset < log.logEndOffset; offset++) {

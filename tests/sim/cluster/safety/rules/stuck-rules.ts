@@ -1,4 +1,5 @@
-// The rules for a partition that cannot commit although its brokers are live: which replica has to give way, and when.
+// The rules for a partition that cannot commit although its brokers are live: when a stuck follower must leave the ISR,
+// and when the leader must yield (give up its leadership).
 import type { IsrTracker, Leadership } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
@@ -8,18 +9,18 @@ import { intercept, isLive, SLACK_MS, type WatchedBroker } from './watched-broke
 
 /** See "Failover and leader election" in docs/CLUSTER.md. */
 const YIELD_MS = 2_000
-/** A leader reviews its followers four times a second. Unlike a clock, this count stops while the process is paused. */
+/** Counts the leader's checks of its followers, four a second. Unlike a clock, the count stops in a process pause. */
 const REVIEWS_UNTIL_YIELD = 12
 
-/** The high watermark at each replica's last yield. */
-const yielded = new WeakMap<Replica, number>()
+/** The high watermark at which each replica last gave up its leadership. */
+const yieldOffsets = new WeakMap<Replica, number>()
 
 export class StuckRules {
   readonly #broker: WatchedBroker
   readonly #leadership: Leadership
   readonly #fetches: FetchRules
-  /** The followers that the leader has counted as stuck during the current review. */
-  readonly #blamed = new Set<number>()
+  /** The followers that the leader has marked as stuck during the current check. */
+  readonly #markedStuck = new Set<number>()
   /** By follower, the offset at which it is stuck, and since when. */
   readonly #stuck = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
   #isWatching = false
@@ -41,13 +42,13 @@ export class StuckRules {
     })
   }
 
-  /** Runs the leader's `review` of its followers. `offsetOf`: a follower's last accepted fetch offset. */
+  /** Runs and verifies the leader's periodic check. `offsetOf` returns a follower's last accepted fetch offset. */
   review(review: () => void, offsetOf: (id: number) => number): void {
     const { inSync } = this.#leadership
     if (inSync === null) return review()
-    if (!this.#isWatching) intercept(inSync, 'markStuck', (stuck, id) => this.#blamed.add(id) && stuck(id))
+    if (!this.#isWatching) intercept(inSync, 'markStuck', (stuck, id) => this.#markedStuck.add(id) && stuck(id))
     this.#isWatching = true
-    this.#blamed.clear()
+    this.#markedStuck.clear()
     review()
     this.#broker.check(() => {
       for (const id of inSync.followerIds) this.#checkFollower(inSync, id, offsetOf)
@@ -55,7 +56,7 @@ export class StuckRules {
     })
   }
 
-  /** The follower has not appended its next records for longer than a session lasts. */
+  /** Whether the follower has been stuck for longer than the session timeout. */
   isOverdue(id: number): boolean {
     const { replication } = this.#broker
     const sinceMs = Math.max(this.#stuck.get(id)?.sinceMs ?? this.#nowMs, replication.lastPauseEndMs())
@@ -80,9 +81,9 @@ export class StuckRules {
       'yields although no other leader could commit'
     )
     const waitMs =
-      yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
+      yieldOffsets.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
     this.#rule(nowMs - this.#yieldedMs >= waitMs, `yields within ${waitMs} ms`)
-    yielded.set(replica, replica.highWatermark)
+    yieldOffsets.set(replica, replica.highWatermark)
     this.#yieldedMs = nowMs - SLACK_MS
   }
 
@@ -90,7 +91,7 @@ export class StuckRules {
     return this.#broker.replication.clock.monotonicMs()
   }
 
-  /** A follower is to blame for unconfirmed records exactly if the other replicas could commit them without it. */
+  /** A follower must be marked as stuck exactly if the other replicas could commit its next records without it. */
   #checkFollower({ members }: IsrTracker, id: number, offsetOf: (id: number) => number): void {
     const { replica, epoch, minInSync } = this.#leadership
     const { requested, hasRecords, isRepeated } = this.#fetches.partitionOf(id, replica) ?? {}
@@ -99,17 +100,20 @@ export class StuckRules {
     const hasLeader = replica.settings.flushPolicy === 'os' || replica.log.durableEndOffset > offset
     const confirmed = members.filter(member => offsetOf(member) > offset)
     const isBlocking = hasRecords === true && hasLeader && confirmed.length + 1 >= minInSync
-    this.#rule(this.#blamed.has(id) === isBlocking, `${isBlocking ? 'waits for' : 'blames'} ${nameOf(id)} at ${offset}`)
+    this.#rule(
+      this.#markedStuck.has(id) === isBlocking,
+      `${isBlocking ? 'waits for' : 'blames'} ${nameOf(id)} at ${offset}`
+    )
     if ((isBlocking || isRepeated) && offsetOf(id) === offset && !this.#stuck.has(id))
       this.#stuck.set(id, { offset, sinceMs: this.#nowMs })
   }
 
-  /** Only the first yield is due within a fixed time: later ones back off. */
+  /** Checks that a leader that cannot commit resigns. Only the first time has a deadline; later ones back off. */
   #checkLeader({ size, electableFollowers, followerIds }: IsrTracker): void {
     const { replica, minInSync, isAppendFailing } = this.#leadership
     const live = followerIds.filter(id => isLive(this.#broker, id))
     const isUnable = (replica.needsRepair && size < minInSync) || (isAppendFailing && live.length >= minInSync)
-    const isDue = isUnable && !yielded.has(replica) && electableFollowers.some(id => live.includes(id))
+    const isDue = isUnable && !yieldOffsets.has(replica) && electableFollowers.some(id => live.includes(id))
     this.#unableReviews = isDue ? this.#unableReviews + 1 : 0
     this.#rule(this.#unableReviews <= REVIEWS_UNTIL_YIELD, 'does not yield although it cannot commit')
   }

@@ -47,7 +47,7 @@ export function watchWaits({ replication: { clock }, machine, check }: WatchedBr
   })
 }
 
-/** A large batch whose validation outlasts the epoch, and requests whose handlers resume only after its `end`. */
+/** Starts requests that race `end`, which ends the leader epoch: a large append before it, and others after it. */
 function requestsAround(leadership: Leadership, end: () => void): Promise<unknown>[] {
   const { clock, log } = leadership.replica
   const builder = new RecordBatchBuilder()

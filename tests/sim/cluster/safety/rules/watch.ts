@@ -1,5 +1,5 @@
-// Applies the protocol rules to every broker process of a seed. A rule judges one decision of one broker,
-// so it finds a wrong decision without the further faults that would turn it into a lost record.
+// Applies the protocol rules to every broker process of a seed. Each rule checks a single decision, so it detects a
+// wrong one even without the further faults that would make it lose a record.
 import { Fetcher, type FollowerFetchState, Leadership } from '../../../broker-parts.ts'
 import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
@@ -14,14 +14,14 @@ import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 let seed: Context | null = null
-/** By the Replication of each process. */
+/** Keyed by each broker process's Replication object. */
 const onLeadership = new WeakMap<object, (leadership: Leadership) => void>()
-/** By broker id, for its latest process. */
+/** The fetcher rules of each broker's latest process, by broker id. */
 const fetchers = new Map<number, FetcherRules>()
 /** Set while a broker begins to follow a leader. */
 let onFollowing: ((following: FollowerFetchState) => void) | null = null
 
-/** For the processes that start from now on; null: they are not watched. */
+/** Applies the rules to broker processes that start from now on. Pass null to stop applying them. */
 export function applyRules(context: Context | null): void {
   seed = context
   fetchers.clear()

@@ -4,7 +4,7 @@ import type { Machine } from '../../machine.ts'
 import type { LocalMetadata, NetworkPeers, PartitionName } from '../../parts.ts'
 import type { Context } from '../context.ts'
 
-/** The broker and the rules read the clock at different moments. */
+/** The tolerance of time checks, because the broker and the rules read the clock at different moments. */
 export const SLACK_MS = 100
 
 export interface WatchedBroker extends Context {
@@ -12,7 +12,7 @@ export interface WatchedBroker extends Context {
   readonly peers: NetworkPeers
   readonly replication: Replication
   readonly local: LocalMetadata
-  /** Runs checks inside a call of the broker. A violation fails the seed, so the broker cannot catch it. */
+  /** Runs checks inside an intercepted call. A violation fails the seed directly, so the broker cannot catch it. */
   readonly check: (run: () => void) => void
 }
 
@@ -20,7 +20,7 @@ export function keyOf({ topicId, index }: PartitionName): string {
   return `${topicId}/${index}`
 }
 
-/** By the metadata that this broker has. */
+/** Whether broker `id` is live according to this broker's metadata. */
 export function isLive({ local }: WatchedBroker, id: number): boolean {
   const { isFenced = true, isStopping } = local.store.image.brokers.get(id) ?? {}
   return !isFenced && !isStopping
@@ -28,7 +28,7 @@ export function isLive({ local }: WatchedBroker, id: number): boolean {
 
 type Method = (...args: never[]) => unknown
 
-/** Replaces a method of one object. `around` gets the original one first. */
+/** Wraps a method of one object. `around` receives the original method as its first argument. */
 export function intercept<Name extends string, Target extends Record<Name, Method>>(
   target: Target,
   name: Name,
