@@ -1,10 +1,20 @@
 // Calculates how much of a broker's CPU profile is spent in the code that computes consumer lag.
+import { accessSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 
 /** In this workload, nearly all inter-broker RPCs are about lag. */
-const LAG_PATHS =
-  'view|history|data-access/backlog|admin/(routes/groups|route|send)|inter-broker|cluster/(rpc|peer-calls)'
-const LAG_CODE = new RegExp(`/broker/src/(${LAG_PATHS})\\b`)
+const LAG_PATHS = [
+  'cluster-view',
+  'http/history',
+  'http/route.ts',
+  'http/body.ts',
+  'http/routes/groups.ts',
+  'partition-access/backlog',
+  'rpc'
+]
+const LAG_CODE = new RegExp(`/broker/src/(${LAG_PATHS.join('|')})\\b`)
+// Throws if a path has moved, which would lower the figure unnoticed.
+for (const path of LAG_PATHS) accessSync(new URL(`../../packages/broker/src/${path}`, import.meta.url))
 
 /** As a percentage of the profile's duration. Null for a bundled broker, whose profile does not name the sources. */
 export function lagShare({
