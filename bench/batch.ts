@@ -22,7 +22,7 @@ export function batchShape(recordBytes: number, batchBytes: number): BatchShape 
 /** Builds an uncompressed batch with base offset 0, no keys, and incompressible values generated from `seed`. */
 export function buildBatch(shape: BatchShape, seed: number): Buffer {
   const { recordBytes, recordCount } = shape
-  const values = noise(recordBytes * recordCount, seed)
+  const values = seededBytes(recordBytes * recordCount, seed)
   const out = Buffer.alloc(HEADER_BYTES + recordCount * (recordBytes + 20))
   let at = HEADER_BYTES
   for (let i = 0; i < recordCount; i++) {
@@ -45,7 +45,7 @@ export function buildBatch(shape: BatchShape, seed: number): Buffer {
   return out.subarray(0, at)
 }
 
-export interface BatchSeen {
+export interface BatchInfo {
   readonly baseOffset: number
   readonly recordCount: number
   readonly crc: number
@@ -54,7 +54,7 @@ export interface BatchSeen {
 }
 
 /** Verifies the CRC of each batch and returns the batch count. Ignores a truncated last batch, as clients do. */
-export function walkBatches(records: Buffer, onBatch: (batch: BatchSeen) => void): number {
+export function walkBatches(records: Buffer, onBatch: (batch: BatchInfo) => void): number {
   let at = 0
   let count = 0
   while (at + HEADER_BYTES <= records.length) {
@@ -90,7 +90,7 @@ function varint(value: number): number[] {
 }
 
 /** xorshift32: the same bytes for the same seed on every machine. */
-export function noise(bytes: number, seed: number): Buffer {
+export function seededBytes(bytes: number, seed: number): Buffer {
   const words = new Uint32Array(Math.ceil(bytes / 4))
   let state = (seed * 2654435761 + 1) >>> 0 || 1
   for (let i = 0; i < words.length; i++) {
@@ -103,6 +103,6 @@ export function noise(bytes: number, seed: number): Buffer {
 }
 
 /** Folds `value` into a hash of the work done. */
-export function mix(hash: number, value: number): number {
+export function mixHash(hash: number, value: number): number {
   return (Math.imul(hash, 31) + value) | 0
 }

@@ -8,10 +8,10 @@ import { FrameBuffer } from './frame-buffer.ts'
 import {
   apiKeyAt,
   CORRELATION_AT,
-  fetchAnswer,
   fetchOffsetPosition,
-  produceAnswer,
-  produceAnswerPositions
+  fetchResponseFrame,
+  produceResponseFrame,
+  produceResponsePositions
 } from './kafka-frames.ts'
 
 /** The server has only this topic, because its responses are prebuilt. */
@@ -53,8 +53,8 @@ export class CeilingServer {
   readonly #server: net.Server
   readonly #sockets = new Set<net.Socket>()
   readonly #fd: number
-  readonly #produceResponse = produceAnswer(CEILING_TOPIC)
-  readonly #baseOffsetAt = 4 + produceAnswerPositions(CEILING_TOPIC).baseOffsetAt
+  readonly #produceResponse = produceResponseFrame(CEILING_TOPIC)
+  readonly #baseOffsetAt = 4 + produceResponsePositions(CEILING_TOPIC).baseOffsetAt
   readonly #fetchOffsetAt = fetchOffsetPosition(CEILING_TOPIC) - 4
   readonly #pool = new BufferPool(512 * 1024 * 1024)
   #fetch: {
@@ -120,7 +120,7 @@ export class CeilingServer {
       fs.writeSync(fd, batch)
     }
     const recordsBytes = perResponse * batch.length
-    const { frame, recordsAt } = fetchAnswer(CEILING_TOPIC, Buffer.alloc(recordsBytes, 0xa5))
+    const { frame, recordsAt } = fetchResponseFrame(CEILING_TOPIC, Buffer.alloc(recordsBytes, 0xa5))
     if (this.#fetch !== null) fs.closeSync(this.#fetch.fd)
     this.#fetch = {
       template: frame,

@@ -12,9 +12,9 @@ import {
   type FetchFill,
   frameSum
 } from './ceiling-server.ts'
-import { type Fetched, runFetch } from './fetch-load.ts'
+import { type FetchLoadResult, runFetch } from './fetch-load.ts'
 import { produceFrame } from './kafka-frames.ts'
-import { type Produced, type ProduceLoad, runProduce } from './load.ts'
+import { type ProduceLoad, type ProduceLoadResult, runProduce } from './load.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 import type { Address } from './wire-socket.ts'
 
@@ -50,7 +50,7 @@ export class Ceiling {
   }
 
   /** Runs a produce load and throws unless the file holds exactly what was sent. */
-  async produce(load: Omit<ProduceLoad, 'topic' | 'partitions'>): Promise<Produced> {
+  async produce(load: Omit<ProduceLoad, 'topic' | 'partitions'>): Promise<ProduceLoadResult> {
     await this.#sendCommand({ reset: true })
     const produced = await runProduce(this.address, { ...load, topic: CEILING_TOPIC, partitions: 1 })
     const expected = expectedStats(load, produced)
@@ -64,7 +64,7 @@ export class Ceiling {
 
   async fetch(
     load: { recordBytes: number; batchBytes: number; answerBytesMax: number } & CeilingFetchLimits
-  ): Promise<Fetched> {
+  ): Promise<FetchLoadResult> {
     const shape = batchShape(load.recordBytes, load.batchBytes)
     const batches = Math.ceil(load.fileBytes / (shape.recordBytes * shape.recordCount))
     const fill: FetchFill = { shape, batches, answerBytesMax: load.answerBytesMax }
@@ -106,7 +106,7 @@ export interface CeilingFetchLimits {
 
 function expectedStats(
   load: Omit<ProduceLoad, 'topic' | 'partitions'>,
-  produced: Produced
+  produced: ProduceLoadResult
 ): { frames: number; crcSum: number } {
   let crcSum = 0
   const counts = [...produced.batchesByCrc.values()]

@@ -1,7 +1,7 @@
 // Generates fetch load and checks the checksum and offset of every batch that it reads.
 import { walkBatches } from './batch.ts'
 import { fetchedRecords, fetchFrame, fetchOffsetPosition } from './kafka-frames.ts'
-import { type Moved, monotonicUs } from './load.ts'
+import { type LoadResult, monotonicUs } from './load.ts'
 import { type Address, WireSocket } from './wire-socket.ts'
 
 export interface FetchLoad {
@@ -18,7 +18,7 @@ export interface FetchLoad {
   readonly endOffsets: readonly number[]
 }
 
-export interface Fetched extends Moved {
+export interface FetchLoadResult extends LoadResult {
   /** How many batches were read with each CRC. */
   readonly batchesByCrc: ReadonlyMap<number, number>
 }
@@ -100,7 +100,7 @@ class Fetcher {
 }
 
 /** Runs one fetch load. With `bytesMax` 0 every connection reads its partition exactly once. */
-export async function runFetch(address: Address, load: FetchLoad): Promise<Fetched> {
+export async function runFetch(address: Address, load: FetchLoad): Promise<FetchLoadResult> {
   const recordsMax = Math.ceil(load.bytesMax / load.recordBytes)
   const progress: Progress = { records: 0, endMs: 0, recordsMax, batchesByCrc: new Map() }
   const fetchers = Array.from({ length: load.connections }, (_, index) => new Fetcher(load, index, progress))

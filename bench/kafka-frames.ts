@@ -46,24 +46,24 @@ export function produceFrame({ topic, partition, acks, batch }: ProduceFrameOpti
  * Decoding every response would make the load generator the bottleneck, so the positions are verified against the codec
  * only once per connection.
  */
-export function produceAnswerPositions(topic: string): { errorCodeAt: number; baseOffsetAt: number } {
+export function produceResponsePositions(topic: string): { errorCodeAt: number; baseOffsetAt: number } {
   const nameBytes = Buffer.byteLength(topic)
   if (nameBytes > 126) throw new Error(`topic name of ${nameBytes} bytes: a bench topic has at most 126`)
   const errorCodeAt = 4 + 1 + 1 + 1 + nameBytes + 1 + 4
   return { errorCodeAt, baseOffsetAt: errorCodeAt + 2 }
 }
 
-export function checkProduceAnswer(topic: string, response: Buffer): void {
+export function checkProduceResponse(topic: string, response: Buffer): void {
   const { body } = decodeResponse(produceApi, PRODUCE_VERSION, response)
   const partition = body.responses[0]?.partitionResponses[0]
-  const { errorCodeAt, baseOffsetAt } = produceAnswerPositions(topic)
+  const { errorCodeAt, baseOffsetAt } = produceResponsePositions(topic)
   const atPositions = [response.readInt16BE(errorCodeAt), Number(response.readBigInt64BE(baseOffsetAt))]
   if (partition === undefined || partition.errorCode !== atPositions[0] || partition.baseOffset !== atPositions[1]) {
     throw new Error(`Produce answer is not laid out as expected: ${JSON.stringify(body)}`)
   }
 }
 
-export function produceAnswer(topic: string): Buffer {
+export function produceResponseFrame(topic: string): Buffer {
   const partitionResponses = [{ index: 0, errorCode: 0, baseOffset: 0 }]
   const body = { responses: [{ name: topic, partitionResponses }], throttleTimeMs: 0 }
   return Buffer.concat(encodeResponseFrame({ api: produceApi, version: PRODUCE_VERSION, correlationId: 0, body }))
@@ -109,7 +109,7 @@ export function fetchedRecords(response: Buffer): Buffer {
 }
 
 /** Encodes a Fetch response and locates its records, so that a server can replace them in place. */
-export function fetchAnswer(topic: string, records: Buffer): { frame: Buffer; recordsAt: number } {
+export function fetchResponseFrame(topic: string, records: Buffer): { frame: Buffer; recordsAt: number } {
   const partitions = [
     {
       partitionIndex: 0,

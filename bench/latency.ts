@@ -1,7 +1,7 @@
 // Sends produce requests at a fixed rate and measures latency from the time when each request was due.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import { buildBatch } from './batch.ts'
-import { CORRELATION_AT, checkProduceAnswer, produceAnswerPositions, produceFrame } from './kafka-frames.ts'
+import { CORRELATION_AT, checkProduceResponse, produceFrame, produceResponsePositions } from './kafka-frames.ts'
 import { type Address, WireSocket } from './wire-socket.ts'
 
 const IN_FLIGHT_MAX = 65_536
@@ -53,7 +53,7 @@ class PacedProducer {
     this.#load = load
     const batch = buildBatch({ recordBytes: load.recordBytes, recordCount: 1 }, 1)
     this.#frame = produceFrame({ topic: load.topic, partition: 0, acks: load.acks, batch })
-    this.#positions = produceAnswerPositions(load.topic)
+    this.#positions = produceResponsePositions(load.topic)
   }
 
   async run(address: Address): Promise<Latency> {
@@ -111,7 +111,7 @@ class PacedProducer {
     const index = this.#responseCount++
     if (buffer.readInt32BE(start) !== index)
       throw new Error(`answer ${buffer.readInt32BE(start)} out of order, expected ${index}`)
-    if (index === 0) checkProduceAnswer(this.#load.topic, buffer.subarray(start, end))
+    if (index === 0) checkProduceResponse(this.#load.topic, buffer.subarray(start, end))
     const errorCode = buffer.readInt16BE(start + this.#positions.errorCodeAt)
     if (errorCode !== 0) throw new Error(`Produce was answered with error code ${errorCode}`)
     const dueNs = this.#dueNs[index] as bigint

@@ -2,11 +2,11 @@
 import { batchCrc, batchShape, buildBatch } from './batch.ts'
 import {
   CORRELATION_AT,
-  checkProduceAnswer,
+  checkProduceResponse,
   listedOffset,
   listOffsetsFrame,
-  produceAnswerPositions,
-  produceFrame
+  produceFrame,
+  produceResponsePositions
 } from './kafka-frames.ts'
 import { type Address, WireSocket } from './wire-socket.ts'
 
@@ -25,7 +25,7 @@ export interface ProduceLoad {
   readonly durationMsMax: number
 }
 
-export interface Moved {
+export interface LoadResult {
   readonly requests: number
   readonly records: number
   /** The total size of the record values, without protocol overhead. */
@@ -35,7 +35,7 @@ export interface Moved {
   readonly startUs: number
 }
 
-export interface Produced extends Moved {
+export interface ProduceLoadResult extends LoadResult {
   /** How many batches were sent with each CRC. Reading the log back must give exactly these counts. */
   readonly batchesByCrc: ReadonlyMap<number, number>
 }
@@ -68,7 +68,7 @@ class Producer {
   constructor(load: ProduceLoad, index: number, budget: Budget) {
     this.#load = load
     this.#budget = budget
-    this.#positions = produceAnswerPositions(load.topic)
+    this.#positions = produceResponsePositions(load.topic)
     const partition = index % load.partitions
     const batch = buildBatch(batchShape(load.recordBytes, load.batchBytes), index + 1)
     this.crc = batchCrc(batch)
@@ -143,7 +143,7 @@ class Producer {
   }
 
   #checkResponse(buffer: Buffer, start: number, end: number): void {
-    if (this.#responseCount++ === 0) checkProduceAnswer(this.#load.topic, buffer.subarray(start, end))
+    if (this.#responseCount++ === 0) checkProduceResponse(this.#load.topic, buffer.subarray(start, end))
     const errorCode = buffer.readInt16BE(start + this.#positions.errorCodeAt)
     if (errorCode !== 0) throw new Error(`Produce was answered with error code ${errorCode}`)
     const baseOffset = Number(buffer.readBigInt64BE(start + this.#positions.baseOffsetAt))
@@ -153,7 +153,7 @@ class Producer {
 }
 
 /** Runs one produce load and checks every response. Measures the time from the first write to the last response. */
-export async function runProduce(address: Address, load: ProduceLoad): Promise<Produced> {
+export async function runProduce(address: Address, load: ProduceLoad): Promise<ProduceLoadResult> {
   const shape = batchShape(load.recordBytes, load.batchBytes)
   const batchValueBytes = shape.recordBytes * shape.recordCount
   const budget: Budget = { frames: Math.max(load.connections, Math.ceil(load.bytesMax / batchValueBytes)), endMs: 0 }

@@ -4,7 +4,7 @@ import { BufferPool } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
 import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import { type BatchShape, buildBatch, mix } from './batch.ts'
+import { type BatchShape, buildBatch, mixHash } from './batch.ts'
 import type { MicroBench } from './micro-bench.ts'
 
 const KIB = 1024
@@ -35,7 +35,7 @@ function validate(shape: BatchShape, checkRecords: boolean, full: boolean): Micr
     work: count => {
       const by = rules(checkRecords)
       let hash = 0
-      for (let i = 0; i < count; i++) hash = mix(hash, validateBatch(batch, 0, batch.length, by).recordCount)
+      for (let i = 0; i < count; i++) hash = mixHash(hash, validateBatch(batch, 0, batch.length, by).recordCount)
       return hash
     }
   }
@@ -93,7 +93,7 @@ function logRead(directory: string, full: boolean): MicroBench {
           bytesMax: KIB * KIB,
           minOneBatch: true
         })
-        hash = mix(hash, read.bytes)
+        hash = mixHash(hash, read.bytes)
         read.release()
       }
       return hash

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { crc32c } from '@streambus/base'
 import { nodeDisk } from '@streambus/base/node'
 import { decodeRequestHeader, encodeResponseFrame, produceApi, WireReader } from '@streambus/protocol'
-import { buildBatch, mix, noise, stampBaseOffset } from './batch.ts'
+import { buildBatch, mixHash, seededBytes, stampBaseOffset } from './batch.ts'
 import { produceFrame } from './kafka-frames.ts'
 import type { MicroBench } from './micro-bench.ts'
 import { storageBenches } from './micro-storage.ts'
@@ -13,14 +13,14 @@ const CALLS_PER_BUFFER = 1_000
 
 function crcBenches(full: boolean): MicroBench[] {
   return [100, KIB, 64 * KIB].map(bytes => {
-    const data = noise(bytes, 7)
+    const data = seededBytes(bytes, 7)
     return {
       name: `crc32c ${bytes} B`,
       count: full ? Math.ceil(2e8 / (bytes + 1000)) : 10,
       bytes,
       work: count => {
         let hash = 0
-        for (let i = 0; i < count; i++) hash = mix(hash, crc32c(data, i & 0xff))
+        for (let i = 0; i < count; i++) hash = mixHash(hash, crc32c(data, i & 0xff))
         return hash
       }
     }
@@ -40,7 +40,7 @@ function produceDecode(full: boolean): MicroBench {
         const reader = new WireReader(frame)
         const header = decodeRequestHeader(reader)
         const request = produceApi.request.decode(reader, header.apiVersion)
-        hash = mix(hash, request.topicData[0]?.partitionData[0]?.records?.length ?? 0)
+        hash = mixHash(hash, request.topicData[0]?.partitionData[0]?.records?.length ?? 0)
       }
       return hash
     }
@@ -58,7 +58,7 @@ function produceEncode(full: boolean): MicroBench {
         const partitionResponses = [{ index: 3, errorCode: 0, baseOffset: i, logStartOffset: 0 }]
         const body = { responses: [{ name: 'micro', partitionResponses }] }
         const chunks = encodeResponseFrame({ api: produceApi, version: 9, correlationId: i, body })
-        hash = mix(hash, chunks[0]?.[7] ?? 0)
+        hash = mixHash(hash, chunks[0]?.[7] ?? 0)
       }
       return hash
     }
@@ -76,7 +76,7 @@ function stamp(full: boolean): MicroBench {
       for (let i = 0; i < count; i++) {
         stampBaseOffset(batch, i)
         batch.writeInt32BE(5, 12)
-        hash = mix(hash, batch[7] ?? 0)
+        hash = mixHash(hash, batch[7] ?? 0)
       }
       return hash
     }

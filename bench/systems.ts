@@ -3,7 +3,7 @@ import { Ceiling, type CeilingMode } from './ceiling.ts'
 import { CEILING_TOPIC, pingFrame } from './ceiling-server.ts'
 import { compareBatches, runFetch } from './fetch-load.ts'
 import { type Latency, type LatencyLoad, runLatency, runPingPong } from './latency.ts'
-import { type Moved, type Produced, type ProduceLoad, runProduce } from './load.ts'
+import { type LoadResult, type ProduceLoad, type ProduceLoadResult, runProduce } from './load.ts'
 import { createTopic, deleteTopic, latestOffset } from './topics.ts'
 import type { Address } from './wire-socket.ts'
 
@@ -31,8 +31,8 @@ export interface System {
   readonly name: string
   /** Whether the system is measured with this `acks` value. The minimal server ignores the field in requests. */
   answers(acks: -1 | 0 | 1): boolean
-  produce(load: ProduceCase): Promise<Moved>
-  fetch(load: FetchCase): Promise<Moved>
+  produce(load: ProduceCase): Promise<LoadResult>
+  fetch(load: FetchCase): Promise<LoadResult>
   latency(load: LatencyCase): Promise<Latency>
   /** Times round trips that do no work. Returns null if the system has no such request. */
   ping(count: number): Promise<Latency | null>
@@ -58,7 +58,7 @@ export class BrokerSystem implements System {
   readonly name: string
   readonly #address: Address
   readonly #close: () => Promise<void>
-  readonly #filled = new Map<string, { topic: string; produced: Produced; endOffsets: readonly number[] }>()
+  readonly #filled = new Map<string, { topic: string; produced: ProduceLoadResult; endOffsets: readonly number[] }>()
   #topicCount = 0
 
   constructor(name: string, address: Address, close: () => Promise<void> = async () => {}) {
@@ -71,7 +71,7 @@ export class BrokerSystem implements System {
     return true
   }
 
-  async produce(load: ProduceCase): Promise<Moved> {
+  async produce(load: ProduceCase): Promise<LoadResult> {
     const partitions = Math.min(load.connections, PARTITIONS_MAX)
     const topic = await this.#newTopic(partitions)
     const produced = await runProduce(this.#address, { ...load, topic, partitions })
@@ -80,7 +80,7 @@ export class BrokerSystem implements System {
     return produced
   }
 
-  async fetch(load: FetchCase): Promise<Moved> {
+  async fetch(load: FetchCase): Promise<LoadResult> {
     const partitions = Math.min(load.connections, PARTITIONS_MAX)
     const { topic, endOffsets } = await this.#fill(load, partitions)
     const { connections, recordBytes, bytesMax, durationMsMax } = load
@@ -114,7 +114,7 @@ export class BrokerSystem implements System {
   async #readBack(
     topic: string,
     partitions: number,
-    { load, produced }: { load: { recordBytes: number }; produced: Produced }
+    { load, produced }: { load: { recordBytes: number }; produced: ProduceLoadResult }
   ): Promise<readonly number[]> {
     const { endOffsets, total } = await this.#settledEndOffsets(topic, partitions, produced.records)
     if (total !== produced.records)

@@ -6,7 +6,7 @@ import { listedOffset, listOffsetsFrame } from './kafka-frames.ts'
 import { type Address, Caller } from './wire-socket.ts'
 
 /** Sends one request on a new connection. */
-export async function ask<Req, Res>(
+export async function requestOnce<Req, Res>(
   address: Address,
   api: ApiSchema<Req, Res>,
   version: number,
@@ -51,7 +51,7 @@ export function withBenchClient<T>(address: Address, run: Parameters<typeof with
 /** Whether the broker responds successfully to ApiVersions, the first request that clients send. */
 export async function isServing(address: Address): Promise<boolean> {
   try {
-    return (await ask(address, apiVersionsApi, 0, {})).errorCode === 0
+    return (await requestOnce(address, apiVersionsApi, 0, {})).errorCode === 0
   } catch {
     return false
   }

@@ -8,7 +8,7 @@ import { missingOption } from './drill/needs.ts'
 import { playDrill } from './drill/play.ts'
 import { DrillError } from './drill/scenario.ts'
 import { scenarios } from './drill/scenarios.ts'
-import { leaveOutWarnings } from './drill/warnings.ts'
+import { suppressWarnings } from './drill/warnings.ts'
 
 /** The timeout of the request that discovers the broker's admin port. */
 const DISCOVERY_TIMEOUT_MS = 5_000
@@ -97,7 +97,7 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 // KafkaJS sets timers with negative delays, which Node warns about.
-leaveOutWarnings(new Set(['TimeoutNegativeWarning']))
+suppressWarnings(new Set(['TimeoutNegativeWarning']))
 try {
   process.exitCode = await main(process.argv.slice(2))
 } catch (error) {

@@ -31,7 +31,7 @@ export async function openBrowser(executablePath: string): Promise<Browser> {
 }
 
 /** The returned array collects uncaught errors and console errors, including Content Security Policy violations. */
-export function complaintsOf(page: Page): string[] {
+export function collectPageErrors(page: Page): string[] {
   const errors: string[] = []
   page.on('pageerror', error => errors.push(String(error)))
   page.on('console', message => void (message.type() === 'error' && errors.push(message.text())))

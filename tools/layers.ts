@@ -272,7 +272,7 @@ export function layerViolations(sources: readonly SourceFile[]): string[] {
 }
 
 /** Import cycles between files. Type-only imports count, because a reader has to follow them too. */
-export function importCircles(sources: readonly SourceFile[]): string[] {
+export function importCycles(sources: readonly SourceFile[]): string[] {
   const targets = new Map(
     sources.map(({ path: file, imports }) => {
       const local = imports.filter(({ specifier }) => specifier.startsWith('.'))
@@ -290,7 +290,7 @@ export function folderOrderViolations(tables: typeof FOLDERS_MAY_IMPORT = FOLDER
 }
 
 /** Imports that the tables allow but no file uses. Such entries weaken the check. */
-export function unusedArrows(sources: readonly SourceFile[]): string[] {
+export function unusedImportRules(sources: readonly SourceFile[]): string[] {
   const packages = new Set<string>()
   const folders = new Map(Object.keys(FOLDERS_MAY_IMPORT).map(name => [name, new Set<string>()]))
   for (const source of sources) {

@@ -4,7 +4,7 @@ import type { Latency } from '../latency.ts'
 import type { Address } from '../wire-socket.ts'
 
 /** Measures the client's latency during `work`. The client keeps sending while it waits (no coordinated omission). */
-export async function waitsBeside(address: Address, work: () => Promise<void>): Promise<Latency> {
+export async function latencyDuring(address: Address, work: () => Promise<void>): Promise<Latency> {
   const worker = new Worker(new URL('./judge-thread.ts', import.meta.url), { workerData: address })
   const messages: unknown[] = []
   const next = async (): Promise<unknown> => {

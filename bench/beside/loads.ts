@@ -13,7 +13,7 @@ import {
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { fetchFrame } from '../kafka-frames.ts'
 import { runProduce } from '../load.ts'
-import { ask, createTopic, deleteTopic } from '../topics.ts'
+import { createTopic, deleteTopic, requestOnce } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 
 const MIB = 1024 * 1024
@@ -105,7 +105,7 @@ function produceCompressed(codec: 'gzip' | 'zstd') {
     const records = builder.build({ codec })
     const topicData = [{ name: WRITTEN, partitionData: [{ index: 0, records }] }]
     const body = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData }
-    const { responses } = await ask(address, produceApi, 9, body)
+    const { responses } = await requestOnce(address, produceApi, 9, body)
     check('a compressed batch', responses[0]?.partitionResponses[0]?.errorCode)
   }
 }
@@ -114,16 +114,16 @@ async function createMany(address: Address, { topics: count }: BesideSizes): Pro
   const topics = names(count).map(name => {
     return { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
   })
-  const response = await ask(address, createTopicsApi, 5, { topics, timeoutMs: 60_000 })
+  const response = await requestOnce(address, createTopicsApi, 5, { topics, timeoutMs: 60_000 })
   for (const { errorCode } of response.topics) check('a new topic', errorCode === 36 ? 0 : errorCode)
 }
 
 async function describeAll(address: Address): Promise<void> {
-  await ask(address, metadataApi, 9, { topics: null, allowAutoTopicCreation: false })
+  await requestOnce(address, metadataApi, 9, { topics: null, allowAutoTopicCreation: false })
 }
 
 async function deleteMany(address: Address, { topics }: BesideSizes): Promise<void> {
-  const response = await ask(address, deleteTopicsApi, 4, { topicNames: names(topics), timeoutMs: 60_000 })
+  const response = await requestOnce(address, deleteTopicsApi, 4, { topicNames: names(topics), timeoutMs: 60_000 })
   for (const { errorCode } of response.responses) check('a topic that goes', errorCode === 3 ? 0 : errorCode)
 }
 

@@ -3,7 +3,7 @@ import { type Figures, record } from '../figures.ts'
 import type { LoopReport } from '../scrape/loop-watch.ts'
 import { WatchedBroker } from '../scrape/watched-broker.ts'
 import type { Address } from '../wire-socket.ts'
-import { waitsBeside } from './judge.ts'
+import { latencyDuring } from './judge.ts'
 import { BESIDE_LOADS, type BesideSizes, cleanUp } from './loads.ts'
 
 export interface BesideOptions {
@@ -51,8 +51,8 @@ async function measureBeside(system: BesideSystem, options: BesideOptions, figur
     if (!figure.includes(only)) continue
     progress(`${name}: ${figure}`)
     const untilMs = performance.now() + sizes.durationMs
-    const work = (): ReturnType<typeof waitsBeside> =>
-      waitsBeside(address, async () => {
+    const work = (): ReturnType<typeof latencyDuring> =>
+      latencyDuring(address, async () => {
         do await load.run(address, sizes)
         while (performance.now() < untilMs)
       })

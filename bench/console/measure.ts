@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import { openBrowser } from '../../tools/chromium.ts'
 import { type Figures, record } from '../figures.ts'
 import { runProduce } from '../load.ts'
-import { cpuSeconds, cpuSecondsBelow } from '../overhead/cpu-time.ts'
+import { cpuSeconds, descendantCpuSeconds } from '../overhead/cpu-time.ts'
 import { type FillSizes, fill } from '../scrape/fill.ts'
 import type { WatchedBroker } from '../scrape/watched-broker.ts'
 import { createTopic } from '../topics.ts'
@@ -105,12 +105,12 @@ async function timePage(
   page.setDefaultTimeout(TIMEOUT_MS)
   const loaded = await countBytes(page)
   const startMs = performance.now()
-  const before = cpuSecondsBelow(process.pid)
+  const before = descendantCpuSeconds(process.pid)
   await page.goto(`${url}${address}`, { waitUntil: 'commit' })
   await page.locator(seen).first().waitFor()
   record(figures, { name: 'until its data is seen', system: name, unit: 'ms' }, performance.now() - startMs)
   // The CPU time of the browser and the broker, which is more reliable than elapsed time on a busy machine.
-  const cpuUsedMs = (cpuSecondsBelow(process.pid) - before) * 1000
+  const cpuUsedMs = (descendantCpuSeconds(process.pid) - before) * 1000
   record(figures, { name: 'processor time until then', system: name, unit: 'ms' }, cpuUsedMs)
   record(figures, { name: 'loaded by then', system: name, unit: 'KiB' }, loaded() / 1024)
   // Timing the event loop keeps the broker busy, so it needs a separate page load.

@@ -4,7 +4,7 @@ import { quantile } from '../../tools/quantile.ts'
 import { createTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { ConsumerBenchMember } from './consumer-member.ts'
-import { AT_ONCE, commits, type GroupFigures, type GroupSizes, heartbeats, inBatches } from './measure.ts'
+import { CONCURRENCY, commits, type GroupFigures, type GroupSizes, heartbeats, runConcurrently } from './measure.ts'
 
 /** The topics of the ordinary groups and of the large group. Each has one partition per member. */
 const TOPIC = 'bench'
@@ -23,7 +23,7 @@ export async function measureConsumerGroups(
   const startedMs = performance.now()
   const fleet: ConsumerBenchMember[] = []
   const ordinary = { topic: TOPIC, count: sizes.members, partitionCount: sizes.members }
-  await inBatches(sizes.groups, AT_ONCE / sizes.members, async i => {
+  await runConcurrently(sizes.groups, CONCURRENCY / sizes.members, async i => {
     fleet.push(...(await stableGroup(address, `group-${i}`, ordinary)))
   })
   const joinMs = performance.now() - startedMs

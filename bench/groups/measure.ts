@@ -36,7 +36,7 @@ type Beating = Pick<BenchMember, 'heartbeat'>
 type Committing = Pick<BenchMember, 'commit'>
 
 /** How many members send requests concurrently: more than is typical, but without a flood of connections. */
-export const AT_ONCE = 50
+export const CONCURRENCY = 50
 const POLL_MS = 10
 
 /** Measures joins, syncs, heartbeats and commits. `rssMib` reads the broker's RSS. Throws on unexpected responses. */
@@ -46,7 +46,7 @@ export async function measureGroups(address: Address, sizes: GroupSizes, rssMib:
   const before = rssMib()
   const startedMs = performance.now()
   const fleet: BenchMember[] = []
-  await inBatches(sizes.groups, AT_ONCE / sizes.members, async i => {
+  await runConcurrently(sizes.groups, CONCURRENCY / sizes.members, async i => {
     fleet.push(...(await stableGroup(address, `group-${i}`, sizes.members)))
   })
   const joinMs = performance.now() - startedMs
@@ -87,7 +87,7 @@ async function stableGroup(address: Address, groupId: string, count: number): Pr
 export async function heartbeats(fleet: readonly Beating[], rounds: number): Promise<number[]> {
   const samples: number[] = []
   for (let round = 0; round < rounds; round++) {
-    await inBatches(fleet.length, AT_ONCE, async i => {
+    await runConcurrently(fleet.length, CONCURRENCY, async i => {
       const startedMs = performance.now()
       if (!(await (fleet[i] as Beating).heartbeat())) throw new Error('a stable group rebalances')
       samples.push(performance.now() - startedMs)
@@ -128,7 +128,11 @@ async function rebalance(address: Address, count: number): Promise<number> {
 }
 
 /** Calls `run` for each index from 0 to `count` − 1, with up to `width` calls in flight. */
-export async function inBatches(count: number, width: number, run: (index: number) => Promise<void>): Promise<void> {
+export async function runConcurrently(
+  count: number,
+  width: number,
+  run: (index: number) => Promise<void>
+): Promise<void> {
   let next = 0
   const worker = async (): Promise<void> => {
     while (next < count) await run(next++)

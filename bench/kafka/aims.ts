@@ -5,8 +5,8 @@ import { columns, type Figures } from '../figures.ts'
 
 export const KAFKA = 'Kafka'
 export const KAFKA_SYNCED = 'Kafka, synced'
-export const OWN = 'StreamBus'
-export const OWN_OS = 'StreamBus, flush.policy=os'
+export const STREAMBUS = 'StreamBus'
+export const STREAMBUS_OS_FLUSH = 'StreamBus, flush.policy=os'
 export const BARE = 'bare Node'
 
 export interface Aim {
@@ -36,14 +36,14 @@ export const AIMS: readonly Aim[] = [
 ]
 
 /** Formats one line for each measured target, which shows whether it was met. */
-export function judged(figures: Figures, aims: readonly Aim[] = AIMS): string {
+export function formatVerdicts(figures: Figures, aims: readonly Aim[] = AIMS): string {
   const rows = aims.flatMap(({ figure, of, atLeast = 0, atMost = Number.POSITIVE_INFINITY }) => {
-    const own = medianOf(figures, figure, OWN)
+    const own = medianOf(figures, figure, STREAMBUS)
     const other = of === null ? 1 : medianOf(figures, figure, of)
     if (own === null || other === null) return []
     const value = own / other
     const aim = atLeast > 0 ? `≥ ${formatNumber(atLeast)}` : `≤ ${formatNumber(atMost)}`
-    const unit = of === null ? (figures.get(`${figure}\n${OWN}`)?.unit ?? '') : `× ${of}`
+    const unit = of === null ? (figures.get(`${figure}\n${STREAMBUS}`)?.unit ?? '') : `× ${of}`
     const verdict = value >= atLeast && value <= atMost ? 'yes' : 'NO'
     return [[Number.isNaN(value) ? 'unknown' : verdict, figure, formatNumber(value), aim, unit]]
   })

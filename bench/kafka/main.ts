@@ -9,7 +9,7 @@ import { bundledCommand } from '../footprint.ts'
 import { BrokerSystem, ceilingSystem } from '../systems.ts'
 import { createTopic, deleteTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
-import { BARE, judged, KAFKA, KAFKA_SYNCED, markdown, OWN, OWN_OS } from './aims.ts'
+import { BARE, formatVerdicts, KAFKA, KAFKA_SYNCED, markdown, STREAMBUS, STREAMBUS_OS_FLUSH } from './aims.ts'
 import { Rdkafka } from './rdkafka.ts'
 
 const HELP = `usage: npm run bench kafka -- --kafka HOST:PORT --client PATH [options]
@@ -117,7 +117,7 @@ function topicOf({ name }: Side, topic: string): string {
 /** Compares StreamBus with the minimal Node server, by producing prebuilt frames with acks=1. */
 async function measureBare(own: Address, { share, repeats }: Options, figures: Figures): Promise<void> {
   const bare = await ceilingSystem(BARE, { checksum: false, sync: false }, 'child')
-  const systems = [new BrokerSystem(OWN, own), bare]
+  const systems = [new BrokerSystem(STREAMBUS, own), bare]
   const load = { connections: 1, acks: 1, batchBytes: 65_536, inFlight: 5, durationMsMax: 2_000 * share } as const
   try {
     for (let repeat = 0; repeat <= repeats; repeat++) {
@@ -143,8 +143,8 @@ async function measureStarts(main: string, { repeats }: Options, figures: Figure
     await sleep(IDLE_MS)
     // The first start only fills the compile cache.
     if (round > 0) {
-      record(figures, { name: 'ready', system: OWN, unit: 'ms' }, broker.readyMs)
-      record(figures, { name: 'resident memory, idle', system: OWN, unit: 'MiB' }, broker.rssMib())
+      record(figures, { name: 'ready', system: STREAMBUS, unit: 'ms' }, broker.readyMs)
+      record(figures, { name: 'resident memory, idle', system: STREAMBUS, unit: 'MiB' }, broker.rssMib())
     }
     await broker.discard()
   }
@@ -158,8 +158,8 @@ async function run(options: Options): Promise<void> {
   const sides: readonly Side[] = [
     { name: KAFKA, address: kafka, settings: {} },
     { name: KAFKA_SYNCED, address: kafka, settings: { 'flush.messages': '1' } },
-    { name: OWN, address: own.address, settings: {} },
-    { name: OWN_OS, address: own.address, settings: { 'flush.policy': 'os' } }
+    { name: STREAMBUS, address: own.address, settings: {} },
+    { name: STREAMBUS_OS_FLUSH, address: own.address, settings: { 'flush.policy': 'os' } }
   ]
   const created: [Address, string][] = []
   try {
@@ -178,7 +178,7 @@ async function run(options: Options): Promise<void> {
       }
     }
     const loaded = { name: 'resident memory, loaded', unit: 'MiB' }
-    record(figures, { ...loaded, system: OWN }, own.rssMib())
+    record(figures, { ...loaded, system: STREAMBUS }, own.rssMib())
     if (kafkaPid !== null) record(figures, { ...loaded, system: KAFKA }, rssMib(kafkaPid))
     console.error('beside bare Node, and starts')
     await measureBare(own.address, options, figures)
@@ -187,7 +187,9 @@ async function run(options: Options): Promise<void> {
     await own.discard()
   }
   await measureStarts(main, options, figures)
-  console.log(`\n${markdown(figures, [KAFKA, KAFKA_SYNCED, OWN, OWN_OS, BARE])}\n\n${judged(figures)}`)
+  console.log(
+    `\n${markdown(figures, [KAFKA, KAFKA_SYNCED, STREAMBUS, STREAMBUS_OS_FLUSH, BARE])}\n\n${formatVerdicts(figures)}`
+  )
 }
 
 await runBench(HELP, readOptions, run)

@@ -16,7 +16,7 @@ export function cpuSeconds(pid: number): number {
 }
 
 /** The total CPU time of all descendant processes of `pid`. */
-export function cpuSecondsBelow(pid: number): number {
+export function descendantCpuSeconds(pid: number): number {
   const parents = new Map<number, number>()
   for (const name of fs.readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue

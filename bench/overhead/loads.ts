@@ -81,14 +81,14 @@ export function shortened(load: LoadShape, share: number): LoadShape {
 }
 
 /** The request count and duration of a successful round. */
-export interface RoundMoved {
+export interface RoundResult {
   readonly requests: number
   readonly seconds: number
 }
 
 /** A load that is ready to run against one broker. */
 export interface Round {
-  run(): Promise<RoundMoved>
+  run(): Promise<RoundResult>
   /** Verifies the log and deletes the topic. */
   end(): Promise<void>
 }
@@ -102,7 +102,7 @@ export async function prepareRound(address: Address, shape: LoadShape): Promise<
   await createTopic(address, topic, partitions)
   const produced = produceLoad(shape, topic)
   let records = 0
-  const produce = async (): Promise<RoundMoved> => {
+  const produce = async (): Promise<RoundResult> => {
     const moved = await runProduce(address, produced)
     records = moved.records
     return moved

@@ -6,7 +6,7 @@ import { BrokerProcess } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, record } from '../figures.ts'
 import { bundledCommand } from '../footprint.ts'
-import { type Aim, judged, KAFKA, markdown, OWN } from '../kafka/aims.ts'
+import { type Aim, formatVerdicts, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import type { Address } from '../wire-socket.ts'
 import { BullMq } from './bullmq.ts'
 import { delayedGrowth, firstJobMs, javaRate, noOpRate } from './share-groups.ts'
@@ -93,7 +93,7 @@ const delayedFigure = (jobs: number): string => `memory for ${jobs.toLocaleStrin
 
 async function plan(options: Options, own: Address, main: string): Promise<Measurement[]> {
   const { passes, kafka, bullmq, share } = options
-  const brokers = [{ system: OWN, address: own }, ...(kafka === null ? [] : [{ system: KAFKA, address: kafka }])]
+  const brokers = [{ system: STREAMBUS, address: own }, ...(kafka === null ? [] : [{ system: KAFKA, address: kafka }])]
   const onBrokers = (name: string, unit: string, measure: (address: Address) => Promise<number>): Measurement[] =>
     brokers.map(({ system, address }) => ({ name, system, unit, run: () => measure(address) }))
   const measurements: Measurement[] = []
@@ -114,7 +114,7 @@ async function plan(options: Options, own: Address, main: string): Promise<Measu
   }
   if (passes.includes('delayed')) {
     const jobs = DELAYED_JOBS * share
-    measurements.push({ name: delayedFigure(jobs), system: OWN, unit: 'MB', run: () => delayedMb(main, jobs) })
+    measurements.push({ name: delayedFigure(jobs), system: STREAMBUS, unit: 'MB', run: () => delayedMb(main, jobs) })
   }
   return measurements
 }
@@ -162,8 +162,8 @@ async function run(options: Options): Promise<void> {
     await own.discard()
   }
   const measured = new Set([...figures.values()].map(({ system }) => system))
-  const systems = [OWN, NO_PREFETCH, KAFKA, BULLMQ].filter(system => measured.has(system))
-  console.log(`\n${markdown(figures, systems)}\n\n${judged(figures, aimsOf(options))}`)
+  const systems = [STREAMBUS, NO_PREFETCH, KAFKA, BULLMQ].filter(system => measured.has(system))
+  console.log(`\n${markdown(figures, systems)}\n\n${formatVerdicts(figures, aimsOf(options))}`)
 }
 
 await runBench(HELP, readOptions, run)

@@ -5,7 +5,7 @@ import { openStore } from '@streambus/tiered-storage/open'
 import type { Minio } from '../../tests/remote/minio.ts'
 import { eventually } from '../../tools/wait.ts'
 import type { BrokerProcessOptions } from '../broker-process.ts'
-import { type Produced, runProduce } from '../load.ts'
+import { type ProduceLoadResult, runProduce } from '../load.ts'
 import { withBenchClient } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { type ProxyOptions, startProxy } from './store-proxy.ts'
@@ -47,7 +47,10 @@ export function brokerOn(url: string, environment: Readonly<Record<string, strin
   return { environment: { ...common, STREAMBUS_REMOTE_STORAGE_URL: url, ...environment } }
 }
 
-export function produce(address: Address, limit: { bytesMax?: number; durationMsMax?: number }): Promise<Produced> {
+export function produce(
+  address: Address,
+  limit: { bytesMax?: number; durationMsMax?: number }
+): Promise<ProduceLoadResult> {
   const shape = { recordBytes: RECORD_BYTES, batchBytes: 256 * 1024, connections: 2, inFlight: 5 }
   const unlimited = { bytesMax: Number.MAX_SAFE_INTEGER, durationMsMax: WAIT_MS_MAX }
   return runProduce(address, { topic: TOPIC, partitions: 1, acks: -1, ...shape, ...unlimited, ...limit })

@@ -3,7 +3,7 @@
 import { check, commitOffsets, createTopics } from '@streambus/client'
 import { produceApi } from '@streambus/protocol'
 import { buildBatch } from '../batch.ts'
-import { ask, withBenchClient } from '../topics.ts'
+import { requestOnce, withBenchClient } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 
 export interface FillSizes {
@@ -38,7 +38,7 @@ async function produceOne(address: Address, name: string, partitions: number): P
   const records = buildBatch({ recordBytes: 100, recordCount: 1 }, 1)
   const partitionData = indices(partitions).map(index => ({ index, records }))
   const topicData = [{ name, partitionData }]
-  const { responses } = await ask(address, produceApi, 9, {
+  const { responses } = await requestOnce(address, produceApi, 9, {
     transactionalId: null,
     acks: -1,
     timeoutMs: 60_000,

@@ -13,7 +13,7 @@ const ACCEPT = {
 } as const
 const PAUSE_MS = 200
 
-export interface ScrapeSeen {
+export interface ScrapeSummary {
   readonly series: number
   readonly bytes: number
 }
@@ -26,7 +26,7 @@ export async function measureScrapes(
   broker: WatchedBroker,
   { sizes, repeats }: { readonly sizes: FillSizes; readonly repeats: number },
   figures: Figures
-): Promise<ScrapeSeen> {
+): Promise<ScrapeSummary> {
   await fill(broker.process.address, sizes)
   await sleep(PAUSE_MS)
   const first = await scrapeOnce(broker, 'text', { system: 'first', figures })

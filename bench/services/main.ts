@@ -4,11 +4,11 @@ import { parseArgs } from 'node:util'
 import { type ClientCommand, KAFKA as GROUP, javaCommand, pythonCommand, SLF4J } from '../../tests/client-commands.ts'
 import { Cleanup } from '../../tests/durability/cleanup.ts'
 import { count, runBench } from '../command-line.ts'
-import { KAFKA, markdown, OWN } from '../kafka/aims.ts'
+import { KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import { Client } from './client.ts'
 import { Passes, type Plan } from './passes.ts'
 import { type System, startFloor, startStreamBus } from './systems.ts'
-import { judgedTargets, SHAPES, shapeOf } from './targets.ts'
+import { formatTargetVerdicts, SHAPES, shapeOf } from './targets.ts'
 
 const HELP = `usage: npm run bench services -- [options]
 
@@ -103,7 +103,7 @@ async function measure(options: Options, cleanup: Cleanup): Promise<void> {
     cleanup.add(system.name, () => system.close())
     systems.push(system)
   }
-  add(await startStreamBus(OWN))
+  add(await startStreamBus(STREAMBUS))
   for (const checkout of options.checkouts) add(await startStreamBus(checkout, checkout))
   if (options.hasFloor) add(await startFloor())
   const passes = new Passes(options, systems, clients)
@@ -111,7 +111,7 @@ async function measure(options: Options, cleanup: Cleanup): Promise<void> {
   // Registered last, so that it runs first, also after an interrupt.
   cleanup.add('figures', () => {
     const names = systems.map(({ name }) => name)
-    console.log(`\n${markdown(passes.figures, names)}\n\n${judgedTargets(passes.figures, options.clients)}`)
+    console.log(`\n${markdown(passes.figures, names)}\n\n${formatTargetVerdicts(passes.figures, options.clients)}`)
     if (options.kafka === null) console.log('The targets that are relative to Kafka need --kafka.')
     if (passes.failures > 0) console.log(`${passes.failures} runs failed and are missing from the medians.`)
   })

@@ -1,6 +1,6 @@
 // The shapes of the service workload, the names of its figures, and its targets.
 import { type Figures, record } from '../figures.ts'
-import { type Aim, judged, KAFKA, medianOf, OWN } from '../kafka/aims.ts'
+import { type Aim, formatVerdicts, KAFKA, medianOf, STREAMBUS } from '../kafka/aims.ts'
 import type { Shape } from './client.ts'
 
 export const SHAPES = ['1x200', '30x2000', '30x10000', '300x2000']
@@ -18,7 +18,7 @@ export function figureName(client: string, { partitions, rate }: Shape, quantity
 }
 
 /** One line for each target whose figures were part of the run. */
-export function judgedTargets(measured: Figures, clients: readonly string[]): string {
+export function formatTargetVerdicts(measured: Figures, clients: readonly string[]): string {
   const figures = new Map(measured)
   const aims: Aim[] = []
   for (const client of clients) {
@@ -29,15 +29,15 @@ export function judgedTargets(measured: Figures, clients: readonly string[]): st
     }
     for (const quantity of ['p50', 'p99']) {
       const latency = (shape: string): number | null =>
-        medianOf(figures, figureName(client, shapeOf(shape), quantity), OWN)
+        medianOf(figures, figureName(client, shapeOf(shape), quantity), STREAMBUS)
       const [wide, narrow] = [latency('300x2000'), latency('30x2000')]
       if (wide === null || narrow === null) continue
       const name = `${client}, 300 × 2000/s, ${quantity} ratio`
-      record(figures, { name, system: OWN, unit: '× 30 partitions' }, wide / narrow)
+      record(figures, { name, system: STREAMBUS, unit: '× 30 partitions' }, wide / narrow)
       aims.push({ figure: name, of: null, atMost: 2 })
     }
   }
   aims.push({ figure: figureName('java', IDLE_SHAPE, 'consumer bytes'), of: KAFKA, atMost: 1.2 })
   aims.push({ figure: PEAK_MEMORY, of: null, atMost: 150 })
-  return judged(figures, aims)
+  return formatVerdicts(figures, aims)
 }

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { type Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { check } from './context.ts'
-import { append, checkWhole, type LoadBatch, openLog } from './logs.ts'
+import { append, type LoadBatch, openLog, verifyLog } from './logs.ts'
 
 /** When to fsync: after each append (`synced`), as the named setting requires, or when the kernel decides (`os`). */
 export type FlushPolicy = 'synced' | 'flush.ms' | 'flush.messages' | 'os'
@@ -62,7 +62,7 @@ export class LogTarget implements AppendTarget {
 
   finish(batches: readonly number[]): void {
     for (const [partition, log] of this.#logs.entries()) {
-      checkWhole(log, batches[partition] ?? 0)
+      verifyLog(log, batches[partition] ?? 0)
       log.closeUnclean()
     }
   }

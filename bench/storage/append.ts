@@ -3,7 +3,7 @@ import { createHistogram } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
 import { type Latency, summary } from '../latency.ts'
 import { type AppendTarget, BareTarget, type FlushPolicy, LogTarget, type TargetOptions } from './append-target.ts'
-import { type Context, inDirectory, note, noteLatency, type Place } from './context.ts'
+import { type Context, type FigureKey, inDirectory, recordLatency, recordSample } from './context.ts'
 import { batchOf16 } from './logs.ts'
 import type { StorageSizes } from './sizes.ts'
 
@@ -133,17 +133,17 @@ class AppendRun {
 
 function recordRun(
   context: Context,
-  place: Place,
+  place: FigureKey,
   appended: Appended & { batchBytes: number; policy: FlushPolicy }
 ): void {
   const { name, system } = place
   const { batches, seconds, syncs, durable, batchBytes, policy } = appended
-  note(context.figures, place, { unit: 'MB/s', value: (batches * batchBytes) / seconds / 1e6 })
-  note(context.figures, { name: `${name}, batches`, system }, { unit: '1/s', value: batches / seconds })
+  recordSample(context.figures, place, { unit: 'MB/s', value: (batches * batchBytes) / seconds / 1e6 })
+  recordSample(context.figures, { name: `${name}, batches`, system }, { unit: '1/s', value: batches / seconds })
   // Skips `os`, which only fsyncs every 64 MiB in the background, and runs that ended before the first fsync.
   if (policy === 'os' || syncs === 0) return
-  note(context.figures, { name: `${name}, syncs`, system }, { unit: '1/s', value: syncs / seconds })
-  if (durable.count > 0) noteLatency(context.figures, { name: `${name}, to durable`, system }, durable)
+  recordSample(context.figures, { name: `${name}, syncs`, system }, { unit: '1/s', value: syncs / seconds })
+  if (durable.count > 0) recordLatency(context.figures, { name: `${name}, to durable`, system }, durable)
 }
 
 async function measure(

@@ -12,7 +12,7 @@ export interface Round {
 }
 
 /** A round over all closed segments of a log that was never cleaned. */
-export function roundOver(log: Log): Round {
+export function planFullRound(log: Log): Round {
   const { logEndOffset } = log
   const bounds = { checkpointed: -1, lastStableOffset: logEndOffset, highWatermark: logEndOffset, nowMs: Date.now() }
   const { input, generation } = log.planRound(bounds)

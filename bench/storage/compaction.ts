@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { CompactionInput, CompactionResult, Log } from '@streambus/storage-log'
 import type { Latency } from '../latency.ts'
-import { roundOver } from './cleaner.ts'
-import { type Context, check, inDirectory, note, noteLatency } from './context.ts'
+import { planFullRound } from './cleaner.ts'
+import { type Context, check, inDirectory, recordLatency, recordSample } from './context.ts'
 import { checkCleaned, type KeyedLog, writeKeyedLog } from './keyed-log.ts'
 import { batchOf16, openLog } from './logs.ts'
 import { PacedWriter } from './paced-writer.ts'
@@ -78,27 +78,27 @@ async function measure(context: Context, keyed: KeyedLog): Promise<void> {
   const { figures, sizes } = context
   const { logBytes, keys, producePerSecond, aloneMs } = sizes.compaction
   const log = openKeyed(context, keyed)
-  const round = roundOver(log).input
+  const round = planFullRound(log).input
   const name = `compact ${bytesText(logBytes)} with ${keys.toLocaleString('en-US')} keys`
   const rate = (ms: number): { unit: string; value: number } => ({ unit: 'MB/s', value: keyed.sizeBytes / ms / 1e3 })
 
   const { cleaned, ms } = await cleanInWorker(round)
   dropCleaned(keyed.directory)
-  note(figures, { name, system: 'bare' }, rate(cleanBare(round, cleaned.stats.bytesWritten)))
-  note(figures, { name, system: 'log' }, rate(ms))
+  recordSample(figures, { name, system: 'bare' }, rate(cleanBare(round, cleaned.stats.bytesWritten)))
+  recordSample(figures, { name, system: 'log' }, rate(ms))
 
   const alone = await produceDuring(context, () => sleep(aloneMs, undefined))
   const beside = await produceDuring(context, async () => {
     const { ms: besideMs } = await cleanInWorker(round)
-    note(figures, { name: `${name}, beside produce`, system: 'log' }, rate(besideMs))
+    recordSample(figures, { name: `${name}, beside produce`, system: 'log' }, rate(besideMs))
   })
   log.closeClean()
   dropCleaned(keyed.directory)
   const produce = `produce ${producePerSecond} batches/s, to durable`
-  noteLatency(figures, { name: `${produce}, alone`, system: 'log' }, alone)
-  noteLatency(figures, { name: `${produce}, beside compaction`, system: 'log' }, beside)
+  recordLatency(figures, { name: `${produce}, alone`, system: 'log' }, alone)
+  recordLatency(figures, { name: `${produce}, beside compaction`, system: 'log' }, beside)
   const value = beside.p99Ms / alone.p99Ms
-  note(figures, { name: `${produce}, p99 beside compaction to p99 alone`, system: 'log' }, { unit: '×', value })
+  recordSample(figures, { name: `${produce}, p99 beside compaction to p99 alone`, system: 'log' }, { unit: '×', value })
 }
 
 export async function benchCompaction(context: Context): Promise<void> {
@@ -112,7 +112,7 @@ export async function benchCompaction(context: Context): Promise<void> {
       await measure(context, keyed)
     }
     const log = openKeyed(context, keyed)
-    const { input, generation } = roundOver(log)
+    const { input, generation } = planFullRound(log)
     const { cleaned } = await cleanInWorker(input)
     for (const group of cleaned.groups) check(log.swapIn(group, generation), 'a group was not swapped in')
     log.closeClean()

@@ -15,7 +15,7 @@ export interface Context {
 export type StorageBench = (context: Context) => Promise<void>
 
 /** Identifies a row of the results. Each row is compared with the row of the same name for the system 'bare'. */
-export interface Place {
+export interface FigureKey {
   readonly name: string
   readonly system: string
 }
@@ -30,14 +30,18 @@ export async function inDirectory<T>(name: string, run: (directory: string) => T
   }
 }
 
-export function note(figures: Figures, { name, system }: Place, sample: { unit: string; value: number }): void {
+export function recordSample(
+  figures: Figures,
+  { name, system }: FigureKey,
+  sample: { unit: string; value: number }
+): void {
   record(figures, { name, system, unit: sample.unit }, sample.value)
 }
 
 /** Records the p50 and p99 in microseconds. */
-export function noteLatency(figures: Figures, { name, system }: Place, latency: Latency): void {
-  note(figures, { name: `${name}, p50`, system }, { unit: 'µs', value: latency.p50Ms * 1e3 })
-  note(figures, { name: `${name}, p99`, system }, { unit: 'µs', value: latency.p99Ms * 1e3 })
+export function recordLatency(figures: Figures, { name, system }: FigureKey, latency: Latency): void {
+  recordSample(figures, { name: `${name}, p50`, system }, { unit: 'µs', value: latency.p50Ms * 1e3 })
+  recordSample(figures, { name: `${name}, p99`, system }, { unit: 'µs', value: latency.p99Ms * 1e3 })
 }
 
 export function check(isTrue: boolean, what: string): asserts isTrue {

@@ -1,7 +1,7 @@
 // Writes a log of records with random keys, and checks that compaction kept the last record of each key.
 import { forEachRecord, RecordBatchBuilder } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
-import { noise, walkBatches } from '../batch.ts'
+import { seededBytes, walkBatches } from '../batch.ts'
 import { check } from './context.ts'
 import { append, loadBatch, openLog } from './logs.ts'
 
@@ -28,7 +28,7 @@ export function writeKeyedLog(
   const { logBytes, segmentBytes, keys } = sizes
   const log = openLog(directory, { config: { segmentBytes } })
   const builder = new RecordBatchBuilder()
-  const values = noise(VALUE_BYTES * 64, 7)
+  const values = seededBytes(VALUE_BYTES * 64, 7)
   const { summary } = loadBatch(VALUE_BYTES, RECORDS)
   const chosen: number[] = []
   let state = 1

@@ -72,7 +72,7 @@ export function fill(log: Log, batch: LoadBatch, bytes: number): void {
 }
 
 /** Resolves when everything appended so far is fsynced. */
-export async function durable(log: Log): Promise<void> {
+export async function untilDurable(log: Log): Promise<void> {
   const target = log.logEndOffset
   if (log.durableEndOffset >= target) return
   await new Promise<void>(resolve => {
@@ -84,7 +84,7 @@ export async function durable(log: Log): Promise<void> {
 }
 
 /** Reads the whole log, and checks its CRCs, its batch count and that its offsets are contiguous. */
-export function checkWhole(log: Log, batches: number): void {
+export function verifyLog(log: Log, batches: number): void {
   let offset = log.logStartOffset
   let seen = 0
   while (offset < log.logEndOffset) {

@@ -3,7 +3,7 @@ import { createHistogram } from 'node:perf_hooks'
 import { type Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { walkBatches } from '../batch.ts'
 import { summary } from '../latency.ts'
-import { type Context, check, inDirectory, noteLatency } from './context.ts'
+import { type Context, check, inDirectory, recordLatency } from './context.ts'
 import { openLog } from './logs.ts'
 import { dropPageCache } from './page-cache.ts'
 import { bytesText, type StorageSizes } from './sizes.ts'
@@ -36,7 +36,7 @@ const LOOKUPS: readonly (readonly [string, Lookup])[] = [
 ]
 
 /** The records to look up. Their positions are deterministic, but not aligned with the index entries. */
-class Places {
+class LookupTargets {
   readonly anywhere: readonly SparseRecord[]
   /** Records in the newest closed segment. */
   readonly newest: readonly SparseRecord[]
@@ -82,7 +82,7 @@ function measureMany(
     lookup(log, record)
     histogram.record(process.hrtime.bigint() - startNs)
   }
-  noteLatency(context.figures, { name, system: 'log' }, summary(histogram))
+  recordLatency(context.figures, { name, system: 'log' }, summary(histogram))
 }
 
 /** Times the first lookup in a segment after opening the log, which includes loading the index. */
@@ -100,10 +100,10 @@ function measureFirst(
     histogram.record(process.hrtime.bigint() - startNs)
     log.closeUnclean()
   }
-  noteLatency(context.figures, { name: at.name, system: 'log' }, summary(histogram))
+  recordLatency(context.figures, { name: at.name, system: 'log' }, summary(histogram))
 }
 
-function measure(context: Context, sparse: SparseLog, places: Places, isDropping: boolean): void {
+function measure(context: Context, sparse: SparseLog, places: LookupTargets, isDropping: boolean): void {
   const size = bytesText(sparse.segmentCount * context.sizes.lookup.segmentBytes)
   for (const [kind, lookup] of LOOKUPS) {
     const name = `look-up by ${kind} in ${size}`
@@ -129,7 +129,7 @@ export async function benchLookup(context: Context): Promise<void> {
     await inDirectory('lookup', directory => {
       progress(`look-up: building ${bytesText(logBytes)}`)
       const sparse = new SparseLog(`${directory}/lookup-0`, { ...sizes.lookup, logBytes })
-      const places = new Places(sparse, sizes.lookup)
+      const places = new LookupTargets(sparse, sizes.lookup)
       // Makes all lookups hit closed segments, because the active segment's index is always in memory.
       sparse.addEmptySegment()
       for (let repeat = 1; repeat <= sizes.repeats; repeat++) {

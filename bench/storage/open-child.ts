@@ -7,7 +7,7 @@ import { check } from './context.ts'
 import { openLog } from './logs.ts'
 
 /** The result, which is printed as one line of JSON for the parent process. */
-export interface Opened {
+export interface OpenResult {
   readonly ms: number
   readonly rssBytes: number
   readonly heapBytes: number
@@ -68,7 +68,7 @@ const ms = performance.now() - startMs
 globalThis.gc?.()
 const after = { ...process.memoryUsage(), descriptors: countDescriptors() }
 check(kept.length === partitions.length, 'every partition is open')
-const opened: Opened = {
+const opened: OpenResult = {
   ms,
   rssBytes: after.rss - before.rss,
   heapBytes: after.heapUsed + after.external - before.heapUsed - before.external,

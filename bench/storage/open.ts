@@ -4,9 +4,9 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { type Context, inDirectory, note, type Place } from './context.ts'
+import { type Context, type FigureKey, inDirectory, recordSample } from './context.ts'
 import { append, type LoadBatch, loadBatch, openLog } from './logs.ts'
-import type { Opened } from './open-child.ts'
+import type { OpenResult } from './open-child.ts'
 import { settleDisk } from './page-cache.ts'
 import type { StorageSizes } from './sizes.ts'
 
@@ -55,7 +55,11 @@ function buildPartitions(directory: string, load: StorageSizes['open'], isClean:
   return all
 }
 
-async function openAll(directory: string, kind: (typeof KINDS)[number], load: StorageSizes['open']): Promise<Opened> {
+async function openAll(
+  directory: string,
+  kind: (typeof KINDS)[number],
+  load: StorageSizes['open']
+): Promise<OpenResult> {
   // After an unclean shutdown, half of the records are above the recovery point and must be validated.
   const recoveryPoint = kind === 'clean' ? load.batches : Math.floor(load.batches / 2)
   const { stdout } = await run(process.execPath, [
@@ -66,7 +70,7 @@ async function openAll(directory: string, kind: (typeof KINDS)[number], load: St
     `--recovery-point=${recoveryPoint}`,
     `--end-offset=${load.batches}`
   ])
-  return JSON.parse(stdout) as Opened
+  return JSON.parse(stdout) as OpenResult
 }
 
 /** Measures the time to open all partitions, and the resources used per partition. Every repeat sees the same data. */
@@ -87,7 +91,7 @@ export async function benchOpen(context: Context): Promise<void> {
         // The baseline is the same after a clean and an unclean shutdown.
         for (const label of kind === 'bare' ? ['clean', 'unclean'] : [kind]) {
           const place = { name: `${name}, ${label}`, system: kind === 'bare' ? 'bare' : 'log' } as const
-          note(figures, place, { unit: 'ms', value: opened.ms })
+          recordSample(figures, place, { unit: 'ms', value: opened.ms })
         }
         if (kind !== 'bare') recordPerPartition(context, `${name}, ${kind}`, opened)
       }
@@ -95,10 +99,10 @@ export async function benchOpen(context: Context): Promise<void> {
   })
 }
 
-function recordPerPartition({ figures, sizes }: Context, name: string, opened: Opened): void {
+function recordPerPartition({ figures, sizes }: Context, name: string, opened: OpenResult): void {
   const { partitions } = sizes.open
-  const each = (what: string): Place => ({ name: `${name}, ${what} each`, system: 'log' })
-  note(figures, each('resident memory'), { unit: 'KiB', value: opened.rssBytes / partitions / 1024 })
-  note(figures, each('heap and buffers'), { unit: 'KiB', value: opened.heapBytes / partitions / 1024 })
-  note(figures, each('descriptors'), { unit: '', value: opened.descriptors / partitions })
+  const each = (what: string): FigureKey => ({ name: `${name}, ${what} each`, system: 'log' })
+  recordSample(figures, each('resident memory'), { unit: 'KiB', value: opened.rssBytes / partitions / 1024 })
+  recordSample(figures, each('heap and buffers'), { unit: 'KiB', value: opened.heapBytes / partitions / 1024 })
+  recordSample(figures, each('descriptors'), { unit: '', value: opened.descriptors / partitions })
 }

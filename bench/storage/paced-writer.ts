@@ -3,7 +3,7 @@ import { createHistogram } from 'node:perf_hooks'
 import type { Log } from '@streambus/storage-log'
 import { type Latency, summary } from '../latency.ts'
 import { check } from './context.ts'
-import { append, durable, type LoadBatch } from './logs.ts'
+import { append, type LoadBatch, untilDurable } from './logs.ts'
 
 /**
  * Appends each batch on schedule and requests an fsync, without waiting for earlier batches. Latency counts from when a
@@ -32,7 +32,7 @@ export class PacedWriter {
   /** Resolves when all appended batches are durable. Assumes that the log has no other writer. */
   async stop(): Promise<Latency> {
     this.#isStopped = true
-    await durable(this.#log)
+    await untilDurable(this.#log)
     check(
       this.#durableCount === this.#appendedCount,
       `${this.#durableCount} of ${this.#appendedCount} batches became durable`

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import type { Figures } from '../figures.ts'
 import { type Latency, summary } from '../latency.ts'
-import { check, inDirectory, note } from './context.ts'
+import { check, inDirectory, recordSample } from './context.ts'
 import { bytesText } from './sizes.ts'
 
 // An experiment, not part of the suite: what a sync costs a writer that appends and syncs each time, when the file
@@ -95,10 +95,10 @@ async function measure(figures: Figures, load: { bytes: number; count: number })
       name: `${bytesText(load.bytes)} and a sync, ${what}`,
       system
     })
-    note(figures, at('p50'), { unit: 'µs', value: latency.p50Ms * 1e3 })
-    note(figures, at('p99'), { unit: 'µs', value: latency.p99Ms * 1e3 })
-    note(figures, at('slowest'), { unit: 'µs', value: latency.maxMs * 1e3 })
-    note(figures, at('all'), { unit: 'MB/s', value: (load.bytes * load.count) / seconds / 1e6 })
+    recordSample(figures, at('p50'), { unit: 'µs', value: latency.p50Ms * 1e3 })
+    recordSample(figures, at('p99'), { unit: 'µs', value: latency.p99Ms * 1e3 })
+    recordSample(figures, at('slowest'), { unit: 'µs', value: latency.maxMs * 1e3 })
+    recordSample(figures, at('all'), { unit: 'MB/s', value: (load.bytes * load.count) / seconds / 1e6 })
   }
 }
 

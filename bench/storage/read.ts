@@ -3,8 +3,8 @@ import fs from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import type { Log } from '@streambus/storage-log'
 import { summary } from '../latency.ts'
-import { type Context, check, inDirectory, note, noteLatency } from './context.ts'
-import { append, batchOf16, checkWhole, durable, fill, openLog } from './logs.ts'
+import { type Context, check, inDirectory, recordLatency, recordSample } from './context.ts'
+import { append, batchOf16, fill, openLog, untilDurable, verifyLog } from './logs.ts'
 import { dropPageCache } from './page-cache.ts'
 import { bytesText } from './sizes.ts'
 
@@ -64,9 +64,9 @@ function measureReads(context: Context, log: Log, at: { chunkBytes: number; isCo
     readBare(log.activeSegment.path, ranges)
     dropPageCache()
   }
-  note(context.figures, { name, system: 'bare' }, rate(readBare(log.activeSegment.path, ranges)))
+  recordSample(context.figures, { name, system: 'bare' }, rate(readBare(log.activeSegment.path, ranges)))
   if (isCold) dropPageCache()
-  note(context.figures, { name, system: 'log' }, rate(readLog(log, chunkBytes).ms))
+  recordSample(context.figures, { name, system: 'log' }, rate(readLog(log, chunkBytes).ms))
 }
 
 /** Reads each batch right after appending it, and times only the reads. */
@@ -90,7 +90,7 @@ function measureTail(context: Context, log: Log, bytes: number): void {
   }
   fs.closeSync(fd)
   for (const system of ['bare', 'log'] as const) {
-    noteLatency(context.figures, { name: 'read at the tail, 16 KiB', system }, summary(times[system]))
+    recordLatency(context.figures, { name: 'read at the tail, 16 KiB', system }, summary(times[system]))
   }
 }
 
@@ -101,8 +101,8 @@ export async function benchRead(context: Context): Promise<void> {
     const batch = batchOf16()
     const log = openLog(`${directory}/read-0`, { config: { segmentBytes: SEGMENT_BYTES } })
     fill(log, batch, sizes.read.logBytes)
-    await durable(log)
-    checkWhole(log, Math.ceil(sizes.read.logBytes / batch.bytes.length))
+    await untilDurable(log)
+    verifyLog(log, Math.ceil(sizes.read.logBytes / batch.bytes.length))
     const canDrop = sizes.dropsPageCache && dropPageCache()
     if (!canDrop) progress('read cold: left out; emptying the page cache takes root')
     for (const chunkBytes of sizes.read.chunkBytes) readLog(log, chunkBytes)

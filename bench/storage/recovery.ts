@@ -2,8 +2,8 @@
 import fs from 'node:fs'
 import { crc32c } from '@streambus/base'
 import { type LogConfig, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import { type Context, check, inDirectory, note } from './context.ts'
-import { batchOf16, checkWhole, durable, fill, openLog } from './logs.ts'
+import { type Context, check, inDirectory, recordSample } from './context.ts'
+import { batchOf16, fill, openLog, untilDurable, verifyLog } from './logs.ts'
 import { syncFile } from './page-cache.ts'
 import { bytesText, type StorageSizes } from './sizes.ts'
 import { SparseLog } from './sparse-log.ts'
@@ -44,13 +44,13 @@ async function crash(directory: string, shape: CrashShape, sizes: StorageSizes['
   const log = openLog(directory, { config })
   const start = log.logEndOffset
   fill(log, batch, shape.olderBytes - closedBytes)
-  await durable(log)
+  await untilDurable(log)
   log.saveCaches() // as the broker does before each checkpoint
   const recoveryPoint = log.durableEndOffset
   const position = log.activeSegment.sizeBytes
   fill(log, batch, shape.unsyncedBytes)
   const endOffset = log.logEndOffset
-  if (closedBytes === 0) checkWhole(log, (endOffset - start) / batch.recordCount)
+  if (closedBytes === 0) verifyLog(log, (endOffset - start) / batch.recordCount)
   const bytes = log.activeSegment.sizeBytes - position
   const activePath = log.activeSegment.path
   log.closeUnclean()
@@ -125,8 +125,8 @@ export async function benchRecovery(context: Context): Promise<void> {
       const crashed = await crash(`${directory}/recovery-0`, shape, sizes.recovery)
       recover(crashed)
       for (let repeat = 1; repeat <= sizes.repeats; repeat++) {
-        note(figures, { name, system: 'bare' }, { unit: 'ms', value: recoverBare(crashed) })
-        note(figures, { name, system: 'log' }, { unit: 'ms', value: recover(crashed) })
+        recordSample(figures, { name, system: 'bare' }, { unit: 'ms', value: recoverBare(crashed) })
+        recordSample(figures, { name, system: 'log' }, { unit: 'ms', value: recover(crashed) })
       }
     })
   }

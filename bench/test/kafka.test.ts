@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Figures, record } from '../figures.ts'
-import { type Aim, judged, KAFKA, markdown, OWN } from '../kafka/aims.ts'
+import { type Aim, formatVerdicts, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 
 const aims: readonly Aim[] = [
   { figure: 'fetch', of: KAFKA, atLeast: 1.5 },
@@ -14,13 +14,13 @@ test('says of each aim that was measured whether it was met', () => {
   const note = (name: string, system: string, ...samples: number[]): void => {
     for (const sample of samples) record(figures, { name, system, unit: 'ms' }, sample)
   }
-  note('fetch', OWN, 10, 30, 90)
+  note('fetch', STREAMBUS, 10, 30, 90)
   note('fetch', KAFKA, 15)
-  note('p99', OWN, 1)
+  note('p99', STREAMBUS, 1)
   note('p99', KAFKA, 2)
-  note('ready', OWN, 140)
-  const lines = judged(figures, aims).split('\n').slice(1)
+  note('ready', STREAMBUS, 140)
+  const lines = formatVerdicts(figures, aims).split('\n').slice(1)
   expect(lines.map(line => line.split(/\s+/)[0])).toEqual(['yes', 'NO', 'yes'])
   expect(lines[0]).toContain('× Kafka')
-  expect(markdown(figures, [KAFKA, OWN])).toContain('| fetch, ms | 15 | 30 (10–90) |')
+  expect(markdown(figures, [KAFKA, STREAMBUS])).toContain('| fetch, ms | 15 | 30 (10–90) |')
 })

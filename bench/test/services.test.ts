@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { type Figures, record } from '../figures.ts'
-import { BARE, KAFKA, markdown, OWN } from '../kafka/aims.ts'
+import { BARE, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import { cpuMeter, parseSockets, perfCounts, segmentsBetween } from '../services/meters.ts'
 import { Passes } from '../services/passes.ts'
 import { startFloor } from '../services/systems.ts'
-import { figureName, judgedTargets, shapeOf } from '../services/targets.ts'
+import { figureName, formatTargetVerdicts, shapeOf } from '../services/targets.ts'
 
 test('the floor delivers every record', async () => {
   const floor = await startFloor()
@@ -24,12 +24,12 @@ test('judges the targets as ratios, and reports what could not be measured as un
   const figures: Figures = new Map()
   const note = (shape: string, quantity: string, system: string, sample: number): void =>
     record(figures, { name: figureName('java', shapeOf(shape), quantity), system, unit: 'ms' }, sample)
-  note('30x2000', 'CPU µs', OWN, 100)
+  note('30x2000', 'CPU µs', STREAMBUS, 100)
   note('30x2000', 'CPU µs', KAFKA, Number.NaN)
-  for (const sample of [10, Number.NaN]) note('30x2000', 'p99', OWN, sample)
+  for (const sample of [10, Number.NaN]) note('30x2000', 'p99', STREAMBUS, sample)
   note('30x2000', 'p99', KAFKA, 40)
-  note('300x2000', 'p99', OWN, 25)
-  expect(judgedTargets(figures, ['java']).split('\n').slice(1)).toEqual([
+  note('300x2000', 'p99', STREAMBUS, 25)
+  expect(formatTargetVerdicts(figures, ['java']).split('\n').slice(1)).toEqual([
     expect.stringMatching(/^unknown .* CPU µs +unknown/),
     expect.stringMatching(/^yes .* p99 +0\.25 /),
     expect.stringMatching(/^NO .* p99 ratio +2\.5 /)

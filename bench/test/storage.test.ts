@@ -5,7 +5,7 @@ import { BareTarget, LogTarget, type TargetOptions } from '../storage/append-tar
 import { BENCHES } from '../storage/benches.ts'
 import { inDirectory } from '../storage/context.ts'
 import { checkCleaned, writeKeyedLog } from '../storage/keyed-log.ts'
-import { append, batchOf16, checkWhole, openLog } from '../storage/logs.ts'
+import { append, batchOf16, openLog, verifyLog } from '../storage/logs.ts'
 import { runPreallocate } from '../storage/preallocate.ts'
 import { TINY } from '../storage/sizes.ts'
 import { SparseLog } from '../storage/sparse-log.ts'
@@ -99,11 +99,11 @@ describe('what is moved is checked', () => {
     inDirectory('test', directory => {
       const log = openLog(`${directory}/log-0`)
       append(log, batchOf16())
-      checkWhole(log, 1)
+      verifyLog(log, 1)
       const fd = fs.openSync(log.activeSegment.path, 'r+')
       fs.writeSync(fd, Buffer.from('changed'), 0, 7, 5_000)
       fs.closeSync(fd)
-      expect(() => checkWhole(log, 1)).toThrow(/checksum/)
+      expect(() => verifyLog(log, 1)).toThrow(/checksum/)
       log.closeUnclean()
     }))
 

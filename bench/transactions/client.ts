@@ -32,7 +32,7 @@ export interface Producer {
   readonly producerEpoch: number
 }
 
-export interface Place {
+export interface TopicPartition {
   readonly topic: string
   readonly partition: number
 }
@@ -65,7 +65,10 @@ export class TransactionClient {
   }
 
   /** Begins a transaction by producing one record. */
-  async begin({ transactionalId, ...producer }: Producer, { topic: name, partition: index }: Place): Promise<void> {
+  async begin(
+    { transactionalId, ...producer }: Producer,
+    { topic: name, partition: index }: TopicPartition
+  ): Promise<void> {
     const builder = new RecordBatchBuilder()
     builder.append({ key: null, value: Buffer.alloc(100), headers: [], timestamp: Date.now() })
     const records = builder.build({ ...producer, baseSequence: 0, isTransactional: true })

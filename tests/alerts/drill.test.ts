@@ -9,7 +9,7 @@ import { missingOption } from '../../tools/drill/needs.ts'
 import { playDrill } from '../../tools/drill/play.ts'
 import { DrillError, type Scenario, untilAborted } from '../../tools/drill/scenario.ts'
 import { scenarios } from '../../tools/drill/scenarios.ts'
-import { leaveOutWarnings } from '../../tools/drill/warnings.ts'
+import { suppressWarnings } from '../../tools/drill/warnings.ts'
 import { watchAlerts } from '../../tools/drill/watch.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../tools/alert-drill.ts', import.meta.url))
@@ -235,7 +235,7 @@ test('a warning is left out by its name only', () => {
   const printed: string[] = []
   process.removeAllListeners('warning').on('warning', ({ name }) => printed.push(name))
   try {
-    leaveOutWarnings(new Set(['Noise']))
+    suppressWarnings(new Set(['Noise']))
     for (const name of ['Noise', 'Other']) process.emit('warning', Object.assign(new Error('x'), { name }))
     expect(printed).toEqual(['Other'])
   } finally {

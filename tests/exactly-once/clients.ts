@@ -11,7 +11,7 @@ import {
 } from '../client-commands.ts'
 import { copyJob } from './copy-job.ts'
 import { fileJob } from './file-job.ts'
-import type { Job, Place } from './job.ts'
+import type { Job, JobResources } from './job.ts'
 import { wordCountJob } from './word-count-job.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
@@ -19,7 +19,7 @@ const source = (file: string): string => path.join(SOURCES, file)
 
 export interface Client {
   readonly name: string
-  readonly job: (records: number, place: Place) => Job
+  readonly job: (records: number, place: JobResources) => Job
   /** Whether several processes may share its work. */
   readonly canShare: boolean
   readonly command: ClientCommand

@@ -3,7 +3,7 @@ import { check, coordinatorOf } from '@streambus/client'
 import { offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { fillTopic } from './fill-topic.ts'
-import type { Job, Place } from './job.ts'
+import type { Job, JobResources } from './job.ts'
 
 const PARTITIONS = 4
 const KEYS = 100
@@ -12,7 +12,7 @@ const KEYS = 100
  * Record `i` has the key `i % 100`, and each key stays in one partition. The client's group is named after the output
  * topic.
  */
-export function copyJob(records: number, { input, output }: Place): Job {
+export function copyJob(records: number, { input, output }: JobResources): Job {
   const numbers = Array.from({ length: PARTITIONS }, (_, partition) =>
     Array.from({ length: Math.ceil((records - partition) / PARTITIONS) }, (__, i) => i * PARTITIONS + partition)
   )

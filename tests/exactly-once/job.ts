@@ -7,7 +7,7 @@ import type { CommittedRecord } from './committed-reader.ts'
 export type Lanes = ReadonlyMap<string, readonly string[]>
 
 /** The topic names and the directory reserved for one run of a client. */
-export interface Place {
+export interface JobResources {
   readonly input: string
   readonly output: string
   /** An empty directory that is removed after the run. */

@@ -3,7 +3,7 @@ import { SeededPrng } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { openRestartable } from '../compat/restartable.ts'
 import { Cleanup } from '../durability/cleanup.ts'
-import { ENDS } from '../failover/ends.ts'
+import { OUTAGES } from '../failover/ends.ts'
 import { type Client, clients } from './clients.ts'
 import { oneOfThree } from './one-of-three.ts'
 import { runClient } from './run-client.ts'
@@ -15,7 +15,7 @@ const USAGE = `usage: npm run test:long exactly-once -- [options]
   --kills N      default 20
   --workers N    client processes that share the work; with more than 1, they are killed too (default 1)
   --brokers 1|3  default 1
-  --how FAULT    with --brokers 3: ${Object.keys(ENDS).join(', ')} (default kill)
+  --how FAULT    with --brokers 3: ${Object.keys(OUTAGES).join(', ')} (default kill)
   --seed N       the random seed (default: from the clock)
   --verbose      prints each step`
 
@@ -38,7 +38,7 @@ const amounts = {
   seed: Number(values.seed)
 }
 const names = values.client ?? clients.map(({ name }) => name)
-const end = ENDS[values.how]
+const end = OUTAGES[values.how]
 const isOne = values.brokers === '1' && values.how === 'kill'
 const isKnown = names.every(name => clients.some(client => client.name === name)) && (isOne || values.brokers === '3')
 if (

@@ -1,17 +1,17 @@
 // A cluster of three brokers in which each fault hits a random broker.
 import path from 'node:path'
 import { type SeededPrng, startCluster, tempDir } from '@streambus/testkit'
-import type { ENDS } from '../failover/ends.ts'
+import type { OUTAGES } from '../failover/ends.ts'
 import type { Killable } from './under-kills.ts'
-import type { Say } from './workers.ts'
+import type { LogProgress } from './workers.ts'
 
-export type EndOf = (typeof ENDS)[string]
+export type EndOf = (typeof OUTAGES)[string]
 
 /** `end` takes the chosen broker down and brings it back. */
 export async function oneOfThree(
   prng: SeededPrng,
   end: EndOf,
-  say: Say
+  say: LogProgress
 ): Promise<Killable & { close(): Promise<void> }> {
   const directory = tempDir('three')
   const cluster = await startCluster(3, { dataDir: directory.path, config: { 'log.level': 'warn' } })

@@ -3,9 +3,9 @@ import { createTopics, SeededPrng, tempDir } from '@streambus/testkit'
 import type { Client } from './clients.ts'
 import { killMoments } from './kill-moments.ts'
 import { type Killable, type Outcome, runUnderKills } from './under-kills.ts'
-import type { Say } from './workers.ts'
+import type { LogProgress } from './workers.ts'
 
-export interface Amounts {
+export interface RunParameters {
   readonly records: number
   readonly kills: number
   readonly seed: number
@@ -17,7 +17,11 @@ export interface Amounts {
 export async function runClient(
   broker: Killable,
   { name, job: plan }: Pick<Client, 'name' | 'job'>,
-  { command, amounts, say }: { readonly command: readonly string[]; readonly amounts: Amounts; readonly say: Say }
+  {
+    command,
+    amounts,
+    say
+  }: { readonly command: readonly string[]; readonly amounts: RunParameters; readonly say: LogProgress }
 ): Promise<Outcome> {
   const { records, kills, seed, workers } = amounts
   const directory = tempDir('exactly-once')

@@ -6,7 +6,7 @@ import { type ClusterClient, sleep } from '@streambus/wire-client'
 import { CommittedReader } from './committed-reader.ts'
 import { countValues, differences, type Job, type Lanes } from './job.ts'
 import type { KillMoment } from './kill-moments.ts'
-import { type Say, Workers } from './workers.ts'
+import { type LogProgress, Workers } from './workers.ts'
 
 /** A client that is disconnected during a transaction may wait for the transaction and session timeouts. */
 const STALL_MS_MAX = 180_000
@@ -30,7 +30,7 @@ export interface Work {
   /** One command per client process. If there are several processes, one is killed after each broker kill. */
   readonly commands: readonly (readonly string[])[]
   readonly moments: readonly KillMoment[]
-  readonly say: Say
+  readonly say: LogProgress
 }
 
 /** The job's topics must exist. */

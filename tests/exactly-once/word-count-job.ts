@@ -1,13 +1,13 @@
 // Counts the words of a text, and writes each count as it changes.
 import { fillTopic } from './fill-topic.ts'
-import type { Job, Place } from './job.ts'
+import type { Job, JobResources } from './job.ts'
 
 const PARTITIONS = 4
 const WORDS = 100
 const LINE_WORDS = 2
 
 /** `records` is the number of words. Each word's count must rise in steps of 1, from 1 to its total. */
-export function wordCountJob(records: number, { input, output, directory }: Place): Job {
+export function wordCountJob(records: number, { input, output, directory }: JobResources): Job {
   const counts = new Map<string, string[]>()
   const partitions: { key: string; value: string }[][] = Array.from({ length: PARTITIONS }, () => [])
   for (let at = 0; at < records; at += LINE_WORDS) {

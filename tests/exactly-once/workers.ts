@@ -5,16 +5,16 @@ import { once } from 'node:events'
 const OUTPUT_CHARACTERS_MAX = 4_000
 
 /** Logs an event of the client or the broker. */
-export type Say = (line: string) => void
+export type LogProgress = (line: string) => void
 
 /** One process for each command. */
 export class Workers {
   readonly #workers: Worker[]
   readonly #commands: readonly (readonly string[])[]
-  readonly #log: Say
+  readonly #log: LogProgress
   #killCount = 0
 
-  constructor(commands: readonly (readonly string[])[], log: Say) {
+  constructor(commands: readonly (readonly string[])[], log: LogProgress) {
     this.#commands = commands
     this.#log = log
     this.#workers = commands.map(command => new Worker(command, log))
@@ -47,7 +47,7 @@ class Worker {
   readonly #exited: Promise<unknown>
   said = ''
 
-  constructor([command = '', ...args]: readonly string[], log: Say) {
+  constructor([command = '', ...args]: readonly string[], log: LogProgress) {
     this.#child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
     this.#exited = once(this.#child, 'exit')
     const end = (): void => void this.#child.kill('SIGKILL')

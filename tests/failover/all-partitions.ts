@@ -8,7 +8,7 @@ const PAUSE_MS = 5
 /** The last Produce version that identifies topics by name. */
 const PRODUCE_VERSION = 9
 
-export interface Waited {
+export interface WriteTimes {
   readonly firstMs: number
   readonly allMs: number
 }
@@ -31,7 +31,7 @@ export class AllPartitions {
   }
 
   /** Resolves when every partition has acknowledged a record. */
-  async write(): Promise<Waited> {
+  async write(): Promise<WriteTimes> {
     const beganMs = performance.now()
     let firstMs = -1
     const left = new Set(this.#partitions)

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
-import type { Fault, Struck } from './fault.ts'
+import type { Fault, FaultTarget } from './fault.ts'
 
 /** The path on Debian. */
 const FAKETIME_LIBRARY = `/usr/lib/${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu/faketime/libfaketime.so.1`
@@ -26,7 +26,7 @@ export function wrongClocks(cleanup: Cleanup): Fault {
         FAKETIME_DONT_FAKE_MONOTONIC: '1'
       }
     }),
-    async strike({ broker, prng, say }: Struck) {
+    async strike({ broker, prng, say }: FaultTarget) {
       const hours = prng.pick(HOURS)
       say(`its clock is set to ${hours}`)
       // Replace the file atomically: if libfaketime reads an empty file, it reports the correct time.

@@ -1,18 +1,18 @@
 // A network partition between one broker and some or all of the others, in one or both directions.
 import type { SeededPrng } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
-import type { Fault, Struck } from './fault.ts'
+import type { Fault, FaultTarget } from './fault.ts'
 import { type OneWay, OUTSIDE, TestNetwork } from './network.ts'
 
 /** Ranges from too short to be noticed to long enough to close every connection. */
 const OUTAGE_MS = { least: 200, most: 12_000 }
 
-export async function cuts(cleanup: Cleanup, kind: 'both ways' | 'one way'): Promise<Fault> {
+export async function networkPartitions(cleanup: Cleanup, kind: 'both ways' | 'one way'): Promise<Fault> {
   const network = await TestNetwork.create(3, cleanup)
   return {
     own: nodeId => ({ host: network.host(nodeId), launcher: network.launcher(nodeId) }),
     beside: nodeId => network.launcher(nodeId),
-    async strike({ broker, prng, say }: Struck) {
+    async strike({ broker, prng, say }: FaultTarget) {
       const others = pickUnreachable(broker.nodeId, prng)
       const outbound = others.map(to => ({ from: broker.nodeId, to }))
       const inbound = others.map(from => ({ from, to: broker.nodeId }))

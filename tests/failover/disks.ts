@@ -6,7 +6,7 @@ import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { mountTmpfs, obstacle } from '../durability/mounts.ts'
 import { Strace } from '../durability/strace.ts'
-import type { Fault, Struck } from './fault.ts'
+import type { Fault, FaultTarget } from './fault.ts'
 
 /** The delay added to each fsync. */
 const SYNC_MS = { least: 100, most: 500 }
@@ -22,7 +22,7 @@ export function slowDisks(cleanup: Cleanup): Fault {
   const pidFile = (nodeId: number): string => path.join(notes.path, `pid-${nodeId}`)
   return {
     own: nodeId => ({ launcher: ['sh', '-c', `echo $$ > ${pidFile(nodeId)}; exec "$@"`, 'sh'] }),
-    async strike({ broker, prng, say }: Struck) {
+    async strike({ broker, prng, say }: FaultTarget) {
       const delayMs = SYNC_MS.least + prng.below(SYNC_MS.most - SYNC_MS.least)
       const ms = STRIKE_MS.least + prng.below(STRIKE_MS.most - STRIKE_MS.least)
       say(`for ${ms} ms each sync takes ${delayMs} ms longer`)
@@ -48,7 +48,7 @@ export function fullDisks(cleanup: Cleanup): Fault {
   const diskOf = (nodeId: number): string => disks.get(nodeId) as string
   return {
     own: nodeId => ({ dataDir: path.join(diskOf(nodeId), 'data') }),
-    async strike({ broker, prng, say }: Struck) {
+    async strike({ broker, prng, say }: FaultTarget) {
       const ms = STRIKE_MS.least + prng.below(STRIKE_MS.most - STRIKE_MS.least)
       say(`full for ${ms} ms`)
       const file = path.join(diskOf(broker.nodeId), 'something-else')

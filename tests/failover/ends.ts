@@ -11,14 +11,14 @@ export interface Cluster {
 
 const PAUSE_MS = 3_000
 
-export interface Ending {
+export interface OutageTarget {
   readonly cluster: Cluster
   readonly broker: Broker
   /** The broker's data directory. */
   readonly directory: string
 }
 
-export const ENDS: Readonly<Record<string, (ending: Ending) => Promise<void>>> = {
+export const OUTAGES: Readonly<Record<string, (ending: OutageTarget) => Promise<void>>> = {
   async kill({ broker }) {
     await broker.kill()
     await broker.start()

@@ -1,8 +1,8 @@
 // Defines a fault that is injected into a broker of a test cluster, and then healed.
 import type { SeededPrng, SpawnOptions } from '@streambus/testkit'
-import type { Cluster, Ending } from './ends.ts'
+import type { Cluster, OutageTarget } from './ends.ts'
 
-export interface Struck extends Ending {
+export interface FaultTarget extends OutageTarget {
   readonly prng: SeededPrng
   readonly say: (what: string) => void
 }
@@ -20,7 +20,7 @@ export interface Fault {
   /** The command prefix that runs a client in a broker's network namespace. */
   readonly beside?: (nodeId: number) => readonly string[]
   /** Injects the fault and heals it. Resolves with the time of healing, or null if that is not measured. */
-  readonly strike: (struck: Struck) => Promise<number | null>
+  readonly strike: (struck: FaultTarget) => Promise<number | null>
   /** Runs after the last fault, while clients still write. `settle` waits for full ISRs and acknowledged writes. */
   readonly finish?: (settle: () => Promise<void>) => Promise<void>
 }

@@ -1,9 +1,9 @@
 // The faults of the failover test, by their names for `--how`.
 import type { Cleanup } from '../durability/cleanup.ts'
 import { wrongClocks } from './clocks.ts'
-import { cuts } from './cuts.ts'
+import { networkPartitions } from './cuts.ts'
 import { fullDisks, slowDisks } from './disks.ts'
-import { ENDS, type Ending } from './ends.ts'
+import { OUTAGES, type OutageTarget } from './ends.ts'
 import type { ClusterFiles, Fault } from './fault.ts'
 import { powerCuts } from './power.ts'
 import { releases } from './releases.ts'
@@ -14,14 +14,14 @@ export interface Kind {
   readonly prepare: (cleanup: Cleanup, files: ClusterFiles) => Fault | Promise<Fault>
 }
 
-function outageKind(end: (ending: Ending) => Promise<void>): Kind {
+function outageKind(end: (ending: OutageTarget) => Promise<void>): Kind {
   return { prepare: () => ({ strike: struck => end(struck).then(() => null) }) }
 }
 
 export const FAULTS: Readonly<Record<string, Kind>> = {
-  ...Object.fromEntries(Object.entries(ENDS).map(([name, end]) => [name, outageKind(end)])),
-  cut: { needsNetwork: true, prepare: cleanup => cuts(cleanup, 'both ways') },
-  'cut-one-way': { needsNetwork: true, prepare: cleanup => cuts(cleanup, 'one way') },
+  ...Object.fromEntries(Object.entries(OUTAGES).map(([name, end]) => [name, outageKind(end)])),
+  cut: { needsNetwork: true, prepare: cleanup => networkPartitions(cleanup, 'both ways') },
+  'cut-one-way': { needsNetwork: true, prepare: cleanup => networkPartitions(cleanup, 'one way') },
   'slow-disk': { prepare: slowDisks },
   'full-disk': { prepare: fullDisks },
   clocks: { prepare: wrongClocks },

@@ -4,7 +4,7 @@ import { quantile } from '../../tools/quantile.ts'
 import type { Gap } from './writer.ts'
 
 /** The wait times of each client in milliseconds, one per fault. */
-export class Figures {
+export class WaitTimes {
   readonly #title: string
   readonly #samplesMs = new Map<string, number[]>()
 

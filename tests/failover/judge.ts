@@ -4,7 +4,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 
 const FETCH_BYTES = 8 << 20
 
-export interface Judgement {
+export interface TopicFaults {
   /** Records that were acknowledged but are missing. */
   readonly lost: number
   /** Duplicate records. */
@@ -13,11 +13,11 @@ export interface Judgement {
   readonly outOfOrder: number
 }
 
-export async function judge(
+export async function verifyTopic(
   client: ClusterClient,
   { topic, partitions }: { readonly topic: string; readonly partitions: number },
   acknowledged: readonly number[]
-): Promise<Judgement> {
+): Promise<TopicFaults> {
   const found = new Set<number>()
   let doubled = 0
   let outOfOrder = 0

@@ -9,8 +9,8 @@ import { Cleanup } from '../durability/cleanup.ts'
 import type { Broker, Cluster } from './ends.ts'
 import type { Fault } from './fault.ts'
 import { FAULTS, type Kind } from './faults.ts'
-import { Figures, longestGap, waitedAfter } from './figures.ts'
-import { judge } from './judge.ts'
+import { longestGap, WaitTimes, waitedAfter } from './figures.ts'
+import { verifyTopic } from './judge.ts'
 import { inOwnNetwork } from './network.ts'
 import { allInSync, clientOf, partitionsOf } from './partitions.ts'
 import { WRITERS, Writer } from './writer.ts'
@@ -119,8 +119,8 @@ async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
 
 async function injectFaults(run: Run): Promise<void> {
   const { cluster, writers, prng } = run
-  const longest = new Figures('longest gap between acknowledgements')
-  const afterwards = new Figures('and of it after all was as before')
+  const longest = new WaitTimes('longest gap between acknowledgements')
+  const afterwards = new WaitTimes('and of it after all was as before')
   const endedMs = new Map<number, number>()
   for (let i = 0; i < times && performance.now() < untilMs; i++) {
     await untilRecovered(run)
@@ -170,7 +170,11 @@ async function verifyTopics({ client, writers }: Run): Promise<boolean> {
   let hasPassed = true
   for (const [name, writer] of writers) {
     const acknowledged = await writer.end()
-    const { lost, doubled, outOfOrder } = await judge(client, { topic: name, partitions: PARTITIONS }, acknowledged)
+    const { lost, doubled, outOfOrder } = await verifyTopic(
+      client,
+      { topic: name, partitions: PARTITIONS },
+      acknowledged
+    )
     const isExact = doubled + outOfOrder === 0 || WRITERS[name]?.isIdempotent === false
     if (lost > 0 || !isExact || writer.failures.length > 0) hasPassed = false
     const found = `${lost} lost, ${doubled} doubled, ${outOfOrder} out of order`

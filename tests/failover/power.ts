@@ -2,7 +2,7 @@
 import path from 'node:path'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { LoopDisk, obstacle } from '../durability/mounts.ts'
-import type { Fault, Struck } from './fault.ts'
+import type { Fault, FaultTarget } from './fault.ts'
 
 const DISK_BYTES = 1 << 30
 /** The disks lose power at slightly different times. */
@@ -14,7 +14,7 @@ export function powerCuts(cleanup: Cleanup): Fault {
   const disks = new Map([1, 2, 3].map(nodeId => [nodeId, new LoopDisk(DISK_BYTES, cleanup)]))
   return {
     own: nodeId => ({ dataDir: path.join((disks.get(nodeId) as LoopDisk).path, 'data') }),
-    async strike({ cluster, prng, say }: Struck) {
+    async strike({ cluster, prng, say }: FaultTarget) {
       const shuffledDisks = [...disks.values()].sort(() => prng.below(3) - 1)
       for (const disk of shuffledDisks) {
         disk.cut({ commitsJournal: prng.chance(0.5) })

@@ -4,7 +4,7 @@ import { findCoordinator } from '@streambus/client'
 import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
-import { ENDS } from './ends.ts'
+import { OUTAGES } from './ends.ts'
 import { allInSync, clientOf } from './partitions.ts'
 import { READERS, Reader } from './reader.ts'
 import { WRITERS, Writer } from './writer.ts'
@@ -22,7 +22,7 @@ Reports how long consumer groups pause when a broker fails, and any records that
 Fails unless every consumer keeps running and reads all acknowledged records.
 
   --client NAME  repeatable; of ${Object.keys(READERS).join(', ')} (default: all)
-  --how FAULT    ${Object.keys(ENDS).join(', ')} (default kill)
+  --how FAULT    ${Object.keys(OUTAGES).join(', ')} (default kill)
   --times N      the number of faults (default 100)
   --seed N       the random seed (default: from the clock)
   --verbose      prints each step`
@@ -36,7 +36,7 @@ const { values } = parseOptions(USAGE, {
     verbose: { type: 'boolean', default: false }
   }
 })
-const end = ENDS[values.how]
+const end = OUTAGES[values.how]
 const [times, seed] = [Number(values.times), Number(values.seed)]
 if (end === undefined || !values.client.every(name => name in READERS) || !Number.isSafeInteger(times + seed)) {
   exitWithUsage(USAGE)

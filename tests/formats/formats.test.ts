@@ -7,7 +7,7 @@ import { type Address, Connection, parseBootstrap } from '@streambus/wire-client
 import { expect, onTestFinished, test } from 'vitest'
 import { printedJson } from '../printed.ts'
 import { expectJobs } from '../share-jobs.ts'
-import { look, type Seen } from './look.ts'
+import { type ClientView, readClientView } from './look.ts'
 
 const GOLDEN = path.join(import.meta.dirname, 'golden')
 const NEVER = '2147483647'
@@ -35,7 +35,7 @@ test.each(written)('what format %s has stored opens whole, and writing goes on',
   const config = { ...SETTINGS, ...(hasStore(place) && { 'remote.storage.url': storeFrom(place) }) }
   const broker = await startBroker({ dataDir: directory.path, config })
   try {
-    expect(await look(broker.bootstrap)).toMatchObject(seen)
+    expect(await readClientView(broker.bootstrap)).toMatchObject(seen)
     expect(await sendAgain(broker.bootstrap, path.join(directory.path, 'orders-0')), 'a known sequence').toBe(
       LAST_BATCH
     )
@@ -58,15 +58,15 @@ test.each(written.filter(hasStore))('the object store of format %s alone restore
   const config = { ...SETTINGS, 'remote.storage.url': storeFrom(null) }
   const broker = await startBroker({ dataDir: directory.path, config })
   onTestFinished(() => broker.stop())
-  const { records, groups } = await look(broker.bootstrap)
+  const { records, groups } = await readClientView(broker.bootstrap)
   const seen = seenIn(place)
   for (const name of ['orders-0', 'orders-1', 'latest-0', 'history-0'])
     expect(records[name]).toEqual(seen.records[name])
   expect(groups).toMatchObject(seen.groups)
 })
 
-function seenIn(place: string): Seen {
-  return JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as Seen
+function seenIn(place: string): ClientView {
+  return JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as ClientView
 }
 
 function hasStore(place: string): boolean {

@@ -12,7 +12,7 @@ interface Topic {
   }[]
 }
 
-export interface Seen {
+export interface ClientView {
   readonly clusterId: string
   readonly topics: readonly Topic[]
   readonly settings: Readonly<Record<string, readonly unknown[]>>
@@ -20,7 +20,7 @@ export interface Seen {
   readonly groups: readonly unknown[]
 }
 
-export async function look(bootstrap: string): Promise<Seen> {
+export async function readClientView(bootstrap: string): Promise<ClientView> {
   const runCli = async <T>(command: string): Promise<T> => {
     const values = await printedJson([...command.split(' '), '--bootstrap', bootstrap])
     return values as T

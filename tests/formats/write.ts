@@ -12,7 +12,7 @@ import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { eventually } from '../../tools/wait.ts'
 import { printed } from '../printed.ts'
 import { leaveJobs } from '../share-jobs.ts'
-import { look } from './look.ts'
+import { readClientView } from './look.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
@@ -32,7 +32,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   await fill(broker)
   await untilTieredAndBackedUp(dataDir, store)
   const worker = await leaveJobs(broker.bootstrap)
-  const seen = await look(broker.bootstrap)
+  const seen = await readClientView(broker.bootstrap)
   fs.writeFileSync(path.join(target, end, 'seen.json'), `${JSON.stringify(seen)}\n`)
   if (end === 'stopped') await broker.stop()
   else await broker.kill()

@@ -34,13 +34,13 @@ export const SHAPES: readonly { readonly api: AnyRequest; readonly version: numb
 const PRE_AUTH_API_KEYS: ReadonlySet<number> = new Set([17, 18, 36])
 
 /** SHAPES for a SASL listener: every second entry is an API that is allowed before authentication. */
-export const ENTRANCE_SHAPES = SHAPES.flatMap((shape, index) => {
+export const PRE_AUTH_SHAPES = SHAPES.flatMap((shape, index) => {
   const served = SHAPES.filter(({ api }) => PRE_AUTH_API_KEYS.has(api.key))
   return [shape, served[index % served.length] as (typeof SHAPES)[number]]
 })
 
 /** Whether the frame's API requires authentication. */
-export function needsName({ bytes }: FuzzFrame): boolean {
+export function needsAuthentication({ bytes }: FuzzFrame): boolean {
   return bytes.length >= 6 && !PRE_AUTH_API_KEYS.has(bytes.readInt16BE(FRAME_LENGTH_BYTES))
 }
 
@@ -185,7 +185,7 @@ const WAIT_MS_MAX = 300
  * Whether a mutation has produced a valid request that waits long or changes state, such as one with a new topic name.
  * Such a frame proves nothing and is not sent.
  */
-export function isHonestTrouble({ bytes, isOpenEnded }: FuzzFrame): boolean {
+export function isValidButDisruptive({ bytes, isOpenEnded }: FuzzFrame): boolean {
   if (isOpenEnded) return false
   try {
     const reader = new WireReader(bytes.subarray(FRAME_LENGTH_BYTES))

@@ -2,8 +2,8 @@ import net from 'node:net'
 import { SeededPrng } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import { brokenRecords } from './broken-batches.ts'
-import { isHonestTrouble, nextFrame, SHAPES, truncated, wellFormed } from './frames.ts'
-import { fuzz, verdicts } from './fuzz.ts'
+import { isValidButDisruptive, nextFrame, SHAPES, truncated, wellFormed } from './frames.ts'
+import { failuresOf, fuzz } from './fuzz.ts'
 import { Lane } from './lane.ts'
 import type { Vocabulary } from './values.ts'
 
@@ -16,13 +16,13 @@ const vocabulary: Vocabulary = {
 
 test('2,000 malformed frames: no crash, no hang, memory flat, state unchanged', async () => {
   const seed = Number(process.env['FUZZ_SEED'] ?? 3)
-  expect(verdicts(await fuzz({ seed, frames: 2000, everyByte: false, answerMsMax: 60_000 }))).toEqual([])
+  expect(failuresOf(await fuzz({ seed, frames: 2000, everyByte: false, answerMsMax: 60_000 }))).toEqual([])
 })
 
 test('2,000 more before anybody has logged in: nothing is served that needs a name', async () => {
   const seed = Number(process.env['FUZZ_SEED'] ?? 3)
   const options = { seed, frames: 2000, everyByte: false, isBeforeLogin: true, answerMsMax: 60_000 }
-  expect(verdicts(await fuzz(options))).toEqual([])
+  expect(failuresOf(await fuzz(options))).toEqual([])
 })
 
 describe('the fuzzer itself', () => {
@@ -53,12 +53,12 @@ describe('the fuzzer itself', () => {
     if (shape === undefined) throw new Error('no Fetch v4')
     const frame = wellFormed(shape, prng, vocabulary)
     const label = 'Fetch'
-    expect(isHonestTrouble({ bytes: frame, label, isOpenEnded: false })).toBe(false)
+    expect(isValidButDisruptive({ bytes: frame, label, isOpenEnded: false })).toBe(false)
     // maxWaitMs follows the client id and the replica id.
     const longPoll = Buffer.from(frame)
     const clientIdBytes = Math.max(longPoll.readInt16BE(12), 0)
     longPoll.writeInt32BE(60_000, 14 + clientIdBytes + 4)
-    expect(isHonestTrouble({ bytes: longPoll, label, isOpenEnded: false })).toBe(true)
+    expect(isValidButDisruptive({ bytes: longPoll, label, isOpenEnded: false })).toBe(true)
     expect(truncated(frame, 5).length).toBe(9)
   })
 

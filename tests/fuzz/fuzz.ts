@@ -3,11 +3,11 @@ import { freePort, SeededPrng } from '@streambus/testkit'
 import { brokenRecords } from './broken-batches.ts'
 import { ControlClient, type State } from './control.ts'
 import {
-  ENTRANCE_SHAPES,
   type FuzzFrame,
-  isHonestTrouble,
-  needsName,
+  isValidButDisruptive,
+  needsAuthentication,
   nextFrame,
+  PRE_AUTH_SHAPES,
   SHAPES,
   truncated,
   wellFormed
@@ -133,7 +133,7 @@ class Tally {
   add(frame: FuzzFrame, outcome: Outcome, responseCount: number): void {
     this.sent++
     this.outcomes[outcome]++
-    const isServed = this.#isBeforeLogin && responseCount > 0 && needsName(frame)
+    const isServed = this.#isBeforeLogin && responseCount > 0 && needsAuthentication(frame)
     const isFault = outcome === 'hung' || outcome === 'refused' || isServed
     if (!isFault || this.faults.length >= FAULTS_SHOWN) return
     this.faults.push(
@@ -148,8 +148,8 @@ function* framesOf(
 ): Generator<FuzzFrame> {
   const prng = new SeededPrng(seed)
   for (let index = 0; index < frames; index++) {
-    const frame = nextFrame(index, prng, { ...vocabulary, shapes: isBeforeLogin ? ENTRANCE_SHAPES : SHAPES })
-    if (!isHonestTrouble(frame)) yield frame
+    const frame = nextFrame(index, prng, { ...vocabulary, shapes: isBeforeLogin ? PRE_AUTH_SHAPES : SHAPES })
+    if (!isValidButDisruptive(frame)) yield frame
   }
   if (!everyByte) return
   for (const shape of SHAPES) {
@@ -157,7 +157,7 @@ function* framesOf(
     for (let at = 1; at < whole.length - 4; at++) {
       const label = `${shape.api.name} v${shape.version}, cut at ${at}`
       const frame = { bytes: truncated(whole, at), label, isOpenEnded: false }
-      if (!isHonestTrouble(frame)) yield frame
+      if (!isValidButDisruptive(frame)) yield frame
     }
   }
 }
@@ -211,7 +211,7 @@ function watchControl(control: ControlClient): { stop(): Promise<number> } {
 const HEAP_GROWTH_BYTES_MAX = 16 << 20
 
 /** The failures in a report. Empty if the run has passed. */
-export function verdicts(report: FuzzReport): string[] {
+export function failuresOf(report: FuzzReport): string[] {
   const failures = [...report.faults, ...report.bugs]
   if (!report.isAlive) failures.push('the broker ended')
   if (report.outcomes.answered === 0 || report.outcomes.closed === 0)

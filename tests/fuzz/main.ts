@@ -1,7 +1,7 @@
 // Sends invalid requests to a broker and reports hangs, crashes and memory leaks (`npm run test:long fuzz`).
 
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
-import { fuzz, verdicts } from './fuzz.ts'
+import { failuresOf, fuzz } from './fuzz.ts'
 
 const USAGE = `usage: npm run test:long fuzz|pre-auth -- [options]
 
@@ -40,6 +40,6 @@ console.log(
     `${outcomes.answered} answered, ${outcomes.closed} closed, ${outcomes.hung} hung, ${outcomes.refused} refused; ` +
     `heap ${(heapGrowthBytes / 2 ** 20).toFixed(1)} MiB, control client at most ${controlMsMax.toFixed(0)} ms`
 )
-const found = verdicts(report)
+const found = failuresOf(report)
 for (const line of found) console.error(line)
 process.exitCode = found.length === 0 ? 0 : 1

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { ESTree } from 'rolldown/utils'
 import { type Change, type Comparison, describeMutant, MOVED_BOUNDARY, type Mutant } from './mutant.ts'
-import { type Located, nodesOf, textOf } from './syntax.ts'
+import { type LocatedNode, nodesOf, textOf } from './syntax.ts'
 
 const BOOLEAN_OPERATORS = ['===', '!==', '<', '<=', '>', '>=', 'instanceof', 'in', '&&', '||', '!']
 const BOOLEAN_METHODS = ['includes', 'has', 'some', 'every']
@@ -34,7 +34,7 @@ export function generateMutants(file: string, source: string): Mutant[] {
  * Duplicates would count one fault several times. A false operand of `&&` is the same as a false result, so an operand
  * of `&&` is only forced to true, and one of `||` only to false. The operand of `!` is forced through its negation.
  */
-function forcedValues(located: Located): Change[] {
+function forcedValues(located: LocatedNode): Change[] {
   const { node } = located
   const outer = operatorOf(located.parent?.node)
   if (outer === '&&' || outer === '||') {
@@ -66,7 +66,7 @@ function isValue(node: ESTree.Node): boolean {
   return node.type === 'ObjectExpression' || (node.type === 'BinaryExpression' && !isBoolean(node))
 }
 
-function isUsedAsCondition({ node, parent }: Located): boolean {
+function isUsedAsCondition({ node, parent }: LocatedNode): boolean {
   if (parent === null || node.type === 'Literal' || node.type === 'BlockStatement') return false
   if (parent.node.type === 'ArrowFunctionExpression') {
     return parent.node.body === node && PREDICATE_METHODS.includes(methodOf(parent.parent?.node))
@@ -75,7 +75,7 @@ function isUsedAsCondition({ node, parent }: Located): boolean {
 }
 
 /** An assertion checks a decision that was made elsewhere. */
-function isInAssertion({ node, parent }: Located): boolean {
+function isInAssertion({ node, parent }: LocatedNode): boolean {
   const isAssertion =
     node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'assert'
   return isAssertion || (parent !== null && isInAssertion(parent))

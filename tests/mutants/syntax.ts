@@ -1,19 +1,19 @@
 // Lists the syntax nodes of a TypeScript file, each with its parent and its enclosing function.
 import { type ESTree, parseSync } from 'rolldown/utils'
 
-export interface Located {
+export interface LocatedNode {
   readonly node: ESTree.Node
-  readonly parent: Located | null
+  readonly parent: LocatedNode | null
   /** The name of the enclosing method or top-level function; '' outside of one. */
   readonly within: string
 }
 
 /** Parents come before their children. Throws on a syntax error. */
-export function nodesOf(file: string, source: string): readonly Located[] {
+export function nodesOf(file: string, source: string): readonly LocatedNode[] {
   const { program, errors } = parseSync(file, source, { preserveParens: false })
   if (errors.length > 0) throw new Error(`${file} cannot be parsed: ${errors[0]?.message}`)
-  const found: Located[] = []
-  const visit = (node: ESTree.Node, parent: Located | null): void => {
+  const found: LocatedNode[] = []
+  const visit = (node: ESTree.Node, parent: LocatedNode | null): void => {
     const located = { node, parent, within: parent?.within || nameOf(node, source) }
     found.push(located)
     for (const child of Object.values(node).flat()) if (isNode(child)) visit(child, located)

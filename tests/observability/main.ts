@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
-import { leaveOutWarnings } from '../../tools/drill/warnings.ts'
+import { suppressWarnings } from '../../tools/drill/warnings.ts'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { checkAlerts, whyNotAlerts } from './alerts/check-alerts.ts'
 import { checkWholeLoad, whyNotLoad } from './load/whole-load.ts'
@@ -25,7 +25,7 @@ Needs Prometheus and Alertmanager. Without an argument, all three parts run.
 
 const [wanted, ...words] = parseOptions(USAGE, { allowPositionals: true }).positionals
 // KafkaJS sets timers in the past.
-leaveOutWarnings(new Set(['TimeoutNegativeWarning']))
+suppressWarnings(new Set(['TimeoutNegativeWarning']))
 const parts: readonly Part[] = [
   { name: 'tally', what: 'counters equal an independent tally', whyNot: whyNotLoad, run: checkWholeLoad },
   {

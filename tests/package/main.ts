@@ -4,7 +4,7 @@ import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { parseOptions } from '../../tools/script-options.ts'
 import { faultExamplesWith, writeExamples } from './examples.ts'
-import { createProject, type Project, pack, run, throughCommand } from './project.ts'
+import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
 
 const USAGE = `usage: npm run test:long package -- [options]
 
@@ -94,7 +94,7 @@ function footprint({ folder }: Project): string {
 
 async function checkCommand(project: Project): Promise<void> {
   const sent = ['one book', '', 'zwei Bücher']
-  const got = await throughCommand(project, sent)
+  const got = await roundTripThroughCli(project, sent)
   if (got.join('\n') !== sent.join('\n')) throw new Error(`sent ${JSON.stringify(sent)}, got ${JSON.stringify(got)}`)
 }
 

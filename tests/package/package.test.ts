@@ -14,7 +14,7 @@ import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
 import { issue } from '../security/pki.ts'
 import { MockS3 } from '../sim/kit/mock-s3.ts'
 import { faultExamplesWith, writeExamples } from './examples.ts'
-import { createProject, type Project, pack, run, throughCommand } from './project.ts'
+import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 /** The packages that the examples need besides StreamBus. */
@@ -47,7 +47,7 @@ test('the installed command starts a broker, which gives back what it was sent',
   const seed = Number(process.env['SEED'] ?? Date.now())
   const text = fc.string({ unit: 'grapheme', minLength: 1 }).filter(line => !/[\r\n]/.test(line))
   const lines = fc.sample(text, { seed, numRuns: 50 })
-  expect(await throughCommand(project, lines), `SEED=${seed}`).toEqual(lines)
+  expect(await roundTripThroughCli(project, lines), `SEED=${seed}`).toEqual(lines)
 })
 
 test.skipIf(process.platform !== 'linux')(

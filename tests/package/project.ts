@@ -62,7 +62,7 @@ export function run(project: Project, command: readonly string[], input = ''): s
 }
 
 /** Uses the installed CLI to start a broker, produce these lines, and consume them. Returns the consumed lines. */
-export async function throughCommand(project: Project, lines: readonly string[]): Promise<readonly string[]> {
+export async function roundTripThroughCli(project: Project, lines: readonly string[]): Promise<readonly string[]> {
   const command = [project.node, path.join(project.folder, 'node_modules/streambus/bin/streambus.js')]
   const data = fs.mkdtempSync(path.join(project.folder, 'data-'))
   const settings = {

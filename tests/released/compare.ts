@@ -1,6 +1,6 @@
 // Finds released features that the current version no longer offers.
 /** The promised lines that are no longer offered. A JSON field that was or is null matches any type. */
-export function broken(promised: readonly string[], offered: readonly string[]): readonly string[] {
+export function brokenPromises(promised: readonly string[], offered: readonly string[]): readonly string[] {
   const offeredLines = new Set(offered)
   return promised.filter(line => {
     // A global option is valid after any command.

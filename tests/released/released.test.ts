@@ -2,13 +2,13 @@ import fs from 'node:fs'
 import { tempDir } from '@streambus/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { commandLines } from './command-line.ts'
-import { broken, explain } from './compare.ts'
+import { brokenPromises, explain } from './compare.ts'
 import { exportLines } from './entry-points.ts'
 import { readPromises } from './promises.ts'
 import { surface } from './surface.ts'
 
 test('whatever was released is still there', async () => {
-  expect(broken(readPromises(), await surface()).map(explain)).toEqual([])
+  expect(brokenPromises(readPromises(), await surface()).map(explain)).toEqual([])
 })
 
 test('members of classes are listed through re-exports and base classes, without private ones', () => {
@@ -38,27 +38,32 @@ describe('the comparison', () => {
   ]
 
   test('names what is gone, and what has another type or other labels', () => {
-    expect(broken(released, released)).toEqual([])
+    expect(brokenPromises(released, released)).toEqual([])
     const offered = ['json GET /x .a string', 'json GET /x .b null', 'metric a_total counter {topic,partition}']
-    expect(broken(released, offered)).toEqual([released[0], released[1], released[3]])
+    expect(brokenPromises(released, offered)).toEqual([released[0], released[1], released[3]])
     expect(explain('exit code 2 usage')).toMatch(/^'exit code 2 usage' was released/)
   })
 
   test('an option may become one of all commands', () => {
-    expect(broken(['option top --admin VALUE'], ['option --admin VALUE'])).toEqual([])
-    expect(broken(['option top --admin VALUE'], ['option doctor --admin VALUE'])).toHaveLength(1)
+    expect(brokenPromises(['option top --admin VALUE'], ['option --admin VALUE'])).toEqual([])
+    expect(brokenPromises(['option top --admin VALUE'], ['option doctor --admin VALUE'])).toHaveLength(1)
   })
 
   test('a field that was null may be an object or a list', () => {
     const others = released.filter(line => !line.endsWith(' null'))
-    expect(broken(released, [...others, 'json GET /x .b.c string'])).toEqual([])
-    expect(broken(released, [...others, 'json GET /x .b[].c string'])).toEqual([])
-    expect(broken(released, [...others, 'json GET /x .bc string'])).toEqual(['json GET /x .b null'])
+    expect(brokenPromises(released, [...others, 'json GET /x .b.c string'])).toEqual([])
+    expect(brokenPromises(released, [...others, 'json GET /x .b[].c string'])).toEqual([])
+    expect(brokenPromises(released, [...others, 'json GET /x .bc string'])).toEqual(['json GET /x .b null'])
   })
 
   test('a field may be null now and then', () => {
     expect(
-      broken(released, [...released.slice(0, 1), 'json GET /x .a null', 'json GET /x .b string', ...released.slice(3)])
+      brokenPromises(released, [
+        ...released.slice(0, 1),
+        'json GET /x .a null',
+        'json GET /x .b string',
+        ...released.slice(3)
+      ])
     ).toEqual([])
   })
 })

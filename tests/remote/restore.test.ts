@@ -4,7 +4,7 @@ import { SpawnedBroker, startBroker, startCluster } from '@streambus/testkit'
 import kafkajs from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { expectJobs, leaveJobs } from '../share-jobs.ts'
-import { cli, expectWhole, run, Transfers } from './parts.ts'
+import { cli, expectAtomic, run, Transfers } from './parts.ts'
 import { testStore } from './test-store.ts'
 import { keysIn, place, QUICK_TIERING, TIERED, untilTiered, writeHistory } from './tiered-topic.ts'
 
@@ -100,7 +100,7 @@ test('three brokers under load are restored onto two, and those onto one', async
   const restored = await start(2, `${root}/b`, second)
   expect(await stateOf(restored.bootstrap)).toEqual(state)
   expect(await receive(restored.bootstrap, 'new', 5)).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e'])
-  await expectWhole(restored.bootstrap, { id: 'a', acknowledged, ...topics })
+  await expectAtomic(restored.bootstrap, { id: 'a', acknowledged, ...topics })
   await cli(['produce', 'history', '-b', restored.bootstrap], 'f\n')
   const origins = async () => JSON.parse(await cli(['restore', second, '--verify', '--json'])).origins
   await nextCut(second)
@@ -111,7 +111,7 @@ test('three brokers under load are restored onto two, and those onto one', async
   await cli(['restore', second, '--log-dirs', `${root}/c`, '--brokers', '1'])
   const again = await start(1, `${root}/c`, third)
   expect(await receive(again.bootstrap, 'reader', 1)).toEqual(['5:f'])
-  await expectWhole(again.bootstrap, { id: 'a', acknowledged, ...topics })
+  await expectAtomic(again.bootstrap, { id: 'a', acknowledged, ...topics })
   await expectJobs(again, { isRecent: true })
 }, 180_000)
 

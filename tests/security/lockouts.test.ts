@@ -5,7 +5,7 @@ import { type StartOptions, startBroker, startCluster, tempDir } from '@streambu
 import { afterAll, expect, test } from 'vitest'
 import { run } from './cli.ts'
 import { encodeStore } from './keystores.ts'
-import { issue, rsaAuthority } from './pki.ts'
+import { createRsaCa, issue } from './pki.ts'
 
 const directory = tempDir('lockouts')
 afterAll(() => directory.remove())
@@ -116,7 +116,7 @@ test('a credential that an earlier release stored for the NFKC form of a passwor
 })
 
 test.each([
-  ['an RSA root CA', rsaAuthority(), ''],
+  ['an RSA root CA', createRsaCa(), ''],
   ['an intermediate CA with its chain', issue('team', ca, { isIntermediate: true }), ca.certificate]
 ])("brokers form a cluster with the operator's own CA: %s", async (_, own, rest) => {
   const config = {

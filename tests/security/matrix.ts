@@ -10,7 +10,7 @@ import type { KeyAndCertificate } from '@streambus/base/certificates'
 import type { ClientLogin, ClientSecurity } from '@streambus/wire-client'
 import type { Client, Configuration } from './configuration.ts'
 import type { StoreContent, WriteStore } from './keystores.ts'
-import { IdentityProvider, ISSUER, issue, rsaAuthority } from './pki.ts'
+import { createRsaCa, IdentityProvider, ISSUER, issue } from './pki.ts'
 
 const SECURITY = 'org.apache.kafka.common.security'
 const PLAIN = `${SECURITY}.plain.PlainLoginModule required`
@@ -30,7 +30,7 @@ const company = issue('company', null)
 const clients = issue('clients', null)
 const team = issue('team', clients, { isIntermediate: true })
 const expiredCa = issue('expired', null, { days: -0.5 })
-const rsa = rsaAuthority()
+const rsa = createRsaCa()
 const broker = issue('broker', company)
 const alice = issue('alice', clients)
 const web = issue('web', company)

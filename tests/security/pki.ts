@@ -15,7 +15,7 @@ export function issue(
 }
 
 /** A self-signed RSA CA as an operator might have it: with another name, key identifier and signature than ours. */
-export function rsaAuthority(): KeyAndCertificate {
+export function createRsaCa(): KeyAndCertificate {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
   const signer = forge.pki.privateKeyFromPem(key)

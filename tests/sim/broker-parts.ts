@@ -43,6 +43,6 @@ export type { ResponseContext } from '../../packages/broker/src/replica/replicat
 export { Replication } from '../../packages/broker/src/replica/replication/replication.ts'
 export { Watermark } from '../../packages/broker/src/replica/watermark.ts'
 export { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from '../../packages/broker/test/bare-broker.ts'
-export { completed, letRun } from '../../packages/broker/test/completed.ts'
+export { withSyncsCompleted, yieldToEventLoop } from '../../packages/broker/test/completed.ts'
 export { SILENT_GROUP_PROBE, SILENT_TRANSACTION_PROBE } from '../../packages/broker/test/coordinator/silent-probes.ts'
 export { SILENT_REPLICATION_PROBE } from '../../packages/broker/test/replica/replication/silent-probe.ts'

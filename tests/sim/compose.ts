@@ -5,7 +5,6 @@ import {
   BROKER_DEFAULTS,
   type ConfigValues,
   type Controller,
-  completed,
   Groups,
   groupHandlers,
   HandlerRegistry,
@@ -17,10 +16,11 @@ import {
   SILENT_PARTITION_PROBE,
   SILENT_REQUEST_PROBE,
   TOPIC_DEFAULTS,
-  type TopicSettings
+  type TopicSettings,
+  withSyncsCompleted
 } from './broker-parts.ts'
 import type { Random } from './kit/random.ts'
-import { PASSING_TOPIC } from './topics.ts'
+import { TRANSIENT_TOPIC } from './topics.ts'
 
 const SEGMENT_BYTES = 32 * 1024
 const TOPIC_SETTINGS: TopicSettings = {
@@ -63,11 +63,11 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
     onFatal,
     onStray: path => {
       // This broker does not delete partitions while it runs, so a deleted topic leaves its directories behind.
-      if (path.includes(`/${PASSING_TOPIC}-`)) return
+      if (path.includes(`/${TRANSIENT_TOPIC}-`)) return
       throw new Error(`${path} belongs to no topic`)
     }
   })
-  await completed(disk, registered)
+  await withSyncsCompleted(disk, registered)
   const settings = (): ConfigValues => ({ ...BROKER_DEFAULTS, ...options.settings })
   // Preloaded, because a lazy import would complete at a nondeterministic time.
   const patterns = new LazyPatterns()
@@ -109,7 +109,7 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
     async stop() {
       const failure = partitions.close(true)
       if (failure !== null) throw failure
-      await completed(disk, quorum.close(true))
+      await withSyncsCompleted(disk, quorum.close(true))
       const rows = [...partitions.all()].map(({ topic, index, log }) => {
         return { topic, partition: index, recoveryPoint: log.recoveryPoint, logStartOffset: log.logStartOffset }
       })

@@ -32,10 +32,10 @@ export function requestOf<Req, Res>({ api, body }: Arrival, wanted: ApiSchema<Re
 }
 
 /** The typed response, or null if the request is not for the `wanted` API. */
-export function answerOf<Req, Res>({ api }: Arrival, response: unknown, wanted: ApiSchema<Req, Res>): Res | null {
+export function responseOf<Req, Res>({ api }: Arrival, response: unknown, wanted: ApiSchema<Req, Res>): Res | null {
   return (api as unknown) === wanted ? (response as Res) : null
 }
 
-export function nameOf(errorCode: number): string {
+export function errorNameOf(errorCode: number): string {
   return errorByCode(errorCode)?.name ?? `error ${errorCode}`
 }

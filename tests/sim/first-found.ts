@@ -5,7 +5,7 @@ import { type Outcome, type SimulationOptions, simulate } from './simulation.ts'
 export const SEEDS_MAX = 60
 
 /** The first seed in which the invariant is violated; null when there is none. */
-export async function firstFound(
+export async function firstViolation(
   invariant: string,
   options: Omit<SimulationOptions, 'seed'> = {}
 ): Promise<Outcome | null> {

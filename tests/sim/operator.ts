@@ -10,7 +10,7 @@ import {
   offsetDeleteApi,
   offsetFetchApi
 } from '@streambus/protocol'
-import type { Surroundings } from './members/actor.ts'
+import type { MemberEnvironment } from './members/actor.ts'
 import type { Swarm } from './swarm.ts'
 import type { Topic, Topics } from './topics.ts'
 
@@ -19,7 +19,7 @@ const GROWING_TOPICS = ['u', 'tt'] as const
 const GROWN_MAX = 5
 
 export interface OperatorOptions {
-  readonly surroundings: Surroundings
+  readonly surroundings: MemberEnvironment
   readonly swarm: Swarm
   readonly groupIds: readonly string[]
   readonly topics: Topics
@@ -29,7 +29,7 @@ export interface OperatorOptions {
 /** Acts as Kafka's tools do: describes and deletes groups, deletes offsets, and commits offsets for empty groups. */
 export class Operator {
   readonly #options: OperatorOptions
-  readonly #random: Surroundings['random']
+  readonly #random: MemberEnvironment['random']
   #commitCount = 0
   isTroubled = true
 

@@ -1,8 +1,8 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { afterEach, expect, test, vi } from 'vitest'
 import { ConsumerGroup, ConsumerGroupManager, GroupShard, MemberTimeouts } from './broker-parts.ts'
-import { firstFound, SEEDS_MAX } from './first-found.ts'
-import type { Belief } from './members/actor.ts'
+import { firstViolation, SEEDS_MAX } from './first-found.ts'
+import type { MemberView } from './members/actor.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
 import type { SimulationOptions } from './simulation.ts'
 
@@ -11,7 +11,7 @@ import type { SimulationOptions } from './simulation.ts'
 afterEach(() => vi.restoreAllMocks())
 
 async function expectFound(invariant: string, options: Omit<SimulationOptions, 'seed'> = {}): Promise<void> {
-  const found = await firstFound(invariant, { protocol: 'consumer', ...options })
+  const found = await firstViolation(invariant, { protocol: 'consumer', ...options })
   expect(found, `${invariant} in ${SEEDS_MAX} seeds`).not.toBeNull()
 }
 
@@ -126,12 +126,12 @@ test('members that do not give up what they must, and stay', async () => {
 })
 
 test('members that are not missed after a restart', async () => {
-  vi.spyOn(MemberTimeouts.prototype, 'loaded').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'onGroupLoaded').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('members that are never missed', async () => {
-  vi.spyOn(MemberTimeouts.prototype, 'touch').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'restartSessionTimeout').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
@@ -164,7 +164,7 @@ test('a member that goes on with what it has said that it has given up', async (
   class Greedy extends ConsumerMemberActor {
     readonly #kept = new Set<string>()
 
-    override get belief(): Belief {
+    override get belief(): MemberView {
       const belief = super.belief
       for (const partition of belief.partitions) this.#kept.add(partition)
       return { ...belief, partitions: [...this.#kept] }

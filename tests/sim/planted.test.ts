@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { ClassicGroup, GroupCoordinator, OffsetStore, OrphanedOffsets, Rebalance, ShardHost } from './broker-parts.ts'
-import { firstFound, SEEDS_MAX } from './first-found.ts'
-import { assignInTurns } from './members/assignment.ts'
+import { firstViolation, SEEDS_MAX } from './first-found.ts'
+import { assignRoundRobin } from './members/assignment.ts'
 import { ClassicMemberActor } from './members/classic-member.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
@@ -13,7 +13,7 @@ type Put = Parameters<OffsetStore['put']>
 afterEach(() => vi.restoreAllMocks())
 
 async function expectFound(invariant: string, options: Omit<SimulationOptions, 'seed'> = {}): Promise<void> {
-  const found = await firstFound(invariant, { protocol: 'classic', ...options })
+  const found = await firstViolation(invariant, { protocol: 'classic', ...options })
   expect(found, `${invariant} in ${SEEDS_MAX} seeds`).not.toBeNull()
 }
 
@@ -78,7 +78,7 @@ test('a leader that gives one partition to two members', async () => {
   await expectFound('R17 owner', {
     make: (of, around) =>
       new ClassicMemberActor(of, around, (members, partitionCount) => {
-        const shares = assignInTurns(members, partitionCount)
+        const shares = assignRoundRobin(members, partitionCount)
         for (const [memberId, partitions] of shares) shares.set(memberId, [...new Set([0, ...partitions])])
         return shares
       })
@@ -142,7 +142,7 @@ test('a member that is told the member id of another one', async () => {
 })
 
 test('members that are never missed', async () => {
-  vi.spyOn(Rebalance.prototype, 'touch').mockImplementation(() => {})
+  vi.spyOn(Rebalance.prototype, 'restartSessionTimeout').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
@@ -176,7 +176,7 @@ test('a handler that throws what no rule expects', async () => {
 
 test('a failure is reduced to the kinds of trouble that it needs', async () => {
   const prepare: SimulationOptions['prepare'] = ({ disk }) => void disk.lieAboutSyncs('.journal')
-  const found = await firstFound('R16', { protocol: 'classic', prepare })
+  const found = await firstViolation('R16', { protocol: 'classic', prepare })
   const shrunk = await shrink({ protocol: 'classic', seed: found?.seed ?? 0, prepare })
   expect(shrunk?.outcome.violation?.invariant).toBe('R16')
   expect(shrunk?.without).not.toContain('power-cut')

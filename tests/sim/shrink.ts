@@ -2,14 +2,14 @@
 import { type Outcome, type SimulationOptions, simulate } from './simulation.ts'
 import { FAULT_KINDS, type FaultKind } from './swarm.ts'
 
-export interface Shrunk {
+export interface ShrinkResult {
   readonly outcome: Outcome
   /** The fault kinds that can be disabled while the violation still occurs. */
   readonly without: readonly FaultKind[]
 }
 
 /** Disables fault kinds one by one while the same invariant is still violated. Null if the seed has no violation. */
-export async function shrink(options: SimulationOptions): Promise<Shrunk | null> {
+export async function shrink(options: SimulationOptions): Promise<ShrinkResult | null> {
   let without = options.without ?? []
   let outcome = await simulate(options)
   if (outcome.violation === null) return null

@@ -1,7 +1,14 @@
 // The simulated broker, which can be stopped, killed or lose power, and restarts on the same disk.
 import { DiskError } from '@streambus/base'
 import { decodeResponse } from '@streambus/protocol'
-import { type ConfigValues, completed, type Exchange, type GroupShard, letRun, OFFSETS_TOPIC } from './broker-parts.ts'
+import {
+  type ConfigValues,
+  type Exchange,
+  type GroupShard,
+  OFFSETS_TOPIC,
+  withSyncsCompleted,
+  yieldToEventLoop
+} from './broker-parts.ts'
 import { type Composition, compose } from './compose.ts'
 import type { Arrival, Check } from './facts.ts'
 import { TimedDisk } from './kit/disk.ts'
@@ -9,7 +16,7 @@ import { ProcessClock } from './kit/process-clock.ts'
 import type { Random } from './kit/random.ts'
 import type { Timeline } from './kit/timeline.ts'
 import { Violation } from './kit/violation.ts'
-import { PASSING_TOPIC, Topics } from './topics.ts'
+import { Topics, TRANSIENT_TOPIC } from './topics.ts'
 import type { Trace } from './trace.ts'
 
 /** The main topic, which members of both protocols subscribe to. */
@@ -18,7 +25,7 @@ export const TOPIC = 't'
 export const OTHER_TOPIC = 'u'
 
 /** A graceful shutdown, a kill (loses memory), or a power loss (also loses writes that were not fsynced). */
-export type End = 'stop' | 'kill' | 'power-cut'
+export type ExitKind = 'stop' | 'kill' | 'power-cut'
 
 export interface SimBrokerOptions {
   readonly timeline: Timeline
@@ -141,7 +148,7 @@ export class SimBroker {
     trace.add(`broker ${boot} is up`)
   }
 
-  async end(how: End): Promise<void> {
+  async end(how: ExitKind): Promise<void> {
     const life = this.#incarnation
     if (life === null) return
     const { trace, random, check } = this.#options
@@ -157,7 +164,7 @@ export class SimBroker {
       check.lost?.(arrival)
       disconnect()
     }
-    await letRun()
+    await yieldToEventLoop()
   }
 
   /** `done` receives the response, or null if there will be none. */
@@ -169,12 +176,14 @@ export class SimBroker {
       return done(null)
     }
     const arrival: Arrival = { ...request, number: ++this.#arrivalCount, boot: life.boot }
-    trace.add(`${arrival.from} → #${arrival.number} ${arrival.api.name} v${arrival.version} ${brief(arrival.body)}`)
+    trace.add(
+      `${arrival.from} → #${arrival.number} ${arrival.api.name} v${arrival.version} ${formatForTrace(arrival.body)}`
+    )
     check.arrived(arrival)
     life.unanswered.set(arrival, () => done(null))
     const onResponse = (response: unknown): void => {
       if (this.#incarnation !== life || !life.unanswered.delete(arrival)) return
-      trace.add(`#${arrival.number} → ${arrival.from} ${arrival.api.name} ${brief(response)}`)
+      trace.add(`#${arrival.number} → ${arrival.from} ${arrival.api.name} ${formatForTrace(response)}`)
       try {
         check.answered(arrival, response)
         done(response)
@@ -231,7 +240,7 @@ export class SimBroker {
     if (image === undefined || image.topicsVersion === this.#topicsVersion) return
     this.#topicsVersion = image.topicsVersion
     for (const { name, id, partitions } of image.topics()) {
-      if (name !== OFFSETS_TOPIC && name !== PASSING_TOPIC)
+      if (name !== OFFSETS_TOPIC && name !== TRANSIENT_TOPIC)
         this.topics.add({ name, id, partitionCount: partitions.length })
     }
   }
@@ -253,7 +262,7 @@ export class SimBroker {
   /** Shuts down gracefully. A disk error during the shutdown turns it into a crash. */
   async #stop({ groups, stop }: Composition): Promise<void> {
     groups.close('COORDINATOR_NOT_AVAILABLE')
-    await letRun()
+    await yieldToEventLoop()
     try {
       this.disk.completeSyncs()
       await stop()
@@ -272,7 +281,7 @@ export class SimBroker {
     const requests = Object.entries(this.#options.partitionCounts).map(([name, partitionCount]) => {
       return { ...topic, name, partitionCount }
     })
-    await completed(
+    await withSyncsCompleted(
       this.disk,
       Promise.all([controller.createTopics(requests, { validateOnly: false }), groups.topic.ensure()])
     )
@@ -303,7 +312,7 @@ function exchangeOf(
 }
 
 /** Formats a message as JSON for the trace, with bytes in hexadecimal and without empty fields. */
-export function brief(value: unknown): string {
+export function formatForTrace(value: unknown): string {
   return JSON.stringify(value, (key, each: unknown) => {
     if (each !== null && typeof each === 'object' && (each as { type?: unknown }).type === 'Buffer') {
       return Buffer.from((each as { data: number[] }).data).toString('hex')

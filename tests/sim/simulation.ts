@@ -1,7 +1,7 @@
 // Runs one simulation seed: a period of faults, then recovery, with checks after every event.
 
 import { BrokerClient } from './broker-client.ts'
-import { letRun } from './broker-parts.ts'
+import { yieldToEventLoop } from './broker-parts.ts'
 import { CountingCheck } from './checks/counting-check.ts'
 import { EpochsCheck } from './checks/epochs-check.ts'
 import { FencingCheck } from './checks/fencing-check.ts'
@@ -17,13 +17,13 @@ import { Timeline } from './kit/timeline.ts'
 import { holds, Violation } from './kit/violation.ts'
 import { ClassicMemberActor } from './members/classic-member.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
-import { Crew, type MakeMember } from './members/crew.ts'
+import { type MemberFactory, MemberSupervisor } from './members/crew.ts'
 import { Operator } from './operator.ts'
-import { PassingTopic } from './passing-topic.ts'
+import { TransientTopic } from './passing-topic.ts'
 import { OTHER_TOPIC, SimBroker, TOPIC } from './sim-broker.ts'
 import { drawSwarm, type FaultKind, type GroupProtocol, REBALANCE_MS_MAX, SESSION_MS_MAX, type Swarm } from './swarm.ts'
 import { Trace } from './trace.ts'
-import { Trouble } from './trouble.ts'
+import { BrokerFaults } from './trouble.ts'
 
 /** The lowest value of `offsets.retention.minutes`. */
 const RETENTION_MS = 60_000
@@ -39,7 +39,7 @@ export interface SimulationOptions {
   /** The protocol of all groups. By default, each group gets a random one. */
   readonly protocol?: GroupProtocol
   /** Replaces the default member implementations. */
-  readonly make?: MakeMember
+  readonly make?: MemberFactory
   /** Called after the broker's first start. Tests plant their bugs here. */
   readonly prepare?: (broker: SimBroker) => void
 }
@@ -57,7 +57,7 @@ export interface Outcome {
   readonly counts: ReadonlyMap<string, number>
 }
 
-const makeMember: MakeMember = (of, env, protocol) =>
+const makeMember: MemberFactory = (of, env, protocol) =>
   protocol === 'classic' ? new ClassicMemberActor(of, env) : new ConsumerMemberActor(of, env)
 
 /** Runs one seed. A violation is part of the result; the promise rejects only for a bug in the simulation. */
@@ -92,10 +92,10 @@ class Run {
   readonly #options: SimulationOptions
   readonly #broker: SimBroker
   readonly #network: BrokerClient
-  readonly #crew: Crew
+  readonly #crew: MemberSupervisor
   readonly #operator: Operator
-  readonly #transientTopic: PassingTopic
-  readonly #brokerFaults: Trouble
+  readonly #transientTopic: TransientTopic
+  readonly #brokerFaults: BrokerFaults
   readonly #world: World
   readonly #holdings: HoldingsCheck
   readonly #orphans: OrphansCheck
@@ -117,7 +117,7 @@ class Run {
     this.swarm = drawSwarm(random, { without: new Set(options.without), protocol: options.protocol ?? null })
     const { swarm } = this
     this.#groupIds = Array.from({ length: swarm.groupCount }, (_, i) => `g${i}`)
-    this.#brokerFaults = new Trouble({ random, swarm, timeline })
+    this.#brokerFaults = new BrokerFaults({ random, swarm, timeline })
     this.#broker = new SimBroker({
       timeline,
       random,
@@ -159,10 +159,18 @@ class Run {
     const surroundings = { timeline, network: this.#network, random: random.fork('clients'), trace }
     const { topics } = this.#broker
     const make = options.make ?? makeMember
-    this.#crew = new Crew({ surroundings, swarm, groupIds, topics, topic: TOPIC, retentionMs: RETENTION_MS, make })
+    this.#crew = new MemberSupervisor({
+      surroundings,
+      swarm,
+      groupIds,
+      topics,
+      topic: TOPIC,
+      retentionMs: RETENTION_MS,
+      make
+    })
     const grow = (name: string, partitionCount: number): void => this.#broker.grow(name, partitionCount)
     this.#operator = new Operator({ surroundings, swarm, groupIds, topics, grow })
-    this.#transientTopic = new PassingTopic({ surroundings, broker: this.#broker, swarm })
+    this.#transientTopic = new TransientTopic({ surroundings, broker: this.#broker, swarm })
   }
 
   async play(): Promise<void> {
@@ -204,7 +212,7 @@ class Run {
     const { timeline } = this
     while (timeline.step(untilMs)) {
       this.events++
-      await letRun()
+      await yieldToEventLoop()
       this.#runChecks()
       this.#broker.watchSyncs()
       const { fatal } = this.#broker
@@ -228,7 +236,7 @@ class Run {
   async #start(): Promise<void> {
     this.#restartMs = null
     await this.#broker.start()
-    await letRun()
+    await yieldToEventLoop()
     this.#runChecks()
     this.#broker.watchSyncs()
   }

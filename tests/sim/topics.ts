@@ -1,6 +1,6 @@
 // The topics of a simulation, with conversions between partition names and topic ids.
 /** Repeatedly created and deleted. Only empty groups commit offsets for it, and no subscription pattern matches it. */
-export const PASSING_TOPIC = '_passing'
+export const TRANSIENT_TOPIC = '_passing'
 
 export interface Topic {
   readonly name: string

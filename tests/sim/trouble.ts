@@ -3,17 +3,17 @@
 import type { ProcessClock } from './kit/process-clock.ts'
 import type { Random } from './kit/random.ts'
 import type { Timeline } from './kit/timeline.ts'
-import type { End, SimBroker } from './sim-broker.ts'
+import type { ExitKind, SimBroker } from './sim-broker.ts'
 import type { Swarm } from './swarm.ts'
 
-export class Trouble {
+export class BrokerFaults {
   readonly #random: Random
   readonly #fsyncRandom: Random
   readonly #swarm: Swarm
   readonly #timeline: Timeline
   isTroubled = true
   /** How the broker must exit after the current event. Null if it keeps running. */
-  next: End | null = null
+  next: ExitKind | null = null
 
   constructor(options: { readonly random: Random; readonly swarm: Swarm; readonly timeline: Timeline }) {
     this.#random = options.random.fork('trouble')

@@ -70,7 +70,7 @@ export function rateBetween(first: Sample, last: Sample): number {
   return Math.round((last.records - first.records) / (last.seconds - first.seconds))
 }
 
-export function judge(samples: readonly Sample[], targetRate: number): Check[] {
+export function evaluateSoak(samples: readonly Sample[], targetRate: number): Check[] {
   const [first, last] = [samples[0], samples.at(-1)]
   if (first === undefined || last === undefined || first === last) return [check(false, 'fewer than two samples')]
   const { elections, leaderChanges, isrChanges, compactions, commits, aborts } = eventsBetween(first, last)

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../../bench/temporary-directory.ts'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { eventually } from '../../tools/wait.ts'
 import { Cleanup } from '../durability/cleanup.ts'
-import { CRITERIA, DISK_BYTES_MAX, judge, type Sample } from './judge.ts'
+import { CRITERIA, DISK_BYTES_MAX, evaluateSoak, type Sample } from './judge.ts'
 import { progressLine, takeSample } from './sample.ts'
 import { Workload } from './workload.ts'
 
@@ -137,7 +137,7 @@ function printSummary(): void {
   const checks = [
     { isPassed: isComplete, text: `ran ${(seconds / 60).toFixed(1)} of ${minutes} minutes` },
     { isPassed: problemCount === 0 && records > 0, text: `${records} records verified, ${problemCount} problems` },
-    ...(values.brief ? [] : judge(samples, rate))
+    ...(values.brief ? [] : evaluateSoak(samples, rate))
   ]
   if (values.brief) console.log('SKIPPED the checks of resources, rate, elections, retention and compaction')
   for (const { isPassed, text } of checks) console.log(`${isPassed ? 'ok  ' : 'FAIL'} ${text}`)

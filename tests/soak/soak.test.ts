@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type BrokerSample, judge, type Sample } from './judge.ts'
+import { type BrokerSample, evaluateSoak, type Sample } from './judge.ts'
 import { ABORTED, Sequences } from './sequences.ts'
 
 const RATE = 1000
@@ -22,7 +22,7 @@ function failures(
       ...changeAll(minute)
     }
   })
-  return judge(samples, RATE).flatMap(({ isPassed, text }) => (isPassed ? [] : [text]))
+  return evaluateSoak(samples, RATE).flatMap(({ isPassed, text }) => (isPassed ? [] : [text]))
 }
 
 test('growth during the warm-up, garbage collection cycles and a short peak pass', () => {
@@ -54,7 +54,7 @@ test('fails if retention, compaction or transactions never ran, or the load was 
       () => stalled
     )
   ).toEqual(expected.map(text => expect.stringContaining(text)))
-  expect(judge([], RATE)).toMatchObject([{ isPassed: false }])
+  expect(evaluateSoak([], RATE)).toMatchObject([{ isPassed: false }])
 })
 
 test.each([

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { catalogue } from '@streambus/metrics'
 import { describe, expect, test } from 'vitest'
-import { lineage, parseDockerfile } from './dockerfile.ts'
+import { allInstructionsOf, parseDockerfile } from './dockerfile.ts'
 import { inRepository, readText, readYaml } from './files.ts'
 import { imageConfig } from './image-config.ts'
 import { readPrometheus } from './scrape-config.ts'
@@ -222,7 +222,7 @@ describe('Grafana', () => {
 })
 
 test('the image needs no settings and can take over a root-owned bind mount', () => {
-  const instructions = lineage(stages, stages.at(-1)?.name ?? '')
+  const instructions = allInstructionsOf(stages, stages.at(-1)?.name ?? '')
   const textOf = (instruction: string): string[] =>
     instructions.filter(({ name }) => name === instruction).flatMap(({ text }) => text.split(' '))
   const minimal = readYaml<ComposeFile>('docker/minimal/compose.yaml').services['streambus'] as ComposeService

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EnterOptions } from './container-root.ts'
-import { environmentOf, execForm, lineage } from './dockerfile.ts'
+import { allInstructionsOf, environmentOf, execForm } from './dockerfile.ts'
 import type { Image } from './dockerfile-steps.ts'
 
 const START_MS_MAX = 60_000
@@ -17,7 +17,7 @@ export function imageCommand(
   name: 'ENTRYPOINT' | 'CMD' | 'HEALTHCHECK'
 ): readonly string[] {
   const stage = image.stages.at(-1)?.name ?? ''
-  const text = lineage(image.stages, stage).findLast(instruction => instruction.name === name)?.text ?? ''
+  const text = allInstructionsOf(image.stages, stage).findLast(instruction => instruction.name === name)?.text ?? ''
   const words = execForm(text)
   if (words === null) throw new Error(`${name} starts a shell or is missing: ${text}`)
   return words
@@ -25,7 +25,7 @@ export function imageCommand(
 
 /** Variables that the image gives every container. */
 export function imageEnvironment(image: Pick<Image, 'stages'>): ReadonlyMap<string, string> {
-  return environmentOf(lineage(image.stages, image.stages.at(-1)?.name ?? ''))
+  return environmentOf(allInstructionsOf(image.stages, image.stages.at(-1)?.name ?? ''))
 }
 
 export interface RunOptions extends EnterOptions {

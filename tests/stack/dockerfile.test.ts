@@ -2,13 +2,13 @@ import fs from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { imageCommand } from './container.ts'
 import { contextFiles, parseDockerIgnore } from './docker-ignore.ts'
-import { lineage, parseDockerfile } from './dockerfile.ts'
+import { allInstructionsOf, parseDockerfile } from './dockerfile.ts'
 import { inRepository, REPOSITORY, readText } from './files.ts'
 import { imageConfig } from './image-config.ts'
 
 const stages = parseDockerfile(readText('docker/Dockerfile'))
 const final = stages.at(-1)?.name ?? ''
-const instructions = lineage(stages, final)
+const instructions = allInstructionsOf(stages, final)
 const textsOf = (name: string): string[] => instructions.filter(each => each.name === name).map(each => each.text)
 
 describe('the image', () => {
@@ -95,7 +95,7 @@ describe('the reader of Dockerfiles', () => {
       ['one', 'a:1'],
       ['1', 'one']
     ])
-    expect(lineage(read, '1').map(({ name, text }) => `${name} ${text}`)).toEqual(['RUN x && y', 'COPY a b'])
+    expect(allInstructionsOf(read, '1').map(({ name, text }) => `${name} ${text}`)).toEqual(['RUN x && y', 'COPY a b'])
     expect([...(read[1]?.instructions[0]?.flags ?? [])]).toEqual([
       ['from', 'one'],
       ['chmod', '1']

@@ -40,9 +40,9 @@ export function parseDockerfile(text: string): readonly Stage[] {
 }
 
 /** The instructions of a stage, preceded by those of the stages that it is based on. */
-export function lineage(stages: readonly Stage[], name: string): readonly Instruction[] {
+export function allInstructionsOf(stages: readonly Stage[], name: string): readonly Instruction[] {
   const stage = stages.find(each => each.name === name)
-  return stage === undefined ? [] : [...lineage(stages, stage.from), ...stage.instructions]
+  return stage === undefined ? [] : [...allInstructionsOf(stages, stage.from), ...stage.instructions]
 }
 
 /** The arguments of ENTRYPOINT, CMD or HEALTHCHECK in exec form (a JSON array). Null for the shell form. */

@@ -1,7 +1,7 @@
 // Alert drills with broken, short-lived and too many connections.
 import net from 'node:net'
 import { type Address, parseBootstrap } from '@streambus/wire-client'
-import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, DrillError, pause, type Scenario } from './scenario.ts'
 
 /** Above the thresholds of the alerts ConnectionChurnHigh and HighNetworkErrors, respectively. */
 const CHURN_PER_SECOND = 70
@@ -11,7 +11,7 @@ const CONNECTIONS_MAX = 900
 /** A frame length prefix of 2 GiB, which the broker rejects. */
 const OVERSIZED_LENGTH = Buffer.from([0x7f, 0xff, 0xff, 0xff])
 
-function open({ bootstrap }: Stage): net.Socket {
+function open({ bootstrap }: DrillContext): net.Socket {
   const [address] = parseBootstrap(bootstrap)
   const socket = net.connect({ ...(address as Address) })
   // Some drills expect their connections to be refused or reset.
@@ -20,7 +20,7 @@ function open({ bootstrap }: Stage): net.Socket {
 }
 
 /** Opens `perSecond` connections a second until the drill ends, and calls `use` on each once it is connected. */
-async function openSteadily(stage: Stage, perSecond: number, use: (socket: net.Socket) => void): Promise<void> {
+async function openSteadily(stage: DrillContext, perSecond: number, use: (socket: net.Socket) => void): Promise<void> {
   const { signal } = stage
   while (!signal.aborted) {
     const socket = open(stage)
@@ -30,7 +30,7 @@ async function openSteadily(stage: Stage, perSecond: number, use: (socket: net.S
   }
 }
 
-async function exhaustConnections(stage: Stage): Promise<void> {
+async function exhaustConnections(stage: DrillContext): Promise<void> {
   const limit = await connectionLimit(stage)
   if (limit > CONNECTIONS_MAX) {
     throw new DrillError(
@@ -53,7 +53,7 @@ async function exhaustConnections(stage: Stage): Promise<void> {
   }
 }
 
-async function connectionLimit({ adminUrl }: Stage): Promise<number> {
+async function connectionLimit({ adminUrl }: DrillContext): Promise<number> {
   if (adminUrl === null) throw new DrillError('how many connections the broker accepts only its admin port says')
   const text = await (await fetch(`${adminUrl}/metrics`)).text()
   const limits = [...text.matchAll(/^streambus_connections_limit\{.*\} (\S+)$/gm)].map(([, limit]) => Number(limit))

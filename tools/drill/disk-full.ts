@@ -2,14 +2,14 @@
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import { DrillError, type Scenario, type Stage, untilAborted } from './scenario.ts'
+import { type DrillContext, DrillError, type Scenario, untilAborted } from './scenario.ts'
 
 /** StorageCritical fires below 10 % free space, and the broker rejects writes below 5 %. */
 const FREE_SHARE = 0.03
 /** A safety limit: the drill does not fill a file system larger than this. */
 const TOTAL_BYTES_MAX = 20 * 1024 ** 3
 
-async function fillUp(stage: Stage): Promise<void> {
+async function fillUp(stage: DrillContext): Promise<void> {
   const { fill, say, signal } = stage
   if (fill === null) throw new DrillError('needs --fill, a directory on the filesystem of a log directory')
   const { bsize, blocks, bavail } = fs.statfsSync(fill)

@@ -1,6 +1,6 @@
 // Alert drills with consumer groups that fall behind.
 import { mustRun } from './run-cli.ts'
-import { pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, pause, type Scenario } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 const GROUP = 'alert-drill'
@@ -10,12 +10,12 @@ const GROWTH_PER_SECOND = 100
 const COMMIT_MS = 5_000
 
 /** Commits the earliest offset, like a consumer that is stuck on one record. */
-async function commitStart({ bootstrap }: Stage): Promise<void> {
+async function commitStart({ bootstrap }: DrillContext): Promise<void> {
   await mustRun(bootstrap, ['group', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-earliest', '--execute'])
 }
 
 /** Creates a topic with records, and a group that consumes none of them. */
-async function createLag(stage: Stage, topicConfig: readonly string[]): Promise<void> {
+async function createLag(stage: DrillContext, topicConfig: readonly string[]): Promise<void> {
   const { bootstrap, say } = stage
   const configs = topicConfig.flatMap(setting => ['--config', setting])
   await mustRun(bootstrap, ['topic', 'create', TOPIC, '--if-not-exists', ...configs])
@@ -24,7 +24,7 @@ async function createLag(stage: Stage, topicConfig: readonly string[]): Promise<
   say(`group ${GROUP} has ${RECORDS} records of topic ${TOPIC} to read, and nobody reads`)
 }
 
-async function cleanUp({ bootstrap, say }: Stage): Promise<void> {
+async function cleanUp({ bootstrap, say }: DrillContext): Promise<void> {
   await mustRun(bootstrap, ['group', 'delete', GROUP, '--yes', '--if-exists'])
   await mustRun(bootstrap, ['topic', 'delete', TOPIC, '--if-exists'])
   say(`group and topic ${TOPIC} are deleted`)

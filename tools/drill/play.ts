@@ -1,10 +1,10 @@
 // Runs an alert drill until its alerts fire or the time is up, and then undoes it.
-import { pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, pause, type Scenario } from './scenario.ts'
 import { alertStates, watchAlerts } from './watch.ts'
 
 export interface PlayOptions {
   readonly scenario: Scenario
-  readonly stage: Stage
+  readonly stage: DrillContext
   /** The maximum duration of the drill. */
   readonly limitMs: number
   /** With null, the drill runs until `limitMs` without checking the alerts. */

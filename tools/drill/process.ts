@@ -1,7 +1,7 @@
 // Alert drills that freeze the broker process or slow down its disk syncs.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mustRun } from './run-cli.ts'
-import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, DrillError, pause, type Scenario } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 /** Above the critical threshold of EventLoopBlocked, but below the health check and session timeouts. */
@@ -10,7 +10,7 @@ const RUN_MS = 700
 /** The delay of each fsync, above the threshold of ProduceLatencyCritical. */
 const SYNC_DELAY_US = 600_000
 
-function pidOf({ pid }: Stage): number {
+function pidOf({ pid }: DrillContext): number {
   if (pid === null) throw new DrillError('needs --pid, the process of a broker on this machine')
   return pid
 }
@@ -24,7 +24,7 @@ function sendSignal(pid: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
 }
 
 /** Alternately pauses the broker for `pauseMs` and lets it run for `runMs`. */
-export async function stutter(stage: Stage, pauseMs: number, runMs: number): Promise<void> {
+export async function pauseRepeatedly(stage: DrillContext, pauseMs: number, runMs: number): Promise<void> {
   const pid = pidOf(stage)
   try {
     while (!stage.signal.aborted) {
@@ -39,7 +39,7 @@ export async function stutter(stage: Stage, pauseMs: number, runMs: number): Pro
 }
 
 /** Pauses the broker with SIGSTOP until the drill ends. */
-export async function hold(stage: Stage): Promise<void> {
+export async function freezeBroker(stage: DrillContext): Promise<void> {
   const pid = pidOf(stage)
   sendSignal(pid, 'SIGSTOP')
   try {
@@ -50,7 +50,7 @@ export async function hold(stage: Stage): Promise<void> {
 }
 
 /** Keeps producing, because an idle broker does not fsync. */
-async function slowDisk(stage: Stage): Promise<void> {
+async function slowDisk(stage: DrillContext): Promise<void> {
   const { kill, ended } = injectInto(stage, 'fdatasync', `delay_exit=${SYNC_DELAY_US}`)
   try {
     await mustRun(stage.bootstrap, ['topic', 'create', TOPIC, '--if-not-exists'])
@@ -74,7 +74,7 @@ export interface Injection {
  * Uses strace to inject `fault`, such as 'error=EIO' or 'delay_exit=9' (µs), into every `call` syscall of the broker.
  * With `path`, only syscalls on that file are affected.
  */
-export function injectInto(stage: Stage, call: string, fault: string, path?: string): Injection {
+export function injectInto(stage: DrillContext, call: string, fault: string, path?: string): Injection {
   const what = ['-e', `trace=${call}`, '-e', `inject=${call}:${fault}`, ...(path === undefined ? [] : ['-P', path])]
   const strace = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...what, '-p', String(pidOf(stage))], {
     stdio: ['ignore', 'ignore', 'pipe']
@@ -102,7 +102,7 @@ export const processScenarios: readonly Scenario[] = [
     does: 'stops the process of the broker (SIGSTOP), so that nothing is answered, and lets it go on at the end',
     needs: ['pid'],
     minutes: 3,
-    run: hold
+    run: freezeBroker
   },
   {
     name: 'paused-broker',
@@ -110,7 +110,7 @@ export const processScenarios: readonly Scenario[] = [
     does: `stops the process of the broker for ${PAUSE_MS} ms again and again`,
     needs: ['pid'],
     minutes: 12,
-    run: stage => stutter(stage, PAUSE_MS, RUN_MS)
+    run: stage => pauseRepeatedly(stage, PAUSE_MS, RUN_MS)
   },
   {
     name: 'slow-disk',

@@ -1,5 +1,5 @@
 // The alert drill in which a consumer group keeps rebalancing.
-import { pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, pause, type Scenario } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 const GROUP = 'alert-drill-storm'
@@ -7,7 +7,7 @@ const GROUP = 'alert-drill-storm'
 const CYCLE_MS = 30_000
 
 /** One group member joins and leaves every `cycleMs`, while another stays in the group. */
-export async function comeAndGo(stage: Stage, cycleMs: number): Promise<void> {
+export async function churnMember(stage: DrillContext, cycleMs: number): Promise<void> {
   const { Kafka, logLevel } = await import('kafkajs')
   const kafka = new Kafka({ brokers: stage.bootstrap.split(','), logLevel: logLevel.NOTHING })
   const join = async (): Promise<{ leave(): Promise<void> }> => {
@@ -44,5 +44,5 @@ export const rebalanceScenario: Scenario = {
   does: 'has a member of a group leave and come back twice a minute',
   needs: [],
   minutes: 15,
-  run: stage => comeAndGo(stage, CYCLE_MS)
+  run: stage => churnMember(stage, CYCLE_MS)
 }

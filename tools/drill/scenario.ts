@@ -11,11 +11,11 @@ export interface Scenario {
   /** How long until the last of the alerts fires: the windows of its expression, its `for`, and a little more. */
   readonly minutes: number
   /** Injects the fault until `stage.signal` is aborted, then undoes it. Rejects with the reason if it cannot run. */
-  run(stage: Stage): Promise<void>
+  run(stage: DrillContext): Promise<void>
 }
 
 /** The broker that a scenario runs against, with the drill's abort signal and output. */
-export interface Stage {
+export interface DrillContext {
   /** Comma-separated 'host:port' addresses of brokers. */
   readonly bootstrap: string
   /** 'http://host:port' of the broker's admin port. Null if it has none. */

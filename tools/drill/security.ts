@@ -1,6 +1,6 @@
 // Alert drill with wrong passwords.
 import { type Address, type ClientTls, Connection, parseBootstrap, WireError } from '@streambus/wire-client'
-import { DrillError, pause, type Scenario, type Stage } from './scenario.ts'
+import { type DrillContext, DrillError, pause, type Scenario } from './scenario.ts'
 
 /** Above the threshold of the AuthFailureBurst alert. */
 const TRIES_PER_SECOND = 20
@@ -33,7 +33,7 @@ async function usesTls(address: Address): Promise<boolean> {
   }
 }
 
-async function repeatFailedLogins({ bootstrap, signal }: Stage): Promise<void> {
+async function repeatFailedLogins({ bootstrap, signal }: DrillContext): Promise<void> {
   const [address] = parseBootstrap(bootstrap) as [Address]
   const tls = (await usesTls(address)) ? UNVERIFIED_TLS : null
   const failed = new AbortController()

@@ -1,13 +1,13 @@
 // Alert drills with many aborted transactions, and with a hanging transaction.
 import { beginTransaction } from '@streambus/testkit'
 import { mustRun } from './run-cli.ts'
-import { pause, type Scenario, type Stage, untilAborted } from './scenario.ts'
+import { type DrillContext, pause, type Scenario, untilAborted } from './scenario.ts'
 
 const TOPIC = 'alert-drill'
 const PLACE = { transactionalId: 'alert-drill', topic: TOPIC, partitions: [0] } as const
 const ABORT_MS = 500
 
-async function withTopic({ bootstrap, say }: Stage, run: () => Promise<void>): Promise<void> {
+async function withTopic({ bootstrap, say }: DrillContext, run: () => Promise<void>): Promise<void> {
   await mustRun(bootstrap, ['topic', 'create', TOPIC, '--if-not-exists'])
   try {
     await run()
@@ -17,7 +17,7 @@ async function withTopic({ bootstrap, say }: Stage, run: () => Promise<void>): P
   }
 }
 
-function abortMany(stage: Stage): Promise<void> {
+function abortMany(stage: DrillContext): Promise<void> {
   return withTopic(stage, async () => {
     while (!stage.signal.aborted) {
       await (await beginTransaction(stage.bootstrap, PLACE)).end(false)
@@ -27,7 +27,7 @@ function abortMany(stage: Stage): Promise<void> {
 }
 
 /** Deletes `__transaction_state`, so the coordinator forgets every transaction on this test broker, not just ours. */
-function leaveHanging(stage: Stage): Promise<void> {
+function leaveHanging(stage: DrillContext): Promise<void> {
   const { bootstrap, signal, say } = stage
   return withTopic(stage, async () => {
     await beginTransaction(bootstrap, PLACE)

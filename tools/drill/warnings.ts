@@ -1,6 +1,6 @@
 // Suppresses Node warnings by name for the current process.
 /** Affects the whole process, so libraries must not call it. */
-export function leaveOutWarnings(names: ReadonlySet<string>): void {
+export function suppressWarnings(names: ReadonlySet<string>): void {
   const printers = process.listeners('warning')
   process.removeAllListeners('warning')
   process.on('warning', warning => {

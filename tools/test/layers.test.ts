@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { folderOrderViolations, importCircles, layerViolations, unusedArrows } from '../layers.ts'
+import { folderOrderViolations, importCycles, layerViolations, unusedImportRules } from '../layers.ts'
 import { parseSource, readSources } from '../source.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -16,7 +16,7 @@ test('the repository keeps to its layers', () => {
 })
 
 test('no files import each other in a circle', () => {
-  expect(importCircles(sources)).toEqual([])
+  expect(importCycles(sources)).toEqual([])
 })
 
 test('folders import each other without cycles, and only downwards', () => {
@@ -29,7 +29,7 @@ test('a folder cycle and an upward import are reported', () => {
 })
 
 test('no arrow is allowed that nobody uses', () => {
-  expect(unusedArrows(sources)).toEqual([])
+  expect(unusedImportRules(sources)).toEqual([])
 })
 
 describe('arrows between packages', () => {
@@ -137,7 +137,7 @@ describe('the world', () => {
 
 test('an allowed arrow that nobody uses is reported', () => {
   const one = [parseSource('packages/metrics/src/a.ts', "import { x } from '@streambus/base'")]
-  const unused = unusedArrows(one)
+  const unused = unusedImportRules(one)
   expect(unused).not.toContain('MAY_IMPORT: metrics → base')
   expect(unused).toContain('MAY_IMPORT: protocol → base')
 })
@@ -154,5 +154,5 @@ test('a circle of imports is shown once, with its way round; two ways to one fil
   const made = Object.entries(files).map(([name, from]) =>
     parseSource(`packages/x/src/${name}.ts`, `import type { T } from ${from}`)
   )
-  expect(importCircles(made)).toEqual(['packages/x/src/b/b.ts → packages/x/src/c.ts → packages/x/src/b/b.ts'])
+  expect(importCycles(made)).toEqual(['packages/x/src/b/b.ts → packages/x/src/c.ts → packages/x/src/b/b.ts'])
 })

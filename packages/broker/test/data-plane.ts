@@ -37,7 +37,7 @@ import { ANONYMOUS, type Session } from '../src/security/session.ts'
 import { SharePartitions } from '../src/share/share-partitions.ts'
 import { StateClient } from '../src/share/state-client.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
-import { completed } from './completed.ts'
+import { withSyncsCompleted } from './completed.ts'
 import { SILENT_GROUP_PROBE, SILENT_SHARE_PROBE, SILENT_TRANSACTION_PROBE } from './coordinator/silent-probes.ts'
 
 export interface Reply<Res> {
@@ -96,7 +96,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       onDeletable: partition => options.onDeletable?.(partition)
     })
   const waits = bindWaits(metrics, () => [...partitions.leaderships()].map(({ waitCounts }) => waitCounts))
-  await completed(disk, registered)
+  await withSyncsCompleted(disk, registered)
   partitions.apply(
     controller.image,
     [...controller.image.topics()].map(({ name }) => name)

@@ -29,7 +29,7 @@ function endOfColumn(row: string, separator: string, from: number): number {
 }
 
 /** Drops trailing empty columns, keeping at least `countMin`. */
-export function dropEmptyEnd(columns: readonly string[], countMin: number): readonly string[] {
+export function trimEmptyColumns(columns: readonly string[], countMin: number): readonly string[] {
   const last = columns.findLastIndex(column => column.trim() !== '')
   return columns.slice(0, Math.max(last + 1, countMin))
 }
@@ -43,5 +43,5 @@ const SEPARATORS = [',', ';', '\t']
 
 /** The common separators that split `row` into an accepted number of columns. */
 export function separatorsFor(row: string, acceptsCount: (columnCount: number) => boolean): string[] {
-  return SEPARATORS.filter(separator => acceptsCount(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
+  return SEPARATORS.filter(separator => acceptsCount(trimEmptyColumns(splitRow(row, separator) ?? [], 1).length))
 }

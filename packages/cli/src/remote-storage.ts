@@ -126,7 +126,7 @@ async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === STORE_URL_SETTING)?.value ?? ''
 }
 
-export function remoteFacts(status: RemoteStatus | null): StatusField[] {
+export function remoteStatusFields(status: RemoteStatus | null): StatusField[] {
   if (status === null) return []
   const store: StatusField = ['object store', status.url]
   if ('unknown' in status) return [store, ['store state', `unknown: ${status.unknown}`]]

@@ -33,7 +33,7 @@ export function produceCommand({ topic, key, value, headers }: ProduceBody, boot
 
 /** Prefixes `words`, a subcommand with its arguments, with the program name. */
 function commandLine(words: string, bootstrap: string): string {
-  return `${program(bootstrap)} ${words}`
+  return `${commandPrefix(bootstrap)} ${words}`
 }
 
 /** The `acl test` command for the query of the page's URL; null if the resource type is unknown. */
@@ -66,7 +66,7 @@ export function shellQuote(text: string): string {
 }
 
 /** `streambus`, with the broker's address unless it is the default. */
-export function program(bootstrap: string): string {
+export function commandPrefix(bootstrap: string): string {
   return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${shellQuote(bootstrap)}`
 }
 

@@ -52,7 +52,7 @@ interface LabeledValueProps {
   readonly isBad?: boolean
 }
 
-export function Fact({ name, value, isBad = false }: LabeledValueProps): VNode {
+export function LabeledValue({ name, value, isBad = false }: LabeledValueProps): VNode {
   return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
 }
 

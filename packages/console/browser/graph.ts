@@ -167,7 +167,13 @@ export function TimeRange({ hours: selectedHours, onChange }: TimeRangeProps): V
 }
 
 /** Shown when the selected range is longer than what the broker has in memory. */
-export function NotStored({ hours, isStored }: { readonly hours: number; readonly isStored?: boolean }): VNode | null {
+export function ShortHistoryNotice({
+  hours,
+  isStored
+}: {
+  readonly hours: number
+  readonly isStored?: boolean
+}): VNode | null {
   if (hours <= 24 || isStored !== false) return null
   return html`<p class="note">
     This broker has no stored history, so at most 24 hours are shown. Check <code>console.history.max.bytes</code> and

@@ -12,7 +12,7 @@ export interface Stream {
   readonly skipped: number
   readonly isRunning: boolean
   /** The cursor from which to read the remaining records. Null if none remain. */
-  readonly rest: string | null
+  readonly nextCursor: string | null
   readonly unavailable: readonly PartitionProblem[]
   readonly undecodable: readonly PartitionProblem[]
   readonly problem: ResponseError | null
@@ -30,7 +30,7 @@ const INITIAL_STREAM: Stream = {
   total: 0,
   skipped: 0,
   isRunning: true,
-  rest: null,
+  nextCursor: null,
   unavailable: [],
   undecodable: [],
   problem: null
@@ -68,7 +68,7 @@ export function useRecords(query: URLSearchParams): StreamHandle {
     },
     resume() {
       setStream(state => ({ ...state, isRunning: true, problem: null }))
-      read(stream.rest ?? '')
+      read(stream.nextCursor ?? '')
     }
   }
 }
@@ -125,7 +125,7 @@ function withLine(state: Stream, line: Exclude<Line, { problem: string }>, isLiv
     done,
     total,
     skipped: state.skipped + skipped,
-    rest: isAll ? null : cursor,
+    nextCursor: isAll ? null : cursor,
     unavailable,
     undecodable: [...state.undecodable, ...undecodable].slice(-UNDECODABLE_MAX)
   }

@@ -26,7 +26,7 @@ export interface Run {
 export interface RunControl {
   readonly signal: AbortSignal
   readonly isStopping: () => boolean
-  readonly show: (run: Run) => void
+  readonly onProgress: (run: Run) => void
 }
 
 export function newRun(parameters: string, cursor: string | null = null): Run {
@@ -56,54 +56,59 @@ export function forgetRun(topic: string): void {
   localStorage.removeItem(storageKey(topic))
 }
 
-export async function countRecords(initialRun: Run, { signal, isStopping, show }: RunControl): Promise<void> {
+export async function countRecords(initialRun: Run, { signal, isStopping, onProgress }: RunControl): Promise<void> {
   let run: Run = { ...initialRun, phase: 'counting', remaining: 0, isInterrupted: false, problem: null }
   let { cursor } = run
-  show(run)
+  onProgress(run)
   try {
     for (let isAll = false; !isAll; ) {
-      if (isStopping()) return show({ ...run, phase: 'stopped' })
+      if (isStopping()) return onProgress({ ...run, phase: 'stopped' })
       const previousCount = run.remaining
       const body = { durationMs: REQUEST_DURATION_MS, ...(cursor !== null && { cursor }) }
       for await (const line of progressOf(`${run.parameters}&dry=1`, body, signal)) {
         ;({ cursor, isAll } = line)
         // Keep the first cursor, so that sending starts where the count started.
         run = { ...run, cursor: run.cursor ?? cursor, remaining: previousCount + line.sent, progress: line }
-        show(run)
+        onProgress(run)
       }
     }
-    show({ ...run, phase: 'counted' })
+    onProgress({ ...run, phase: 'counted' })
   } catch (error) {
-    show({ ...run, phase: 'stopped', problem: requestErrorOf(error) })
+    onProgress({ ...run, phase: 'stopped', problem: requestErrorOf(error) })
   }
 }
 
 export async function sendRecords(
   initialRun: Run,
   { rate, skip }: { readonly rate: string; readonly skip: RecordPosition | null },
-  { signal, isStopping, show }: RunControl
+  { signal, isStopping, onProgress }: RunControl
 ): Promise<void> {
   const { parameters } = initialRun
   const topic = new URLSearchParams(parameters).get('topic') ?? ''
   let run: Run = { ...initialRun, phase: 'sending', isStarted: true, isInterrupted: false, problem: null }
   const save = (): void => localStorage.setItem(storageKey(topic), JSON.stringify({ parameters, cursor: run.cursor }))
-  show(run)
+  onProgress(run)
   try {
     save()
     for (let isAll = false; !isAll; ) {
-      if (isStopping()) return show({ ...run, phase: 'stopped' })
+      if (isStopping()) return onProgress({ ...run, phase: 'stopped' })
       const body = { cursor: run.cursor ?? '', durationMs: REQUEST_DURATION_MS, ...(skip !== null && { skip }) }
       for await (const line of progressOf(`${parameters}&rate=${rate}&dry=0`, body, signal)) {
         isAll = line.isAll
         run = { ...run, cursor: line.cursor, progress: line }
         save()
-        show(run)
+        onProgress(run)
       }
     }
     forgetRun(topic)
-    show({ ...run, phase: 'done' })
+    onProgress({ ...run, phase: 'done' })
   } catch (error) {
-    show({ ...run, phase: 'stopped', isInterrupted: !(error instanceof ResponseError), problem: requestErrorOf(error) })
+    onProgress({
+      ...run,
+      phase: 'stopped',
+      isInterrupted: !(error instanceof ResponseError),
+      problem: requestErrorOf(error)
+    })
   }
 }
 

@@ -1,8 +1,8 @@
 // Computes a side-by-side diff of two texts.
 export interface Row {
   /** The line on each side of the diff. Null if only the other side has a line in this row. */
-  readonly old: string | null
-  readonly fresh: string | null
+  readonly oldLine: string | null
+  readonly newLine: string | null
 }
 
 /** The maximum number of line pairs to compare. Longer texts are shown without alignment. */
@@ -18,11 +18,11 @@ export function sideBySide(oldLines: readonly string[], newLines: readonly strin
     // The lines between two common lines were changed, deleted or added.
     while (left < oldIndex || right < newIndex) {
       rows.push({
-        old: left < oldIndex ? (oldLines[left++] ?? '') : null,
-        fresh: right < newIndex ? (newLines[right++] ?? '') : null
+        oldLine: left < oldIndex ? (oldLines[left++] ?? '') : null,
+        newLine: right < newIndex ? (newLines[right++] ?? '') : null
       })
     }
-    if (oldIndex < oldLines.length) rows.push({ old: oldLines[left++] ?? '', fresh: newLines[right++] ?? '' })
+    if (oldIndex < oldLines.length) rows.push({ oldLine: oldLines[left++] ?? '', newLine: newLines[right++] ?? '' })
   }
   return rows
 }

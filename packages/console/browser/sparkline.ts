@@ -9,7 +9,7 @@ const HEIGHT = 32
 const ALMOST_A_DAY_MS = 23.5 * 3_600_000
 
 /** The time range that the sparklines of a table share. */
-export interface Span {
+export interface TimeSpan {
   readonly fromMs: number
   readonly toMs: number
   /** The label of the range, such as 'last 3 min'. */
@@ -17,7 +17,7 @@ export interface Span {
 }
 
 /** The range starts at the earliest sample, because a recently started broker has less than a day of history. */
-export function spanOf(lines: readonly Points[]): Span {
+export function spanOf(lines: readonly Points[]): TimeSpan {
   const times = lines.flatMap(({ times: lineTimes }) => [lineTimes[0] ?? [], lineTimes.at(-1) ?? []].flat())
   const [fromMs, toMs] = [Math.min(...times), Math.max(...times)]
   const spanMs = toMs - fromMs
@@ -28,7 +28,7 @@ export function spanOf(lines: readonly Points[]): Span {
 
 export interface SparklineProps {
   readonly points: Points
-  readonly span: Span
+  readonly span: TimeSpan
   /** A text alternative for the graph. */
   readonly title: string
 }
@@ -43,7 +43,10 @@ export function Sparkline({ points, span, title }: SparklineProps): VNode {
 }
 
 /** The SVG paths of the line and its area, scaled from zero to the highest value. Unknown values leave gaps. */
-function pathsOf({ times, values }: Points, { fromMs, toMs }: Span): { readonly line: string; readonly area: string } {
+function pathsOf(
+  { times, values }: Points,
+  { fromMs, toMs }: TimeSpan
+): { readonly line: string; readonly area: string } {
   const maxValue = Math.max(1, ...values.map(value => value ?? 0))
   const runs: string[][] = [[]]
   for (const [index, value] of values.entries()) {

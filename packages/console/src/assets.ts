@@ -7,7 +7,7 @@ import { gzip } from 'node:zlib'
 
 export interface Asset {
   readonly contentType: string
-  readonly plain: Buffer
+  readonly uncompressed: Buffer
   readonly gzipped: Buffer
 }
 
@@ -62,14 +62,14 @@ export class Assets {
     const moduleNames = new Set(['main.js'])
     for (const name of moduleNames) {
       const script = await this.find(name)
-      for (const [, target = ''] of script?.plain.toString('utf8').matchAll(IMPORT_PATTERN) ?? []) {
+      for (const [, target = ''] of script?.uncompressed.toString('utf8').matchAll(IMPORT_PATTERN) ?? []) {
         moduleNames.add(new URL(target, `${BASE_URL}${name}`).href.slice(BASE_URL.length))
       }
     }
     const links = [...moduleNames].map(name => `<link rel="modulepreload" href="console/${name}" />`)
-    const text = page.plain.toString('utf8').replace('<script', `${links.join('\n    ')}\n    <script`)
-    const plain = Buffer.from(text)
-    return { ...page, plain, gzipped: await compress(plain) }
+    const text = page.uncompressed.toString('utf8').replace('<script', `${links.join('\n    ')}\n    <script`)
+    const uncompressed = Buffer.from(text)
+    return { ...page, uncompressed, gzipped: await compress(uncompressed) }
   }
 
   #fileOf(name: string): string | null {
@@ -108,8 +108,10 @@ async function load(file: string, name: string): Promise<Asset> {
   const contentType = CONTENT_TYPES[extension] ?? 'text/javascript; charset=utf-8'
   const isScript = contentType.startsWith('text/javascript')
   const source = readFileSync(file)
-  const plain = isScript ? Buffer.from(toBrowserScript(source.toString('utf8'), extension === 'ts', name)) : source
-  return { contentType, plain, gzipped: await compress(plain) }
+  const uncompressed = isScript
+    ? Buffer.from(toBrowserScript(source.toString('utf8'), extension === 'ts', name))
+    : source
+  return { contentType, uncompressed, gzipped: await compress(uncompressed) }
 }
 
 /** Strips types and resolves library imports. URLs are relative, so that a proxy can serve them under any path. */

@@ -76,7 +76,7 @@ export class BrokersMissing extends Error {
 }
 
 /** Returns the value, or null if the item does not exist. Throws BrokersMissing if that is unknown. */
-export function existing<T>({ value, missingBrokers }: ClusterResult<T | null>): T | null {
+export function valueOrThrow<T>({ value, missingBrokers }: ClusterResult<T | null>): T | null {
   if (value === null && missingBrokers.length > 0) throw new BrokersMissing(missingBrokers)
   return value
 }

@@ -7,8 +7,8 @@ import {
   type BrokerSources,
   BrokersMissing,
   type ClusterSource,
-  existing,
-  singleBrokerSource
+  singleBrokerSource,
+  valueOrThrow
 } from './cluster-source.ts'
 import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
@@ -78,7 +78,7 @@ export class ConsoleApi {
       getRoute('group-graphs', async query => {
         const id = query.get('id') ?? ''
         // The result is null if the group does not exist, or if the ACLs hide it.
-        return existing(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
+        return valueOrThrow(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
       }),
       getRoute('groups', query => groupList(sources, query.get('find') ?? '')),
       getRoute('group', query => groupPage(sources, query.get('id') ?? '')),
@@ -144,14 +144,14 @@ export class ConsoleApi {
   async #file(name: string, acceptEncoding = ''): Promise<ConsoleResponse> {
     const asset = await this.#assets.find(name)
     if (asset === null) return errorResponse(ASSET_PREFIX, 404, 'The console has no such file.')
-    const { contentType, plain, gzipped } = asset
+    const { contentType, uncompressed, gzipped } = asset
     const isGzipped = /\bgzip\b/.test(acceptEncoding)
     const headers = { ...PAGE_HEADERS, Vary: 'Accept, Accept-Encoding' }
     return {
       status: 200,
       contentType,
       text: '',
-      pieces: [isGzipped ? gzipped : plain],
+      pieces: [isGzipped ? gzipped : uncompressed],
       headers: isGzipped ? { ...headers, 'Content-Encoding': 'gzip' } : headers,
       route: ASSET_PREFIX
     }

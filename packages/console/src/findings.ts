@@ -26,13 +26,13 @@ export interface ClusterSnapshot extends Completeness {
   readonly reports: readonly Pick<BrokerReportFacts, 'id' | 'checks' | 'led' | 'underReplicated' | 'underMinIsr'>[]
   readonly brokers: ClusterSummary['brokers']
   /** Partitions without a leader. */
-  readonly offline: number
+  readonly offlinePartitions: number
   /** Free bytes of the fullest disk during the last hour. */
-  readonly free: Points
+  readonly freeBytes: Points
   readonly groups: readonly ExplainedGroup[]
   /** The ids of all groups whose lag is unknown. */
   readonly unknownGroups: readonly string[]
-  readonly hanging: readonly HangingFacts[]
+  readonly hangingTransactions: readonly HangingFacts[]
   /** The problems of job queues. */
   readonly queueFindings?: readonly Finding[]
 }
@@ -67,14 +67,14 @@ const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: s
 
 /** All findings, with errors before warnings. */
 export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
-  const { free, groups, hanging, offline, unknownGroups } = snapshot
+  const { freeBytes, groups, hangingTransactions, offlinePartitions, unknownGroups } = snapshot
   const stalledFirst = groups.toSorted((a, b) => Number(isStalled(b)) - Number(isStalled(a)))
   const allFindings = [
-    ...offlineFindings(offline),
+    ...offlineFindings(offlinePartitions),
     ...healthFindings(snapshot),
     ...brokerFindings(snapshot),
-    ...diskFindings(free),
-    ...hangingFindings(hanging),
+    ...diskFindings(freeBytes),
+    ...hangingFindings(hangingTransactions),
     ...unknownLagFindings(unknownGroups),
     ...stalledFirst.flatMap(groupFindings),
     ...(snapshot.queueFindings ?? [])
@@ -179,8 +179,8 @@ function partitionsAre(count: number): string {
  */
 export function fullInMs({ times, values }: Points): number | null {
   const samples = times.flatMap((timeMs, index) => {
-    const free = values[index]
-    return free === null || free === undefined ? [] : [{ timeMs, free }]
+    const freeBytes = values[index]
+    return freeBytes === null || freeBytes === undefined ? [] : [{ timeMs, free: freeBytes }]
   })
   const first = samples[0]
   const last = samples.at(-1)
@@ -204,14 +204,17 @@ function diskFindings(freeBytes: Points): Finding[] {
   ]
 }
 
-function hangingFindings(hanging: readonly HangingFacts[]): Finding[] {
-  const first = hanging[0]
+function hangingFindings(hangingTransactions: readonly HangingFacts[]): Finding[] {
+  const first = hangingTransactions[0]
   if (first === undefined) return []
-  const count = hanging.length === 1 ? 'A transaction is hanging' : `${hanging.length} transactions are hanging`
+  const count =
+    hangingTransactions.length === 1
+      ? 'A transaction is hanging'
+      : `${hangingTransactions.length} transactions are hanging`
   return [
     {
       severity: 'warning',
-      title: `${count} in ${[...new Set(hanging.map(({ topic }) => topic))].slice(0, 3).join(', ')}`,
+      title: `${count} in ${[...new Set(hangingTransactions.map(({ topic }) => topic))].slice(0, 3).join(', ')}`,
       text: `read_committed consumers are blocked at offset ${first.firstOffset} of ${first.topic}, partition ${first.partition}. No coordinator will end it.`,
       next: 'Abort it under Transactions. Consumers then continue without its records.',
       page: '#/transactions',

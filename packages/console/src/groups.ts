@@ -1,8 +1,8 @@
 // The list of consumer groups, and one of them with its members, partitions and timeline.
 import type { GroupDetails, GroupEvent, GroupFacts } from '@streambus/admin/lag'
-import { type ClusterSource, type Completeness, existing } from './cluster-source.ts'
+import { type ClusterSource, type Completeness, valueOrThrow } from './cluster-source.ts'
 import type { History } from './history.ts'
-import { explain, type GroupRow, groupRowOf, mostLagging } from './home.ts'
+import { explainGroup, type GroupRow, groupRowOf, mostLagging } from './home.ts'
 
 /** The maximum number of rows in a list. A search finds the others. */
 export const ROWS_MAX = 200
@@ -62,7 +62,7 @@ export async function groupList({ cluster, history, wallMs }: GroupSources, find
   const matches = allGroups.filter(({ group }) => group.groupId.toLowerCase().includes(searchText))
   const listedGroups = mostLagging(matches, ROWS_MAX)
   const explanations = await Promise.all(
-    listedGroups.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs))
+    listedGroups.slice(0, EXPLAINED_MAX).map(group => explainGroup(cluster, group, nowMs))
   )
   const groups = listedGroups.map((group, index) =>
     groupRowOf(group, explanations[index]?.reason ?? null, history, nowMs)
@@ -72,11 +72,11 @@ export async function groupList({ cluster, history, wallMs }: GroupSources, find
 
 export async function groupPage({ cluster, history, wallMs }: GroupSources, id: string): Promise<GroupPage | null> {
   const result = await cluster.group(id)
-  const details = existing(result)
+  const details = valueOrThrow(result)
   if (details === null) return null
   const nowMs = wallMs()
   const { lag, description, events } = details
-  const { reason } = await explain(cluster, lag, nowMs)
+  const { reason } = await explainGroup(cluster, lag, nowMs)
   return {
     ...groupRowOf(lag, reason, history, nowMs),
     missingBrokers: result.missingBrokers,

@@ -84,8 +84,8 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
     (sources.queues ?? NO_QUEUES).all()
   ])
   const [allGroups, reports] = [groups.value, brokers.value]
-  const explainedGroups = await Promise.all(mostLagging(allGroups).map(group => explain(cluster, group, nowMs)))
-  const free = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
+  const explainedGroups = await Promise.all(mostLagging(allGroups).map(group => explainGroup(cluster, group, nowMs)))
+  const freeBytes = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
   const { topics, partitions } = facts.counts()
   const missingBrokers = missingIn(groups, brokers, transactions, queues)
   return {
@@ -107,16 +107,16 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
         return { brokerId, path, used, free: availableBytes ?? 0, size: totalBytes ?? 0 }
       })
     ),
-    fullInMs: fullInMs(free),
+    fullInMs: fullInMs(freeBytes),
     findings: findingsOf({
       reports,
       missingBrokers,
       brokers: facts.cluster().brokers,
-      offline: facts.partitionHealth?.().offline ?? 0,
-      free,
+      offlinePartitions: facts.partitionHealth?.().offline ?? 0,
+      freeBytes,
       groups: explainedGroups,
       unknownGroups: allGroups.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
-      hanging: transactions.value.hanging,
+      hangingTransactions: transactions.value.hanging,
       queueFindings: queueFindings(queues.value)
     }),
     groups: explainedGroups.map(({ facts: group, reason }) => groupRowOf(group, reason, history, nowMs))
@@ -135,7 +135,7 @@ function totalsOf(reports: readonly BrokerReportFacts[]): Totals {
   }
 }
 
-export async function explain(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
+export async function explainGroup(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
   const isCaughtUp = group.lag === 0 && NON_REBALANCING_STATES.has(group.group.stateName)
   const details = isCaughtUp ? null : (await cluster.groupDetails(group.group.groupId)).value
   const crashLoop = details && (await crashLoopReason({ ...details, lag: group }, cluster, nowMs))

@@ -1,6 +1,6 @@
 // The list of job queues (share groups), one queue's page, and the queues' problems for the home page.
 import { durationText } from '@streambus/admin/lag'
-import { type ClusterResult, type Completeness, existing } from './cluster-source.ts'
+import { type ClusterResult, type Completeness, valueOrThrow } from './cluster-source.ts'
 import { type Finding, HEADROOM_SECONDS } from './findings.ts'
 
 /** The threshold of the alert QueueJobsOld. */
@@ -92,7 +92,7 @@ export async function queueList(source: QueueSource, find: string, rowsMax: numb
 
 export async function queuePage(source: QueueSource, id: string): Promise<QueuePage | null> {
   const result = await source.one(id)
-  const queue = existing(result)
+  const queue = valueOrThrow(result)
   if (queue === null) return null
   const deadLetterTopic = queue.settings?.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value
   return {

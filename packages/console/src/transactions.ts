@@ -1,6 +1,6 @@
 // The list of transactional ids and hanging transactions, and one transaction with its partitions.
 import type { HangingFacts, TransactionFacts } from './broker-facts.ts'
-import { type ClusterResult, type ClusterSource, type Completeness, existing, missingIn } from './cluster-source.ts'
+import { type ClusterResult, type ClusterSource, type Completeness, missingIn, valueOrThrow } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
 import { isNonNegativeInteger, parseJsonObject } from './http.ts'
 
@@ -73,7 +73,10 @@ export async function transactionPage(
   nowMs: number
 ): Promise<TransactionPage | null> {
   const { value, missingBrokers } = await cluster.transactions()
-  const transaction = existing({ value: value.all.find(each => each.transactionalId === id) ?? null, missingBrokers })
+  const transaction = valueOrThrow({
+    value: value.all.find(each => each.transactionalId === id) ?? null,
+    missingBrokers
+  })
   if (transaction === null) return null
   const { producerId, producerEpoch, partitions } = transaction
   const row = rowOf(transaction, nowMs)

@@ -4,7 +4,7 @@ import { createTopicsApi, Errors } from '@streambus/protocol'
 import { type ClusterBroker, type ClusterOptions, startCluster, type TestCluster } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { complaintsOf, findChromium, openBrowser } from '../../../tools/chromium.ts'
+import { collectPageErrors, findChromium, openBrowser } from '../../../tools/chromium.ts'
 
 const chromium = findChromium()
 
@@ -83,7 +83,7 @@ async function openTab(browser: Browser, url: string, options: BrowserContextOpt
   const page = await context.newPage()
   return {
     page,
-    complaints: complaintsOf(page),
+    complaints: collectPageErrors(page),
     open: async (address = '') => void (await page.goto(`${url}/${address}`)),
     sees: text => page.getByText(text).filter({ visible: true }).first().waitFor(),
     close: () => context.close()

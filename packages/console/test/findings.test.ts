@@ -16,11 +16,11 @@ const HEALTHY: ClusterSnapshot = {
   reports: [REPORT],
   missingBrokers: [],
   brokers: BROKERS,
-  offline: 0,
-  free: { times: [], values: [] },
+  offlinePartitions: 0,
+  freeBytes: { times: [], values: [] },
   groups: [],
   unknownGroups: [],
-  hanging: []
+  hangingTransactions: []
 }
 
 function titles(changes: Partial<ClusterSnapshot>): string[] {
@@ -65,7 +65,7 @@ test('brokers that are down, and under-replicated partitions on any broker', () 
 })
 
 test('offline partitions, a broker that does not respond and unknown lag are never "all is well"', () => {
-  expect(titles({ offline: 1 })).toEqual(['error: 1 partition is offline'])
+  expect(titles({ offlinePartitions: 1 })).toEqual(['error: 1 partition is offline'])
   expect(titles({ missingBrokers: [2, 3] })).toEqual(['warning: Brokers 2, 3 did not respond'])
   expect(titles({ unknownGroups: ['billing'] })).toEqual(['warning: The lag of billing is unknown'])
 })
@@ -103,15 +103,15 @@ describe('groups', () => {
 
 describe('the disk', () => {
   const HOUR_MS = 3_600_000
-  const falling = (perHour: number): ClusterSnapshot['free'] => {
+  const falling = (perHour: number): ClusterSnapshot['freeBytes'] => {
     const steps = Array.from({ length: 7 }, (_, index) => index / 6)
     return { times: steps.map(step => step * HOUR_MS), values: steps.map(step => 1000 - step * perHour) }
   }
 
   test('is forecast to fill up at the rate of the last hour', () => {
     expect(fullInMs(falling(100))).toBeCloseTo(9 * HOUR_MS)
-    expect(titles({ free: falling(100) })).toEqual(['warning: A disk will be full in about 9 h'])
-    expect(titles({ free: falling(500) })).toEqual(['error: A disk will be full in about 60 min'])
+    expect(titles({ freeBytes: falling(100) })).toEqual(['warning: A disk will be full in about 9 h'])
+    expect(titles({ freeBytes: falling(500) })).toEqual(['error: A disk will be full in about 60 min'])
   })
 
   test('has no forecast if free space grows or samples are too few', () => {
@@ -123,6 +123,6 @@ describe('the disk', () => {
 
 test('a hanging transaction is reported', () => {
   const place = { topic: 'orders', partition: 1, firstOffset: 7 }
-  const hanging = [{ ...place, producerId: 4, producerEpoch: 0, lastTimestampMs: NOW_MS }]
-  expect(titles({ hanging })).toEqual(['warning: A transaction is hanging in orders'])
+  const hangingTransactions = [{ ...place, producerId: 4, producerEpoch: 0, lastTimestampMs: NOW_MS }]
+  expect(titles({ hangingTransactions })).toEqual(['warning: A transaction is hanging in orders'])
 })

@@ -5,7 +5,7 @@ import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { Kafka, logLevel } from 'kafkajs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { complaintsOf, findChromium, openBrowser } from '../../../tools/chromium.ts'
+import { collectPageErrors, findChromium, openBrowser } from '../../../tools/chromium.ts'
 
 const chromium = findChromium()
 const MARKUP = '<img src=x onerror="document.title=1">'
@@ -33,7 +33,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   beforeEach(async () => {
     page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
     page.setDefaultTimeout(WAIT_MS)
-    complaints = complaintsOf(page)
+    complaints = collectPageErrors(page)
   })
 
   afterEach(() => page.close())

@@ -2,7 +2,7 @@
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { complaintsOf, findChromium, openBrowser } from '../../../tools/chromium.ts'
+import { collectPageErrors, findChromium, openBrowser } from '../../../tools/chromium.ts'
 
 const chromium = findChromium()
 /** Busy machines are slow, and nothing here is about speed. */
@@ -45,7 +45,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
   })
 
   test('a topic links to its schema, which shows a diff and the compatibility of two versions', async () => {
-    const complaints = complaintsOf(page)
+    const complaints = collectPageErrors(page)
     await register('orders-value', order())
     await register(
       'orders-value',

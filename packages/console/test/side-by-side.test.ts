@@ -8,9 +8,9 @@ test('each side reproduces its text, and all common lines are aligned', () => {
   fc.assert(
     fc.property(text, text, (old, fresh) => {
       const rows = sideBySide(old, fresh)
-      expect(rows.flatMap(row => row.old ?? [])).toEqual(old)
-      expect(rows.flatMap(row => row.fresh ?? [])).toEqual(fresh)
-      const shared = rows.filter(row => row.old === row.fresh).length
+      expect(rows.flatMap(row => row.oldLine ?? [])).toEqual(old)
+      expect(rows.flatMap(row => row.newLine ?? [])).toEqual(fresh)
+      const shared = rows.filter(row => row.oldLine === row.newLine).length
       expect(shared).toBeGreaterThanOrEqual(longest(old, fresh))
     })
   )

@@ -76,7 +76,7 @@ export class RuntimeMonitor {
     this.#timer = clock.after(TICK_MS, () => {
       const delay = Math.max(0, clock.monotonicMs() - expectedMs) / 1000
       this.#cells.eventLoopDelay.observe(delay)
-      this.#compatibility.delayed(delay)
+      this.#compatibility.recordLoopDelay(delay)
       this.#scheduleTick()
     })
   }
@@ -85,7 +85,7 @@ export class RuntimeMonitor {
     for (const { detail, duration } of entries) {
       const kind = GC_KINDS.get(detail?.kind ?? 0) ?? 'other'
       this.#cells.gcDuration.child(kind).observe(duration / 1000)
-      this.#compatibility.collected(duration / 1000)
+      this.#compatibility.recordGcPause(duration / 1000)
     }
   }
 
@@ -116,12 +116,12 @@ class CompatibilityMetrics {
     this.#cells = cells
   }
 
-  delayed(seconds: number): void {
+  recordLoopDelay(seconds: number): void {
     this.#delays[this.#count % WINDOW_SAMPLES] = seconds
     this.#count++
   }
 
-  collected(seconds: number): void {
+  recordGcPause(seconds: number): void {
     this.#cells.goGcDuration.observe(seconds)
   }
 

@@ -149,7 +149,7 @@ function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: Scan
   const batch = new StoredBatch()
   let position = from
   while (position < until && position - from < bytesMax) {
-    if (!chunk.has(position, HEADER_BYTES)) return { position, reason: 'the file ends too early' }
+    if (!chunk.tryLoad(position, HEADER_BYTES)) return { position, reason: 'the file ends too early' }
     batch.read(chunk.bytes, position - chunk.start)
     const end = position + batch.sizeBytes
     const isInOrder = batch.baseOffset >= before.endOffset && batch.lastOffset <= offsetMax
@@ -179,7 +179,7 @@ class ChunkReader {
   }
 
   /** Loads `count` bytes at `position` unless they are buffered. Returns false if the file is too short. */
-  has(position: number, count: number): boolean {
+  tryLoad(position: number, count: number): boolean {
     if (position >= this.start && position + count <= this.#end) return true
     const target = this.bytes.subarray(0, Math.min(this.bytes.length, this.#endPosition - position))
     this.start = position
@@ -191,7 +191,7 @@ class ChunkReader {
   crcOf(from: number, end: number): number {
     let crc = 0
     for (let position = from; position < end; ) {
-      if (!this.has(position, 1)) return -1
+      if (!this.tryLoad(position, 1)) return -1
       const partEnd = Math.min(end, this.#end)
       crc = crc32c(this.bytes.subarray(position - this.start, partEnd - this.start), crc)
       position = partEnd

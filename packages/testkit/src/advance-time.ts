@@ -32,7 +32,7 @@ export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Pro
 }
 
 /** Clears the time skips for `reset()`, so that they do not age a later test's records that have old timestamps. */
-export function forgetSkippedTime(rig: Rig): Promise<void> {
+export function clearTimeSkips(rig: Rig): Promise<void> {
   return runSerially(rig, async () => {
     rig.state.timeSkips.length = 0
     await callAllAgents(rig, agent => agent.forgetTimeSkips())

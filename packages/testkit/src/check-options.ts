@@ -26,13 +26,16 @@ function kindOf(value: unknown): string {
 }
 
 /** A predicate, and a description of the values that it accepts. */
-export type Rule = readonly [isValid: (value: unknown) => boolean, expected: string]
+export type ValueRule = readonly [isValid: (value: unknown) => boolean, expected: string]
 
-export const COUNT: Rule = [value => Number.isSafeInteger(value) && (value as number) >= 0, 'an integer, 0 or more']
-export const NAME: Rule = [value => typeof value === 'string' && value !== '', 'a non-empty string']
-export const ANYTHING: Rule = [() => true, 'anything']
+export const COUNT: ValueRule = [
+  value => Number.isSafeInteger(value) && (value as number) >= 0,
+  'an integer, 0 or more'
+]
+export const NAME: ValueRule = [value => typeof value === 'string' && value !== '', 'a non-empty string']
+export const ANYTHING: ValueRule = [() => true, 'anything']
 
-export function oneOf(...values: readonly string[]): Rule {
+export function oneOf(...values: readonly string[]): ValueRule {
   return [value => values.includes(value as string), `one of ${values.join(', ')}`]
 }
 
@@ -41,7 +44,7 @@ export function isPlainObject(value: unknown): value is Readonly<Record<string, 
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
-export function checkArgument(name: string, value: unknown, [isValid, expected]: Rule): void {
+export function checkArgument(name: string, value: unknown, [isValid, expected]: ValueRule): void {
   if (!isValid(value)) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
 }
 
@@ -56,10 +59,10 @@ export async function rejectExtraArguments<T>(
 }
 
 /** Validates each field against its rule. Undefined fields count as absent. */
-export function checkFields(call: string, fields: unknown, rules: Readonly<Record<string, Rule>>): void {
+export function checkFields(call: string, fields: unknown, rules: Readonly<Record<string, ValueRule>>): void {
   checkOptions(call, fields, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
   for (const [name, value] of Object.entries(fields as object)) {
-    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rules[name] as Rule)
+    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rules[name] as ValueRule)
   }
 }
 

@@ -3,7 +3,7 @@ import { catchUpWithTime } from './advance-time.ts'
 import type { AgentCommands } from './agent/agent.ts'
 import { type BrokerNode, urlsOf } from './setup/broker-node.ts'
 import { ProcessNode } from './setup/process-node.ts'
-import { type Setup, until } from './setup/setup.ts'
+import { pollUntil, type Setup } from './setup/setup.ts'
 
 export interface ClusterBroker {
   readonly nodeId: number
@@ -71,7 +71,7 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
 
 /** Waits until the broker is unfenced, but not for a quorum: the test may be about to resume the other brokers. */
 async function waitUntilUnfenced({ rig }: Setup, node: ProcessNode, nodeId: number): Promise<void> {
-  await until(`broker ${nodeId} was not unfenced`, async () => {
+  await pollUntil(`broker ${nodeId} was not unfenced`, async () => {
     // If the broker does not respond, it may have exited while it was paused.
     const isResponding = await node.agent?.nodeId().then(
       () => true,

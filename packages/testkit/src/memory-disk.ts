@@ -95,12 +95,12 @@ export class MemoryDisk implements Disk {
 
   /** Makes the next matching operation fail. Several faults may be pending; each fires once. */
   failNext(operation: FaultyOperation, fault: Fault): void {
-    this.#faults.arm(operation, fault, true)
+    this.#faults.add(operation, fault, true)
   }
 
   /** Makes every matching operation fail, even after `kill` or `crash`, until the returned function is called. */
   failAlways(operation: FaultyOperation, fault: Fault): () => void {
-    return this.#faults.arm(operation, fault, false)
+    return this.#faults.add(operation, fault, false)
   }
 
   /** Fsyncs of paths that contain `path` report success without persisting. Returns a function that ends this. */
@@ -156,7 +156,7 @@ export class MemoryDisk implements Disk {
     this.#pendingSyncs = []
     this.#faults.clearOneTimeFaults()
     this.#locks.clear()
-    this.#hiddenFiles.forget()
+    this.#hiddenFiles.clear()
     this.openFiles = 0
   }
 
@@ -172,7 +172,7 @@ export class MemoryDisk implements Disk {
       this.note({ kind: 'create', path: canonicalPath })
     }
     this.openFiles++
-    this.#hiddenFiles.opened(node)
+    this.#hiddenFiles.onOpened(node)
     this.counts.open++
     return new MemoryFile(this, { path, inode: node, readOnly: options.readOnly === true })
   }
@@ -278,7 +278,7 @@ export class MemoryDisk implements Disk {
   }
 
   takeFault(operation: FaultyOperation, path: string, range?: ByteRange): Fault | null {
-    return this.#faults.take(operation, path, range)
+    return this.#faults.takeMatching(operation, path, range)
   }
 
   note(operation: DiskOperation): void {
@@ -287,7 +287,7 @@ export class MemoryDisk implements Disk {
 
   closed(inode: MemoryInode): void {
     this.openFiles--
-    const path = this.#hiddenFiles.closed(inode)
+    const path = this.#hiddenFiles.onClosed(inode)
     if (path !== null && this.exists(path)) this.unlink(path)
   }
 
@@ -319,7 +319,7 @@ export class MemoryDisk implements Disk {
     const finish = (): void => {
       if (bootCount === this.#bootCount) end()
     }
-    if (this.#faults.isStalled(path, finish)) return
+    if (this.#faults.deferIfStalled(path, finish)) return
     if (this.#options.syncs === 'manual') this.#pendingSyncs.push(finish)
     else microtask(finish)
   }

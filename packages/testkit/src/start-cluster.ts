@@ -8,7 +8,7 @@ import { LocalNode } from './setup/local-node.ts'
 import type { ProcessOptions } from './setup/options.ts'
 import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
-import { type NodePlan, Setup, until } from './setup/setup.ts'
+import { type NodePlan, pollUntil, Setup } from './setup/setup.ts'
 import { TestSetup } from './setup/test-setup.ts'
 
 export interface ClusterOptions extends SetupOptions {
@@ -111,14 +111,14 @@ function auditLogOf(nodeId: number, config: SettingValues = {}): SettingValues {
 /** Waits until all brokers are live and all voters have joined. Before that, one failure may stop the cluster. */
 async function waitForCluster(nodes: readonly BrokerNode[]): Promise<void> {
   const voterCount = Math.min(nodes.length % 2 === 0 ? nodes.length - 1 : nodes.length, VOTERS_MAX)
-  await until(`the ${nodes.length} brokers did not form a cluster`, async () => {
+  await pollUntil(`the ${nodes.length} brokers did not form a cluster`, async () => {
     const states = await Promise.all(nodes.map(async ({ agent }) => agent?.membership().catch(() => null)))
     return states.every(state => state?.liveBrokers === nodes.length && state.voters >= voterCount) ? true : null
   })
 }
 
 function leaderOf(brokers: readonly ClusterBroker[], topic: string, partition: number): Promise<ClusterBroker> {
-  return until(`no leader was elected for partition ${partition} of ${topic}`, async () => {
+  return pollUntil(`no leader was elected for partition ${partition} of ${topic}`, async () => {
     for (const { agent } of brokers) {
       const leader = await agent?.leaderOf(topic, partition).catch(() => null)
       const leaderBroker = brokers.find(({ nodeId, isRunning }) => nodeId === leader && isRunning)

@@ -168,7 +168,7 @@ export class Connection {
 
   /** Whether the oldest request has timed out and its response has still not arrived. */
   get isStalled(): boolean {
-    return this.#inFlight.isOldestAbandoned
+    return this.#inFlight.hasOldestTimedOut
   }
 
   /** The version `send` would use, or null when the peer does not speak this API. */
@@ -287,7 +287,7 @@ export class Connection {
   }
 
   #timeOutRequest(correlationId: number, timeoutMs: number): void {
-    const request = this.#inFlight.abandon(correlationId)
+    const request = this.#inFlight.markTimedOut(correlationId)
     if (request !== null) request.reject(requestTimeoutError(this.address, request.api.name, timeoutMs))
     if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }

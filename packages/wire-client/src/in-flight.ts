@@ -29,7 +29,7 @@ export class InFlight {
   }
 
   /** Whether the request whose response is due next has timed out. */
-  get isOldestAbandoned(): boolean {
+  get hasOldestTimedOut(): boolean {
     return this.count > this.#waitingCount && this.#entries.values().next().value === null
   }
 
@@ -56,7 +56,7 @@ export class InFlight {
   }
 
   /** Marks a request as timed out, and returns it. */
-  abandon(correlationId: number): PendingRequest | null {
+  markTimedOut(correlationId: number): PendingRequest | null {
     const request = this.#entries.get(correlationId) ?? null
     if (request === null) return null
     this.#entries.set(correlationId, null)

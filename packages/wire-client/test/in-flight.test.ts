@@ -21,7 +21,7 @@ it('returns a pending request once, null for an abandoned one, and undefined for
           expect(taken === undefined ? undefined : taken === null ? 'abandoned' : 'waiting').toBe(state)
           model.delete(id)
         } else {
-          expect(inFlight.abandon(id) !== null).toBe(model.get(id) === 'waiting')
+          expect(inFlight.markTimedOut(id) !== null).toBe(model.get(id) === 'waiting')
           if (model.has(id)) model.set(id, 'abandoned')
         }
         expect(inFlight.count).toBe(model.size)
@@ -44,7 +44,7 @@ it('rejects only the pending requests when the connection fails', () => {
       timer: null
     })
   }
-  inFlight.abandon(0)
+  inFlight.markTimedOut(0)
   inFlight.failAll(new Error('gone'))
   expect(rejected).toEqual([1])
   expect(inFlight.count).toBe(0)

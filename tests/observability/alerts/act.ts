@@ -1,6 +1,6 @@
 // Defines an act: a test scenario that causes a fault on a broker to make certain alerts fire, and then repairs it.
 import type { SpawnedBroker, SpawnOptions } from '@streambus/testkit'
-import type { Stage as DrillStage } from '../../../tools/drill/scenario.ts'
+import type { DrillContext as DrillStage } from '../../../tools/drill/scenario.ts'
 import type { Cleanup } from '../../durability/cleanup.ts'
 
 /** A scenario that makes alerts fire and resolve, on its own brokers. */

@@ -7,8 +7,8 @@ import { Cleanup } from '../../durability/cleanup.ts'
 import { hasProgram } from '../../stack/files.ts'
 import type { Act } from './act.ts'
 import { acts, nothingScraped } from './acts/index.ts'
-import { nothingHappens } from './nothing-happens.ts'
-import { Theatre } from './theatre.ts'
+import { checkIdleBroker } from './nothing-happens.ts'
+import { AlertHarness } from './theatre.ts'
 import { whyUnprovoked } from './unprovoked.ts'
 
 /** Kept low, because brokers and clients share the machine with Prometheus. */
@@ -39,7 +39,7 @@ export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): P
   const forget = cleanup.onSignals()
   try {
     const isWanted = ({ name }: Act): boolean => words.length === 0 || words.some(word => name.includes(word))
-    const theatre = await Theatre.open(path.join(root, 'alerts'), folder, cleanup)
+    const theatre = await AlertHarness.open(path.join(root, 'alerts'), folder, cleanup)
     const problems: string[] = []
     const play = async (act: Act): Promise<void> => {
       const reason = act.whyNot?.() ?? null
@@ -49,7 +49,7 @@ export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): P
       if (found.length === 0) say(`${act.name}: ${act.alerts.join(', ')} fired and resolved`)
       for (const problem of found) say(problem)
     }
-    if (words.length === 0) problems.push(...(await nothingHappens(theatre, { cleanup, say })))
+    if (words.length === 0) problems.push(...(await checkIdleBroker(theatre, { cleanup, say })))
     const left = acts.filter(isWanted)
     const turns = Array.from({ length: CONCURRENT_ACTS }, async () => {
       for (let act = left.shift(); act !== undefined; act = left.shift()) await play(act)
@@ -85,7 +85,7 @@ async function renamedControl(folder: string, cleanup: Cleanup): Promise<string[
     const file = path.join(shipped, name)
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replaceAll(metric, `${metric}_renamed`))
   }
-  const theatre = await Theatre.open(shipped, own, cleanup)
+  const theatre = await AlertHarness.open(shipped, own, cleanup)
   const found = await theatre.play({ ...act, limitMs }, { cleanup, say() {} })
   return found.length > 0 ? [] : [`negative control: ${alert} fires although its rule reads another metric`]
 }

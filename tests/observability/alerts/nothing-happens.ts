@@ -2,7 +2,7 @@
 import { pause } from '../../../tools/drill/scenario.ts'
 import type { Cleanup } from '../../durability/cleanup.ts'
 import type { Act } from './act.ts'
-import type { Theatre } from './theatre.ts'
+import type { AlertHarness } from './theatre.ts'
 
 /** Longer than most rules need to observe a broker before they fire. */
 const QUIET_MS = 20_000
@@ -10,8 +10,8 @@ const QUIET_MS = 20_000
 const HOST_DISK_ALERTS = /^DiskFullIn|^HighStorageUsage$|^StorageCritical$/
 
 /** Returns one message per problem. */
-export async function nothingHappens(
-  theatre: Theatre,
+export async function checkIdleBroker(
+  theatre: AlertHarness,
   options: { readonly cleanup: Cleanup; say(text: string): void }
 ): Promise<string[]> {
   const act: Act = {

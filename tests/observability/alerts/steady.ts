@@ -2,7 +2,11 @@
 import { pause } from '../../../tools/drill/scenario.ts'
 
 /** Calls `work` about `perSecond` times a second until the signal is aborted. The calls never overlap. */
-export async function steadily(signal: AbortSignal, perSecond: number, work: () => Promise<unknown>): Promise<void> {
+export async function repeatAtRate(
+  signal: AbortSignal,
+  perSecond: number,
+  work: () => Promise<unknown>
+): Promise<void> {
   while (!signal.aborted) {
     const beganMs = performance.now()
     await work()

@@ -22,7 +22,7 @@ function matches(wanted: string, labels: AlertLabels): boolean {
 }
 
 /** Prometheus and Alertmanager with the shipped rules and routes, sped up 60 times, and a webhook receiver. */
-export class Theatre {
+export class AlertHarness {
   readonly prometheus: LivePrometheus
   readonly #webhook: Webhook
   readonly #targets: Targets
@@ -34,7 +34,7 @@ export class Theatre {
   }
 
   /** `alertsFolder` has the shipped rules and routes. `folder` receives their sped-up copies. */
-  static async open(alertsFolder: string, folder: string, cleanup: Cleanup): Promise<Theatre> {
+  static async open(alertsFolder: string, folder: string, cleanup: Cleanup): Promise<AlertHarness> {
     fs.mkdirSync(folder, { recursive: true })
     const webhook = await Webhook.start()
     cleanup.add('webhook', () => webhook.stop())
@@ -57,7 +57,7 @@ export class Theatre {
       alertmanager: new URL(alertmanager.url).host
     })
     cleanup.add('Prometheus', () => prometheus.stop())
-    return new Theatre(prometheus, webhook, targets)
+    return new AlertHarness(prometheus, webhook, targets)
   }
 
   /** Runs an act to its end. Returns one message per problem. */

@@ -6,7 +6,7 @@ import { json } from 'node:stream/consumers'
 import type { AlertLabels } from '../../alerts/live-alertmanager.ts'
 
 /** One alert in a notification from Alertmanager. */
-export interface Told {
+export interface ReportedAlert {
   readonly labels: AlertLabels
   readonly annotations: Readonly<Record<string, string>>
   readonly receiver: string
@@ -15,13 +15,13 @@ export interface Told {
 
 interface Notification {
   readonly receiver: string
-  readonly alerts: readonly Omit<Told, 'receiver'>[]
+  readonly alerts: readonly Omit<ReportedAlert, 'receiver'>[]
 }
 
 /** Receives what Alertmanager sends, as a chat or a pager would. */
 export class Webhook {
   readonly #server = http.createServer()
-  readonly #alerts: Told[] = []
+  readonly #alerts: ReportedAlert[] = []
 
   private constructor() {
     this.#server.on('request', (request, response) => void this.#onRequest(request, response))
@@ -45,7 +45,7 @@ export class Webhook {
   }
 
   /** All reported alerts, in order. An alert that keeps firing appears repeatedly. */
-  get told(): readonly Told[] {
+  get told(): readonly ReportedAlert[] {
     return this.#alerts
   }
 

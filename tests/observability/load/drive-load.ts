@@ -5,7 +5,7 @@ import { NODE_CLIENTS, OTHER_CLIENTS, withEveryClient } from './every-client.ts'
 import { withGroups } from './groups.ts'
 import { withHostileConnections } from './hostile.ts'
 import { LoadStage, type StageOptions } from './load-stage.ts'
-import { withRefusals } from './refusals.ts'
+import { withRejectedRequests } from './refusals.ts'
 
 /** A latency threshold that no request reaches. */
 const NEVER_MS = '3600000'
@@ -35,7 +35,7 @@ export async function driveLoad(options: LoadOptions): Promise<LoadStage> {
   const stage = new LoadStage(options)
   await withEveryClient(stage, options.isFull ? { ...NODE_CLIENTS, ...OTHER_CLIENTS } : NODE_CLIENTS)
   await withGroups(stage, options.isFull)
-  await withRefusals(stage)
+  await withRejectedRequests(stage)
   await withHostileConnections(stage)
   await deleteTopic(stage)
   await stage.quiet()

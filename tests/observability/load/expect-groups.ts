@@ -1,10 +1,10 @@
 // The expected values of the consumer group metrics, such as members, offsets and lag.
 import type { Expectations } from './expectation.ts'
-import { type CommittedPlace, rebalancesOf, type TalliedGroup } from './group-tally.ts'
+import { type CommittedPosition, rebalancesOf, type TalliedGroup } from './group-tally.ts'
 import type { WireTally } from './wire-tally.ts'
 
 export function expectGroups(expected: Expectations, { groups, produced, topics }: WireTally): void {
-  const endOf = ({ topic, partition }: CommittedPlace): number => produced.ends.of(topic, String(partition))
+  const endOf = ({ topic, partition }: CommittedPosition): number => produced.ends.of(topic, String(partition))
   let [members, offsets, lag, rebalances] = [0, 0, 0, groups.rebalancesGone]
   for (const [id, group] of groups.groups) {
     const lagOf = expectGroup(expected, { id, group, commits: groups.commits.of(id), endOf })
@@ -56,7 +56,7 @@ function expectGroup(
     readonly id: string
     readonly group: TalliedGroup
     readonly commits: number
-    readonly endOf: (place: CommittedPlace) => number
+    readonly endOf: (place: CommittedPosition) => number
   }
 ): number {
   const { members, offsets } = group

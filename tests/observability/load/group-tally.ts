@@ -25,10 +25,10 @@ export interface TalliedGroup {
   /** The subscribed topics, by member id. */
   readonly subscriptions: Map<string, string>
   /** Keyed by topic and partition, as 'topic 0'. */
-  readonly offsets: Map<string, CommittedPlace>
+  readonly offsets: Map<string, CommittedPosition>
 }
 
-export interface CommittedPlace {
+export interface CommittedPosition {
   readonly topic: string
   readonly partition: number
   readonly offset: number

@@ -21,7 +21,7 @@ const SMALL_BYTES = 2000
 const TIMESTAMP_MS = 1_700_000_000_000
 const NO_TOPIC = 'never-created'
 
-export async function withRefusals(stage: LoadStage): Promise<void> {
+export async function withRejectedRequests(stage: LoadStage): Promise<void> {
   stage.say('requests that are refused')
   const topic = stage.name('small')
   await withKafkaJs(stage, topic)

@@ -14,7 +14,7 @@ import {
   WireReader
 } from '@streambus/protocol'
 import type { SentRecords } from './produce-tally.ts'
-import type { Refusal, WireTally } from './wire-tally.ts'
+import type { RejectionReason, WireTally } from './wire-tally.ts'
 
 /** The proxy does not limit the size of responses. */
 const RESPONSE_BYTES_MAX = 0x7fffffff
@@ -106,7 +106,7 @@ export class WireConnection {
   }
 
   /** Only ApiVersions gets a `fallback` response, so that a newer client can retry at a lower version (KIP-511). */
-  #countRejected(reason: Refusal, fallback?: Pick<Pending, 'api' | 'header'>): void {
+  #countRejected(reason: RejectionReason, fallback?: Pick<Pending, 'api' | 'header'>): void {
     this.#tally.refused.add(1, reason)
     if (fallback !== undefined) this.#pending.push({ ...fallback, note: undefined, isCounted: false })
     else this.#error = reason === 'malformed' ? 'malformed' : 'unsupported'

@@ -30,7 +30,7 @@ import { TopicTally } from './topic-tally.ts'
 import { VerdictTally } from './verdict-tally.ts'
 
 /** Why a request was rejected before it reached a handler. */
-export type Refusal = 'malformed' | 'unknown_api' | 'unsupported_version'
+export type RejectionReason = 'malformed' | 'unknown_api' | 'unsupported_version'
 
 /** Uses only the bytes on the wire, and none of the broker's state. */
 export class WireTally {

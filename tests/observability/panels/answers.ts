@@ -12,7 +12,7 @@ import {
 import { prometheusAt } from './query/prometheus.ts'
 import type { DataSource } from './query/series.ts'
 
-export interface PanelQuestion {
+export interface PanelQueryOptions {
   readonly prometheusUrl: string
   /** The length of the time range, which ends now. */
   readonly minutes: number
@@ -21,26 +21,30 @@ export interface PanelQuestion {
 }
 
 /** A panel's query results, with the name that reports use for it. */
-export interface AskedPanel {
+export interface QueriedPanel {
   readonly name: string
   readonly dashboard: Dashboard
   readonly result: PanelResult
 }
 
-export interface Answers {
+export interface DashboardResults {
   readonly boards: readonly BoardResult[]
-  readonly panels: readonly AskedPanel[]
+  readonly panels: readonly QueriedPanel[]
 }
 
 export function nameOf(dashboard: { readonly title: string }, panel: { readonly title: string }): string {
   return `${dashboard.title} / ${panel.title}`
 }
 
-export function askAll({ prometheusUrl, minutes, scrapeMs }: PanelQuestion): Promise<Answers> {
-  return answersOf(dashboards, prometheusAt(prometheusUrl), { minutes, scrapeMs, toMs: Date.now() })
+export function queryAllDashboards({ prometheusUrl, minutes, scrapeMs }: PanelQueryOptions): Promise<DashboardResults> {
+  return queryDashboards(dashboards, prometheusAt(prometheusUrl), { minutes, scrapeMs, toMs: Date.now() })
 }
 
-export async function answersOf(all: readonly Dashboard[], source: DataSource, span: Span): Promise<Answers> {
+export async function queryDashboards(
+  all: readonly Dashboard[],
+  source: DataSource,
+  span: Span
+): Promise<DashboardResults> {
   const boards: BoardResult[] = []
   for (const dashboard of all) boards.push(await collect(dashboard, source, span))
   const panels = boards.flatMap(({ dashboard, panels: results }) =>

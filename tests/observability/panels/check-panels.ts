@@ -6,15 +6,15 @@ import { Cleanup } from '../../durability/cleanup.ts'
 import { hasProgram, inRepository } from '../../stack/files.ts'
 import type { ScrapeConfig } from '../../stack/scrape-config.ts'
 import { LivePrometheus } from '../prometheus.ts'
-import { askAll, type PanelQuestion } from './answers.ts'
+import { type PanelQueryOptions, queryAllDashboards } from './answers.ts'
 import { emptyControl, RENAMING, renamedControl } from './controls.ts'
-import { lasting } from './lasting.ts'
+import { persistentProblems } from './lasting.ts'
 import { panelProblems } from './panel-problems.ts'
 import { prometheusAt } from './query/prometheus.ts'
-import { readRecordings, recordingProblems, writeHurried } from './rules.ts'
+import { readRecordings, recordingProblems, writeWithoutIntervals } from './rules.ts'
 import { setStage } from './stage.ts'
-import { stillProblems } from './still.ts'
-import { stir } from './stir.ts'
+import { alwaysZeroProblems } from './still.ts'
+import { runScenes } from './stir.ts'
 import { Traffic } from './traffic.ts'
 
 const RECORDING_RULES = inRepository('alerts/streambus-recording.yml')
@@ -51,7 +51,7 @@ export async function checkPanels(options: PanelsOptions): Promise<string[]> {
 async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<string[]> {
   const beganMs = Date.now()
   const ruleFile = path.join(folder, 'recording.yml')
-  writeHurried(RECORDING_RULES, ruleFile)
+  writeWithoutIntervals(RECORDING_RULES, ruleFile)
   const stage = await setStage(folder, cleanup, say)
   const job: ScrapeConfig = {
     job_name: 'streambus',
@@ -65,7 +65,7 @@ async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<
   const traffic = new Traffic(stage)
   cleanup.add('traffic', () => traffic.stop())
   await traffic.begin()
-  const { problems, skipped } = await stir(stage)
+  const { problems, skipped } = await runScenes(stage)
   await sleep(SETTLE_MS)
 
   const source = { prometheusUrl: whole.url, scrapeMs: SCRAPE_MS }
@@ -74,7 +74,7 @@ async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<
   // If a scene was skipped, some metrics may have stayed at zero.
   const found = await problemsFound(question, { say, mustMove: skipped.length === 0 })
   const rules = readRecordings(RECORDING_RULES)
-  const ofRenamed = await lasting(() => renamedControl(renamed.url, { question, rules }))
+  const ofRenamed = await persistentProblems(() => renamedControl(renamed.url, { question, rules }))
   const ofEmpty = await emptyControl(folder, cleanup, { ruleFile, rules })
   say('negative controls: an empty Prometheus, renamed metrics')
   for (const line of skipped) say(`SKIPPED ${line}`)
@@ -82,18 +82,20 @@ async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<
 }
 
 async function problemsFound(
-  question: PanelQuestion,
+  question: PanelQueryOptions,
   { say, mustMove }: { readonly say: (line: string) => void; readonly mustMove: boolean }
 ): Promise<string[]> {
   // Fix the end of the range now: on a busy machine the queries take minutes, and early changes would drop out.
   const toMs = Date.now()
-  const results = await askAll(question)
+  const results = await queryAllDashboards(question)
   const lacking =
-    panelProblems(results).length === 0 ? [] : await lasting(async () => panelProblems(await askAll(question)))
+    panelProblems(results).length === 0
+      ? []
+      : await persistentProblems(async () => panelProblems(await queryAllDashboards(question)))
   say(`${results.panels.length} panels asked`)
   const { prometheusUrl } = question
-  const still = mustMove ? await stillProblems(results, prometheusAt(prometheusUrl), { ...question, toMs }) : []
-  const recordings = await lasting(() => recordingProblems({ prometheusUrl, ruleFile: RECORDING_RULES }))
+  const still = mustMove ? await alwaysZeroProblems(results, prometheusAt(prometheusUrl), { ...question, toMs }) : []
+  const recordings = await persistentProblems(() => recordingProblems({ prometheusUrl, ruleFile: RECORDING_RULES }))
   say('recording rules asked')
   return [...lacking, ...still, ...recordings.map(line => `recording rule ${line}`)]
 }

@@ -4,8 +4,8 @@ import path from 'node:path'
 import type { Cleanup } from '../../durability/cleanup.ts'
 import type { RelabelConfig } from '../../stack/scrape-config.ts'
 import { LivePrometheus } from '../prometheus.ts'
-import { askAll, type PanelQuestion } from './answers.ts'
-import { NOTHING_TO_SHOW } from './exceptions.ts'
+import { type PanelQueryOptions, queryAllDashboards } from './answers.ts'
+import { CAN_BE_EMPTY } from './exceptions.ts'
 import { allPanels, constantRecordings, panelsThatRead, recordingsThatRead } from './expected.ts'
 import { lackingPanels } from './panel-problems.ts'
 import { dashboards } from './query/collect.ts'
@@ -41,8 +41,8 @@ export async function emptyControl(
   const stop = cleanup.add('empty Prometheus', () => prometheus.stop())
   const [constant] = constantRecordings(rules)
   if (constant !== undefined) await prometheus.until(constant, samples => samples.length > 0)
-  const results = await askAll({ prometheusUrl: prometheus.url, minutes: 1, scrapeMs: 1000 })
-  const mute = new Set(Object.keys(NOTHING_TO_SHOW))
+  const results = await queryAllDashboards({ prometheusUrl: prometheus.url, minutes: 1, scrapeMs: 1000 })
+  const mute = new Set(Object.keys(CAN_BE_EMPTY))
   const panels = [...allPanels(dashboards)].filter(name => !mute.has(name))
   const lacking = await lackingRecordings(prometheusAt(prometheus.url), rules)
   const constants = constantRecordings(rules)
@@ -57,9 +57,9 @@ export async function emptyControl(
 /** Exactly the panels and rules that read a renamed metric must lack data. */
 export async function renamedControl(
   prometheusUrl: string,
-  { question, rules }: { readonly question: PanelQuestion; readonly rules: readonly Recording[] }
+  { question, rules }: { readonly question: PanelQueryOptions; readonly rules: readonly Recording[] }
 ): Promise<string[]> {
-  const results = await askAll({ ...question, prometheusUrl })
+  const results = await queryAllDashboards({ ...question, prometheusUrl })
   const lacking = await lackingRecordings(prometheusAt(prometheusUrl), rules)
   const [panels, recordings] = [panelsThatRead(dashboards, RENAMED), recordingsThatRead(rules, RENAMED)]
   return [

@@ -13,7 +13,7 @@ const STORE_PANELS = dashboards
   )
 
 /** Panels that may be empty even after all scenes. */
-export const NOTHING_TO_SHOW: Reasons = {
+export const CAN_BE_EMPTY: Reasons = {
   ...Object.fromEntries(STORE_PANELS.map(({ name }) => [name, NO_STORE])),
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
   'StreamBus Monitoring / Failed Notifications': 'no Alertmanager is scraped',
@@ -39,7 +39,7 @@ const PROMETHEUS = 'nothing happens to Prometheus, and it has no Alertmanager'
 const MACHINE = 'depends on the limits of the machine'
 
 /** Queries that may stay at zero, because no scene reliably changes them. */
-export const STANDS_STILL: Reasons = {
+export const CAN_STAY_ZERO: Reasons = {
   ...Object.fromEntries(
     STORE_PANELS.flatMap(({ name, targets }) => targets.map(({ refId }) => [`${name} ${refId}`, NO_STORE]))
   ),

@@ -5,7 +5,10 @@ const ATTEMPTS = 4
 const PAUSE_MS = 3_000
 
 /** The retries are needed because a scrape may fail on a busy machine, which briefly leaves no data. */
-export async function lasting(check: () => Promise<readonly string[]>, pauseMs = PAUSE_MS): Promise<readonly string[]> {
+export async function persistentProblems(
+  check: () => Promise<readonly string[]>,
+  pauseMs = PAUSE_MS
+): Promise<readonly string[]> {
   let problems = await check()
   for (let attempt = 1; attempt < ATTEMPTS && problems.length > 0; attempt++) {
     await sleep(pauseMs)

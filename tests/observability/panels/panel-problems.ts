@@ -1,7 +1,7 @@
 // Finds dashboard panels with errors, missing data, too many series or legends without a label.
 import type { Target } from '../../../dashboards/src/index.ts'
-import { type Answers, type AskedPanel, finiteValues, isExcused } from './answers.ts'
-import { CAN_BE_INFINITE, NOTHING_TO_SHOW } from './exceptions.ts'
+import { type DashboardResults, finiteValues, isExcused, type QueriedPanel } from './answers.ts'
+import { CAN_BE_EMPTY, CAN_BE_INFINITE } from './exceptions.ts'
 import type { BoardResult, TargetResult } from './query/collect.ts'
 
 /** A graph with more series is unreadable. */
@@ -10,16 +10,16 @@ const SERIES_MAX = 50
 const NONE = 'none'
 
 /** One message per problem, beginning with the name of the panel or variable. */
-export function panelProblems({ boards, panels }: Answers): string[] {
+export function panelProblems({ boards, panels }: DashboardResults): string[] {
   return [...panels.flatMap(problemsOfPanel), ...boards.flatMap(problemsOfVariables)]
 }
 
 /** The names of the panels that have a problem. */
-export function lackingPanels(results: Answers): Set<string> {
+export function lackingPanels(results: DashboardResults): Set<string> {
   return new Set(results.panels.filter(panel => problemsOfPanel(panel).length > 0).map(({ name }) => name))
 }
 
-function problemsOfPanel({ name, result }: AskedPanel): string[] {
+function problemsOfPanel({ name, result }: QueriedPanel): string[] {
   const { panel, targets } = result
   return targets.flatMap((target, index) => {
     const definition = panel.targets[index] as Target
@@ -34,7 +34,7 @@ function problemsOfSeries(name: string, target: TargetResult, definition: Target
   if (target.error !== null) return [target.error]
   if (target.series.length === 0 || finiteValues(target).length === 0) {
     // Quantiles and ratios of a missing feature are NaN, but their series must still exist.
-    if (name in NOTHING_TO_SHOW || (isExcused(target.awaits) && target.series.length > 0)) return []
+    if (name in CAN_BE_EMPTY || (isExcused(target.awaits) && target.series.length > 0)) return []
     if (target.series.length > 0 && name in CAN_BE_INFINITE && hasInfinity(target)) return []
     return [target.series.length === 0 ? 'no data' : 'no finite number']
   }

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import { inRepository } from '../../stack/files.ts'
-import { type Answers, answersOf } from './answers.ts'
+import { type DashboardResults, queryDashboards } from './answers.ts'
 import { differences } from './controls.ts'
-import { CAN_BE_INFINITE, CAN_BE_NAN, NOTHING_TO_SHOW, STANDS_STILL } from './exceptions.ts'
+import { CAN_BE_EMPTY, CAN_BE_INFINITE, CAN_BE_NAN, CAN_STAY_ZERO } from './exceptions.ts'
 import { allPanels, constantRecordings, panelsThatRead, recordingsThatRead } from './expected.ts'
-import { lasting } from './lasting.ts'
+import { persistentProblems } from './lasting.ts'
 import { lackingPanels, panelProblems } from './panel-problems.ts'
 import { dashboards } from './query/collect.ts'
 import type { DataSource, Series } from './query/series.ts'
 import { lackingRecordings, readRecordings, recordingsOf } from './rules.ts'
-import { stillProblems } from './still.ts'
+import { alwaysZeroProblems } from './still.ts'
 
 const SPAN = { minutes: 1, scrapeMs: 1000, toMs: 1_000_000 }
 const RULES = readRecordings(inRepository('alerts/streambus-recording.yml'))
@@ -38,8 +38,8 @@ function seriesOf(value: number, labels: Series['labels'] = ALL_LABELS): Series 
   return { labels, points: [[SPAN.toMs, value]] }
 }
 
-function resultsFrom(all: DataSource): Promise<Answers> {
-  return answersOf(dashboards, all, SPAN)
+function resultsFrom(all: DataSource): Promise<DashboardResults> {
+  return queryDashboards(dashboards, all, SPAN)
 }
 
 test('nothing is wrong with dashboards that get what they ask for', async () => {
@@ -50,7 +50,7 @@ test('without any data every panel is named, but for those that cannot have any'
   const lacking = lackingPanels(await resultsFrom(source([])))
   const all = [...allPanels(dashboards)]
   expect(all.length).toBeGreaterThan(200)
-  expect([...lacking].toSorted()).toEqual(all.filter(name => !(name in NOTHING_TO_SHOW)).toSorted())
+  expect([...lacking].toSorted()).toEqual(all.filter(name => !(name in CAN_BE_EMPTY)).toSorted())
 })
 
 test('numbers that are none are no data, except where something is awaited, or an infinity says something', async () => {
@@ -87,18 +87,18 @@ test('a legend without its label, too many series, errors and empty choices are 
 test('a query that only ever showed zero is told, unless it is known to', async () => {
   const still = async (value: number): Promise<string[]> => {
     const all = source([seriesOf(value)])
-    return stillProblems(await resultsFrom(all), all, SPAN)
+    return alwaysZeroProblems(await resultsFrom(all), all, SPAN)
   }
   expect(await still(1)).toEqual([])
   const names = (await still(0)).map(line => line.split(': ')[0])
   expect(names).toContain('StreamBus Overview / Message Throughput A')
-  for (const name of Object.keys(STANDS_STILL)) expect(names).not.toContain(name)
+  for (const name of Object.keys(CAN_STAY_ZERO)) expect(names).not.toContain(name)
 })
 
 test('exceptions are of panels, queries and rules that there are', () => {
   const all = allPanels(dashboards)
-  for (const name of [...Object.keys(NOTHING_TO_SHOW), ...Object.keys(CAN_BE_INFINITE)]) expect(all).toContain(name)
-  for (const query of Object.keys(STANDS_STILL)) expect(all).toContain(query.replace(/ [A-Z]$/, ''))
+  for (const name of [...Object.keys(CAN_BE_EMPTY), ...Object.keys(CAN_BE_INFINITE)]) expect(all).toContain(name)
+  for (const query of Object.keys(CAN_STAY_ZERO)) expect(all).toContain(query.replace(/ [A-Z]$/, ''))
   const recorded = RULES.map(({ name }) => name)
   for (const name of Object.keys(CAN_BE_NAN)) expect(recorded).toContain(name)
 })
@@ -152,8 +152,8 @@ test('a control tells what it has not found, what it found too much, and that it
 
 test('what is wrong only for a moment is not told', async () => {
   const moments = [['a', 'b', 'c'], ['c', 'b'], ['b'], ['b', 'a']]
-  expect(await lasting(() => Promise.resolve(moments.shift() ?? ['never asked']), 0)).toEqual(['b'])
+  expect(await persistentProblems(() => Promise.resolve(moments.shift() ?? ['never asked']), 0)).toEqual(['b'])
   expect(moments).toEqual([])
   const soonWell = [['a'], []]
-  expect(await lasting(() => Promise.resolve(soonWell.shift() ?? ['never asked']), 0)).toEqual([])
+  expect(await persistentProblems(() => Promise.resolve(soonWell.shift() ?? ['never asked']), 0)).toEqual([])
 })

@@ -52,7 +52,7 @@ function selectorOf(
  * Copies the rules without their group intervals, so that the test's short evaluation interval applies instead of up to
  * five minutes.
  */
-export function writeHurried(file: string, target: string): void {
+export function writeWithoutIntervals(file: string, target: string): void {
   const { groups } = parse(fs.readFileSync(file, 'utf8')) as RuleFile
   const hurried = groups.map(({ name, rules }) => ({ name, rules }))
   fs.writeFileSync(target, stringify({ groups: hurried }, { lineWidth: 0 }))

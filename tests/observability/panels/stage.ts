@@ -112,7 +112,7 @@ export async function startAnother(
 }
 
 /** Sends a request to the admin port, and reads and discards the response body. */
-export async function ask(
+export async function requestAdmin(
   { broker }: Stage,
   where: string,
   { method = 'GET', body, token = TOKEN }: { method?: string; body?: string; token?: string } = {}

@@ -23,14 +23,14 @@ const PHASES: readonly (readonly Scene[])[] = [
   securityScenes
 ]
 
-export interface Stirred {
+export interface SceneResults {
   readonly problems: readonly string[]
   /** The scenes that cannot run on this machine, with the reasons. */
   readonly skipped: readonly string[]
 }
 
 /** Takes about two minutes. */
-export async function stir(stage: Stage): Promise<Stirred> {
+export async function runScenes(stage: Stage): Promise<SceneResults> {
   const problems: string[] = []
   const skipped: string[] = []
   const play = async (scene: Scene): Promise<void> => {

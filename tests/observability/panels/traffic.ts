@@ -6,7 +6,7 @@ import { metadataApi } from '@streambus/protocol'
 import { beginTransaction } from '@streambus/testkit'
 import { CompressionTypes, type Producer } from 'kafkajs'
 import { withConnection } from '../connect.ts'
-import { ask, type Stage } from './stage.ts'
+import { requestAdmin, type Stage } from './stage.ts'
 
 const PAUSE_MS = 40
 const KCAT_PAUSE_MS = 1000
@@ -153,8 +153,8 @@ export class Traffic {
 
   async #pollAdmin(): Promise<void> {
     const paths = ['/health', '/health?verbose=1', '/ready', '/api/v1/monitoring/metrics', '/api/v1/topics', '/nowhere']
-    for (const path of paths) await ask(this.#stage, path)
-    await ask(this.#stage, '/api/v1/monitoring/metrics', { token: 'nobody-knows-this-token' })
+    for (const path of paths) await requestAdmin(this.#stage, path)
+    await requestAdmin(this.#stage, '/api/v1/monitoring/metrics', { token: 'nobody-knows-this-token' })
   }
 
   /** Commits one transaction, aborts another, and leaves a third open until its producer restarts. */

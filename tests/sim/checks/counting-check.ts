@@ -1,6 +1,6 @@
 // Counts the events of a simulation, so that tests can tell whether the intended faults occurred.
 import type { AnyGroup } from '../broker-parts.ts'
-import { type Arrival, type Check, nameOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf } from '../facts.ts'
 
 export class CountingCheck implements Check {
   readonly counts = new Map<string, number>()
@@ -14,7 +14,7 @@ export class CountingCheck implements Check {
   arrived(): void {}
 
   answered({ api }: Arrival, response: unknown): void {
-    this.count(`${api.name} ${nameOf(firstErrorCode(response))}`)
+    this.count(`${api.name} ${errorNameOf(firstErrorCode(response))}`)
   }
 
   lost({ api }: Arrival): void {

@@ -1,10 +1,10 @@
 // Checks in a simulation that member epochs never go back, and that outdated requests have no effect.
 import { consumerGroupHeartbeatApi, joinGroupApi, offsetCommitApi, syncGroupApi } from '@streambus/protocol'
-import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
 import { partitionName } from '../topics.ts'
 import type { HoldingsCheck } from './holdings-check.ts'
-import { wordsOf } from './words.ts'
+import { claimsOf } from './words.ts'
 import type { World } from './world.ts'
 
 interface GroupEpochs {
@@ -52,17 +52,17 @@ export class EpochsCheck implements Check {
   answered(arrival: Arrival, response: unknown): void {
     this.#checkRejected(arrival, response)
     this.#expectedRejections.delete(arrival)
-    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
+    const beat = responseOf(arrival, response, consumerGroupHeartbeatApi)
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
-    if (beat !== null && request !== null && nameOf(beat.errorCode) === 'NONE') {
+    if (beat !== null && request !== null && errorNameOf(beat.errorCode) === 'NONE') {
       const { groupId, memberEpoch } = request
       const memberId = beat.memberId ?? request.memberId
       if (memberEpoch < 0) this.#epochsOf(groupId).told.delete(memberId)
       else this.#onEpochSent(arrival, { groupId, memberId, epoch: beat.memberEpoch, isJoin: memberEpoch === 0 })
     }
-    const synced = answerOf(arrival, response, syncGroupApi)
+    const synced = responseOf(arrival, response, syncGroupApi)
     const sync = requestOf(arrival, syncGroupApi)
-    if (synced === null || sync === null || nameOf(synced.errorCode) !== 'NONE') return
+    if (synced === null || sync === null || errorNameOf(synced.errorCode) !== 'NONE') return
     const { groupId, memberId, generationId: epoch } = sync
     this.#onEpochSent(arrival, { groupId, memberId, epoch, isJoin: false })
   }
@@ -130,7 +130,7 @@ export class EpochsCheck implements Check {
     const { groupId, memberId, memberEpoch } = beat
     const sentEpoch = this.#groups.get(groupId)?.told.get(memberId) ?? 0
     if (memberEpoch >= sentEpoch) return null
-    const [claim] = wordsOf(arrival, this.#world.broker.topics)
+    const [claim] = claimsOf(arrival, this.#world.broker.topics)
     if (claim === undefined) return `it was told epoch ${sentEpoch} and does not say what it owns`
     const foreign = [...claim.owned].filter(each => this.#holdings.otherOwner(groupId, memberId, each) !== null)
     return foreign.length === 0 ? null : `it was told epoch ${sentEpoch} and others have ${foreign.join()}`
@@ -143,14 +143,14 @@ export class EpochsCheck implements Check {
       `#${arrival.number} ${arrival.api.name} of ${arrival.from} counted, but ${why}`
     if (typeof rejection === 'string') {
       const { errorCode = -1 } = response as { errorCode?: number }
-      holds(nameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(rejection))
+      holds(errorNameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(rejection))
       return
     }
-    for (const { name = '', partitions } of answerOf(arrival, response, offsetCommitApi)?.topics ?? []) {
+    for (const { name = '', partitions } of responseOf(arrival, response, offsetCommitApi)?.topics ?? []) {
       for (const { partitionIndex, errorCode } of partitions) {
         const partition = partitionName(name, partitionIndex)
         const why = rejection.get(partition)
-        holds(why === undefined || nameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(`${partition}: ${why}`))
+        holds(why === undefined || errorNameOf(errorCode) !== 'NONE', 'R17 zombie', () => what(`${partition}: ${why}`))
       }
     }
   }

@@ -6,7 +6,7 @@ import {
   offsetCommitApi,
   syncGroupApi
 } from '@streambus/protocol'
-import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
 import type { World } from './world.ts'
 
@@ -74,11 +74,11 @@ export class FencingCheck implements Check {
   }
 
   answered(arrival: Arrival, response: unknown): void {
-    const joinResponse = answerOf(arrival, response, joinGroupApi)
-    if (joinResponse !== null && GIVES_ID.has(nameOf(joinResponse.errorCode)))
+    const joinResponse = responseOf(arrival, response, joinGroupApi)
+    if (joinResponse !== null && GIVES_ID.has(errorNameOf(joinResponse.errorCode)))
       this.#onMemberIdAssigned(arrival, joinResponse.memberId)
-    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
-    if (beat !== null && nameOf(beat.errorCode) === 'NONE') this.#onMemberIdAssigned(arrival, beat.memberId ?? '')
+    const beat = responseOf(arrival, response, consumerGroupHeartbeatApi)
+    if (beat !== null && errorNameOf(beat.errorCode) === 'NONE') this.#onMemberIdAssigned(arrival, beat.memberId ?? '')
     this.#openJoins.delete(arrival)
     const claim = this.#claims.get(arrival)
     if (claim === undefined || !isServed(arrival, response)) return
@@ -91,7 +91,7 @@ export class FencingCheck implements Check {
       this.#joinOrder.set(joined.memberId, arrival.number)
       this.#holders.set(instance, { memberId: joined.memberId, boot: arrival.boot, isStored: joined === beat })
     }
-    if (answerOf(arrival, response, syncGroupApi) !== null && holder?.memberId === memberId) holder.isStored = true
+    if (responseOf(arrival, response, syncGroupApi) !== null && holder?.memberId === memberId) holder.isStored = true
     this.#claims.delete(arrival)
   }
 
@@ -138,7 +138,7 @@ function isJoin(arrival: Arrival): boolean {
 }
 
 function isServed(arrival: Arrival, response: unknown): boolean {
-  const [committed] = answerOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
+  const [committed] = responseOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
   const errorCode = committed?.errorCode ?? (response as { errorCode?: number }).errorCode ?? -1
-  return nameOf(errorCode) === 'NONE'
+  return errorNameOf(errorCode) === 'NONE'
 }

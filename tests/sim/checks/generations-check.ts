@@ -1,8 +1,8 @@
 // Checks in a simulation that a classic group's generations never go back or give a partition two owners.
 import { heartbeatApi, type JoinGroupResponse, joinGroupApi, offsetCommitApi, syncGroupApi } from '@streambus/protocol'
-import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
-import { assignedTo } from '../members/assignment.ts'
+import { assignedPartitions } from '../members/assignment.ts'
 import type { World } from './world.ts'
 
 /** The member list sent to the group leader. It has no instance ids before version 5. */
@@ -68,15 +68,15 @@ export class GenerationsCheck implements Check {
 
   answered(arrival: Arrival, response: unknown): void {
     if (!this.#classicIds.has((arrival.body as { groupId?: string }).groupId ?? '')) return
-    const joined = answerOf(arrival, response, joinGroupApi)
-    if (joined !== null && nameOf(joined.errorCode) === 'NONE') this.#checkJoin(arrival, joined)
-    const synced = answerOf(arrival, response, syncGroupApi)
-    if (synced !== null && nameOf(synced.errorCode) === 'NONE') this.#checkSync(arrival, synced.assignment)
-    const beat = answerOf(arrival, response, heartbeatApi)
-    if (beat !== null && nameOf(beat.errorCode) === 'NONE')
+    const joined = responseOf(arrival, response, joinGroupApi)
+    if (joined !== null && errorNameOf(joined.errorCode) === 'NONE') this.#checkJoin(arrival, joined)
+    const synced = responseOf(arrival, response, syncGroupApi)
+    if (synced !== null && errorNameOf(synced.errorCode) === 'NONE') this.#checkSync(arrival, synced.assignment)
+    const beat = responseOf(arrival, response, heartbeatApi)
+    if (beat !== null && errorNameOf(beat.errorCode) === 'NONE')
       this.#checkNotZombie(arrival, requestOf(arrival, heartbeatApi))
-    const [committed] = answerOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
-    if (committed !== undefined && nameOf(committed.errorCode) === 'NONE') {
+    const [committed] = responseOf(arrival, response, offsetCommitApi)?.topics[0]?.partitions ?? []
+    if (committed !== undefined && errorNameOf(committed.errorCode) === 'NONE') {
       const request = requestOf(arrival, offsetCommitApi)
       const generationId = request?.generationIdOrMemberEpoch ?? -1
       if (request !== null && generationId >= 0) this.#checkNotZombie(arrival, { ...request, generationId })
@@ -152,7 +152,7 @@ export class GenerationsCheck implements Check {
     history.stored.set(generationId, stored)
     history.storedMax = generationId
     history.mayBeGone = false
-    const partitions = assignedTo(assignment)
+    const partitions = assignedPartitions(assignment)
     const share = partitions.join()
     const before = stored.shareOf.get(identity) ?? share
     holds(share === before, 'R17 owner', () => `${name} has [${share}] and had [${before}]`)

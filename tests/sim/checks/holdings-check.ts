@@ -1,9 +1,9 @@
 // Checks in a simulation that each partition has only one owner at a time within a group.
 import { consumerGroupHeartbeatApi, leaveGroupApi } from '@streambus/protocol'
-import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
 import type { MemberActor } from '../members/actor.ts'
-import { type Grant, grantOf, wordsOf } from './words.ts'
+import { claimsOf, type Grant, grantOf } from './words.ts'
 import type { World } from './world.ts'
 
 /**
@@ -91,7 +91,7 @@ export class HoldingsCheck implements Check {
   }
 
   arrived(arrival: Arrival): void {
-    const claims = wordsOf(arrival, this.#world.broker.topics)
+    const claims = claimsOf(arrival, this.#world.broker.topics)
     const beat = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat !== null && beat.memberId !== '') {
       const holder = this.#holder(beat.groupId, beat.memberId)
@@ -163,7 +163,7 @@ export class HoldingsCheck implements Check {
   }
 
   #settle(arrival: Arrival, response: unknown): void {
-    const error = nameOf(errorOf(arrival, response))
+    const error = errorNameOf(errorOf(arrival, response))
     for (const { holder, loss } of this.#pendingClaims.get(arrival) ?? []) {
       for (const [partition, { doubts }] of holder.held) {
         if (!doubts.has(arrival)) continue
@@ -175,12 +175,12 @@ export class HoldingsCheck implements Check {
   }
 
   #trackStaleHeartbeat(arrival: Arrival, response: unknown): void {
-    const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
+    const beat = responseOf(arrival, response, consumerGroupHeartbeatApi)
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
     if (beat === null || request === null) return
     const isStale = this.#staleHeartbeats.delete(arrival)
     const memberId = beat.memberId ?? request.memberId
-    if (nameOf(beat.errorCode) !== 'NONE') return
+    if (errorNameOf(beat.errorCode) !== 'NONE') return
     if (isStale) this.#misled.add(memberId)
     else if (request.memberEpoch === 0) this.#misled.delete(memberId)
   }
@@ -247,7 +247,7 @@ function lose(holder: Holder, partition: string, loss: Loss): void {
 
 /** LeaveGroup has an error code per member. In this simulation, each request names one member. */
 function errorOf(arrival: Arrival, response: unknown): number {
-  const left = answerOf(arrival, response, leaveGroupApi)
+  const left = responseOf(arrival, response, leaveGroupApi)
   const [member] = left?.members ?? []
   return member?.errorCode || (response as { errorCode?: number }).errorCode || 0
 }

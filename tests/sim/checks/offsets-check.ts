@@ -6,9 +6,9 @@ import {
   offsetDeleteApi,
   offsetFetchApi
 } from '@streambus/protocol'
-import { type Arrival, answerOf, type Check, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, type Check, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
-import { PASSING_TOPIC, partitionName, splitPartition } from '../topics.ts'
+import { partitionName, splitPartition, TRANSIENT_TOPIC } from '../topics.ts'
 import type { World } from './world.ts'
 
 /** A commit, identified by its metadata `text`, or a deletion (null). `at` is its position in arrival order. */
@@ -76,16 +76,16 @@ export class OffsetsCheck implements Check {
   }
 
   answered(arrival: Arrival, response: unknown): void {
-    const commit = answerOf(arrival, response, offsetCommitApi)
+    const commit = responseOf(arrival, response, offsetCommitApi)
     for (const { partition, errorCode } of namedPartitions(commit?.topics))
-      this.#settle(arrival, partition, nameOf(errorCode))
-    const deletion = answerOf(arrival, response, offsetDeleteApi)
+      this.#settle(arrival, partition, errorNameOf(errorCode))
+    const deletion = responseOf(arrival, response, offsetDeleteApi)
     for (const { partition, errorCode } of namedPartitions(deletion?.topics))
-      this.#settle(arrival, partition, nameOf(errorCode))
-    if (deletion !== null) this.#settleRest(arrival, nameOf(deletion.errorCode))
-    const [deleted] = answerOf(arrival, response, deleteGroupsApi)?.results ?? []
-    if (deleted !== undefined) this.#settleRest(arrival, nameOf(deleted.errorCode))
-    const fetched = answerOf(arrival, response, offsetFetchApi)
+      this.#settle(arrival, partition, errorNameOf(errorCode))
+    if (deletion !== null) this.#settleRest(arrival, errorNameOf(deletion.errorCode))
+    const [deleted] = responseOf(arrival, response, deleteGroupsApi)?.results ?? []
+    if (deleted !== undefined) this.#settleRest(arrival, errorNameOf(deleted.errorCode))
+    const fetched = responseOf(arrival, response, offsetFetchApi)
     if (fetched !== null) this.#compare(arrival, fetched)
     this.#writesOf.delete(arrival)
   }
@@ -126,7 +126,7 @@ export class OffsetsCheck implements Check {
     for (const { groupId, errorCode, topics } of groups) {
       const fetched = this.#fetches.get(arrival)?.get(groupId)
       if (fetched === undefined) continue
-      const isFailed = nameOf(errorCode) !== 'NONE'
+      const isFailed = errorNameOf(errorCode) !== 'NONE'
       const what = (): string => `#${arrival.number} got offsets of ${groupId} while they were being loaded`
       holds(isFailed || !fetched.mustFail, 'R16 load', what)
       if (isFailed) continue
@@ -215,7 +215,7 @@ function namedPartitions<P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name?: string | undefined; readonly partitions: readonly P[] }[] | undefined
 ): (P & { readonly partition: string })[] {
   return (topics ?? []).flatMap(({ name = '', partitions }) => {
-    if (name === PASSING_TOPIC) return []
+    if (name === TRANSIENT_TOPIC) return []
     return partitions.map(each => ({ ...each, partition: partitionName(name, each.partitionIndex) }))
   })
 }

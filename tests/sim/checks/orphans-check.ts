@@ -2,8 +2,8 @@
 import { offsetCommitApi } from '@streambus/protocol'
 import { type Arrival, type Check, requestOf } from '../facts.ts'
 import { holds } from '../kit/violation.ts'
-import { PASSING_GROUPS } from '../passing-topic.ts'
-import { PASSING_TOPIC } from '../topics.ts'
+import { TRANSIENT_TOPIC_GROUPS } from '../passing-topic.ts'
+import { TRANSIENT_TOPIC } from '../topics.ts'
 import type { World } from './world.ts'
 
 /**
@@ -30,7 +30,7 @@ export class OrphansCheck implements Check {
 
   arrived(arrival: Arrival): void {
     for (const { name, partitions } of requestOf(arrival, offsetCommitApi)?.topics ?? []) {
-      if (name !== PASSING_TOPIC) continue
+      if (name !== TRANSIENT_TOPIC) continue
       for (const { committedMetadata } of partitions) this.#arrivals.set(committedMetadata ?? '', ++this.#position)
     }
   }
@@ -40,7 +40,7 @@ export class OrphansCheck implements Check {
   look(): void {
     const { broker } = this.#world
     if (!broker.isUp) return
-    const hasTopic = broker.hasTopic(PASSING_TOPIC)
+    const hasTopic = broker.hasTopic(TRANSIENT_TOPIC)
     if (broker.boot !== this.#boot) this.#deletedAt = 0
     else if (this.#hadTopic && !hasTopic) this.#deletedAt = ++this.#position
     this.#boot = broker.boot
@@ -50,10 +50,10 @@ export class OrphansCheck implements Check {
 
   /** Throws Violation if an offset has outlived its topic. */
   compare(): void {
-    for (const groupId of PASSING_GROUPS) {
-      const offsets = this.#world.broker.shardOf(groupId)?.store.of(groupId).get(PASSING_TOPIC)
+    for (const groupId of TRANSIENT_TOPIC_GROUPS) {
+      const offsets = this.#world.broker.shardOf(groupId)?.store.of(groupId).get(TRANSIENT_TOPIC)
       for (const [partition, { metadata }] of offsets ?? []) {
-        const what = (): string => `${groupId} has '${metadata}' for ${PASSING_TOPIC}-${partition}, which was deleted`
+        const what = (): string => `${groupId} has '${metadata}' for ${TRANSIENT_TOPIC}-${partition}, which was deleted`
         holds((this.#arrivals.get(metadata) ?? 0) >= this.#deletedAt, 'R16 orphan', what)
       }
     }

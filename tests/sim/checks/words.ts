@@ -1,11 +1,11 @@
 // Reads from group requests and responses which partitions a member owns, releases or receives.
 import { consumerGroupHeartbeatApi, joinGroupApi, leaveGroupApi, syncGroupApi } from '@streambus/protocol'
 import { decodeAssignment, decodeSubscription, type TopicPartitions } from '@streambus/protocol/consumer-protocol'
-import { type Arrival, answerOf, nameOf, requestOf } from '../facts.ts'
+import { type Arrival, errorNameOf, requestOf, responseOf } from '../facts.ts'
 import { partitionName, type Topics } from '../topics.ts'
 
 /** The partitions that a member claims in a request. It has released all others. */
-export interface Word {
+export interface OwnershipClaim {
   readonly groupId: string
   readonly memberId: string
   readonly owned: ReadonlySet<string>
@@ -25,7 +25,7 @@ const NOTHING: ReadonlySet<string> = new Set()
  * A member that joins with epoch 0 or leaves owns nothing. In JoinGroup, the subscription lists the owned partitions
  * (KIP-429); the list is empty in old versions and with eager rebalancing.
  */
-export function wordsOf(arrival: Arrival, topics: Topics): Word[] {
+export function claimsOf(arrival: Arrival, topics: Topics): OwnershipClaim[] {
   const beat = requestOf(arrival, consumerGroupHeartbeatApi)
   if (beat !== null) {
     const { groupId, memberId, memberEpoch, topicPartitions = null } = beat
@@ -45,17 +45,17 @@ export function wordsOf(arrival: Arrival, topics: Topics): Word[] {
 }
 
 export function grantOf(arrival: Arrival, response: unknown, topics: Topics): Grant | null {
-  const beat = answerOf(arrival, response, consumerGroupHeartbeatApi)
+  const beat = responseOf(arrival, response, consumerGroupHeartbeatApi)
   if (beat !== null) {
     const request = requestOf(arrival, consumerGroupHeartbeatApi)
-    if (nameOf(beat.errorCode) !== 'NONE' || beat.assignment === null) return null
+    if (errorNameOf(beat.errorCode) !== 'NONE' || beat.assignment === null) return null
     const partitions = topics.fromWire(beat.assignment.topicPartitions)
     const memberId = beat.memberId ?? request?.memberId ?? ''
     return { groupId: request?.groupId ?? '', memberId, epoch: beat.memberEpoch, partitions }
   }
-  const synced = answerOf(arrival, response, syncGroupApi)
+  const synced = responseOf(arrival, response, syncGroupApi)
   const request = requestOf(arrival, syncGroupApi)
-  if (synced === null || request === null || nameOf(synced.errorCode) !== 'NONE') return null
+  if (synced === null || request === null || errorNameOf(synced.errorCode) !== 'NONE') return null
   const { groupId, memberId, generationId } = request
   const partitions = synced.assignment.length === 0 ? [] : named(decodeAssignment(synced.assignment).partitions)
   return { groupId, memberId, epoch: generationId, partitions }

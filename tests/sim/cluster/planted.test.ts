@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { simulated } from './simulated.ts'
+import { runSimulation } from './simulated.ts'
 
 // About a minute of the cluster simulator, which runs once for all tests. Each planted bug fails one of these seeds.
 const SEEDS = 120
@@ -7,7 +7,7 @@ let found: string | undefined
 
 function whatHappens(): string {
   try {
-    return simulated('--seeds', String(SEEDS), '--bail')
+    return runSimulation('--seeds', String(SEEDS), '--bail')
   } catch (error) {
     return (error as Error).message
   }

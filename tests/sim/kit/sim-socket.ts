@@ -7,14 +7,14 @@ import type { ProcessClock } from './process-clock.ts'
 export type Segment = Buffer | 'end' | 'reset'
 
 /** The kernel's table of open sockets, which outlives the process. */
-export interface System {
+export interface SocketTable {
   isKnown(end: SimSocket): boolean
   forget(end: SimSocket): void
 }
 
 export interface SimSocketOptions {
   readonly life: ProcessClock
-  readonly system: System
+  readonly system: SocketTable
   /** The machine at the other end. */
   readonly remote: string
   readonly port: number
@@ -26,7 +26,7 @@ export class SimSocket extends Duplex {
   readonly remotePort: number
   readonly localAddress = ''
   bytesRead = 0
-  readonly #system: System
+  readonly #system: SocketTable
   /** Segments written before the connection was established. Null afterwards. */
   #pendingSegments: Segment[] | null = []
   #send: ((segment: Segment) => void) | null = null

@@ -6,7 +6,7 @@ import type { Topics } from '../topics.ts'
 import type { Trace } from '../trace.ts'
 
 /** A member's own view of its state, which may differ from the coordinator's. */
-export interface Belief {
+export interface MemberView {
   /** The generation (classic protocol) or member epoch. It is −1 or 0 outside a group. */
   readonly epoch: number
   readonly memberId: string
@@ -29,7 +29,7 @@ export interface MemberActor {
   readonly instanceId: string | null
   /** False once the member has crashed, left, or received a fatal error. */
   readonly isAlive: boolean
-  readonly belief: Belief
+  readonly belief: MemberView
   start(): void
   /** Exits without leaving the group. Requests already sent stay in flight. */
   crash(): void
@@ -43,7 +43,7 @@ export interface MemberActor {
   resubscribe?(): void
 }
 
-export interface Surroundings {
+export interface MemberEnvironment {
   readonly timeline: Timeline
   readonly network: BrokerClient
   readonly random: Random
@@ -51,7 +51,7 @@ export interface Surroundings {
 }
 
 /** The probability (0 to 1) of each optional behavior of a KIP-848 member. */
-export interface Habits {
+export interface BehaviorChances {
   readonly oldVersion: number
   readonly regex: number
   readonly slowRevoke: number
@@ -70,5 +70,5 @@ export interface MemberOptions {
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
   /** Returns the current probabilities. */
-  readonly habits: () => Habits
+  readonly habits: () => BehaviorChances
 }

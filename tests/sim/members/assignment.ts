@@ -2,7 +2,7 @@
 import { decodeAssignment, decodeSubscription } from '@streambus/protocol/consumer-protocol'
 
 /** The partition indexes in an assignment, of all topics. An empty buffer has none. Throws DecodeError if malformed. */
-export function assignedTo(assignment: Buffer): number[] {
+export function assignedPartitions(assignment: Buffer): number[] {
   if (assignment.length === 0) return []
   return decodeAssignment(assignment).partitions.flatMap(({ partitions }) => partitions)
 }
@@ -14,7 +14,7 @@ interface GroupMember {
 }
 
 /** Assigns partitions round-robin to the members, sorted by instance id if static and by member id otherwise. */
-export function assignInTurns(members: readonly GroupMember[], partitionCount: number): Map<string, number[]> {
+export function assignRoundRobin(members: readonly GroupMember[], partitionCount: number): Map<string, number[]> {
   const nameOf = ({ memberId, groupInstanceId }: GroupMember): string => groupInstanceId ?? memberId
   const sorted = [...members].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   const assignments = new Map(sorted.map(({ memberId }) => [memberId, [] as number[]]))
@@ -34,7 +34,7 @@ export function assignCooperatively(members: readonly GroupMember[], partitionCo
   for (const { memberId, ownedPartitions } of claims.sort((a, b) => a.generationId - b.generationId)) {
     for (const partition of ownedPartitions.flatMap(({ partitions }) => partitions)) ownerOf.set(partition, memberId)
   }
-  const assignments = assignInTurns(members, partitionCount)
+  const assignments = assignRoundRobin(members, partitionCount)
   for (const [memberId, share] of assignments) {
     const free = share.filter(partition => (ownerOf.get(partition) ?? memberId) === memberId)
     assignments.set(memberId, free)

@@ -12,11 +12,11 @@ import {
   syncGroupApi
 } from '@streambus/protocol'
 import { encodeAssignment, encodeSubscription } from '@streambus/protocol/consumer-protocol'
-import { nameOf } from '../facts.ts'
+import { errorNameOf } from '../facts.ts'
 import { Violation } from '../kit/violation.ts'
 import { partitionName } from '../topics.ts'
-import type { Belief, MemberActor, MemberOptions, Surroundings } from './actor.ts'
-import { assignCooperatively, assignedTo, assignInTurns } from './assignment.ts'
+import type { MemberActor, MemberEnvironment, MemberOptions, MemberView } from './actor.ts'
+import { assignCooperatively, assignedPartitions, assignRoundRobin } from './assignment.ts'
 
 const REQUEST_TIMEOUT_MS = 5_000
 const BACKOFF_MS = 100
@@ -24,7 +24,7 @@ const BACKOFF_MS = 100
 const VERSIONS = { old: [2, 3, 4], static: [5, 6, 7, 8, 9] } as const
 
 /** Assigns partitions to the members of a generation. Tests substitute faulty assignors. */
-export type Assignor = typeof assignInTurns
+export type Assignor = typeof assignRoundRobin
 
 /** Joins the group, assigns partitions if it is the group leader, consumes, and commits offsets. */
 export class ClassicMemberActor implements MemberActor {
@@ -32,7 +32,7 @@ export class ClassicMemberActor implements MemberActor {
   readonly groupId: string
   readonly instanceId: string | null
   readonly #options: MemberOptions
-  readonly #env: Surroundings
+  readonly #env: MemberEnvironment
   readonly #assign: Assignor
   readonly #joinVersion: number
   readonly #heartbeatMs: number
@@ -47,11 +47,11 @@ export class ClassicMemberActor implements MemberActor {
   /** Incremented on each rejoin. Responses and timers of an earlier attempt are ignored. */
   #joinAttempt = 0
 
-  constructor(options: MemberOptions, surroundings: Surroundings, assign?: Assignor) {
+  constructor(options: MemberOptions, surroundings: MemberEnvironment, assign?: Assignor) {
     const { random } = surroundings
     this.#options = options
     this.#env = surroundings
-    this.#assign = assign ?? (options.isCooperative ? assignCooperatively : assignInTurns)
+    this.#assign = assign ?? (options.isCooperative ? assignCooperatively : assignRoundRobin)
     this.name = options.name
     this.groupId = options.groupId
     this.instanceId = options.instanceId
@@ -64,7 +64,7 @@ export class ClassicMemberActor implements MemberActor {
     return this.#isAlive
   }
 
-  get belief(): Belief {
+  get belief(): MemberView {
     return {
       epoch: this.#generation,
       memberId: this.#memberId,
@@ -183,7 +183,7 @@ export class ClassicMemberActor implements MemberActor {
 
   #onJoinResponse(response: JoinGroupResponse | null): void {
     if (response === null) return this.#joinLater()
-    const error = nameOf(response.errorCode)
+    const error = errorNameOf(response.errorCode)
     if (error === 'MEMBER_ID_REQUIRED') {
       this.#memberId = response.memberId
       return this.#join()
@@ -218,9 +218,9 @@ export class ClassicMemberActor implements MemberActor {
 
   #onSyncResponse(response: SyncGroupResponse | null): void {
     if (response === null) return this.#joinLater()
-    const error = nameOf(response.errorCode)
+    const error = errorNameOf(response.errorCode)
     if (error !== 'NONE') return this.#onError(error)
-    const partitions = assignedTo(response.assignment)
+    const partitions = assignedPartitions(response.assignment)
     const isRevoked = this.#ownedPartitions.some(partition => !partitions.includes(partition))
     if (isRevoked) return this.#revokeAndRejoin(partitions)
     this.#partitions = partitions
@@ -246,7 +246,7 @@ export class ClassicMemberActor implements MemberActor {
       ...(this.#joinVersion >= 5 ? { groupInstanceId: this.instanceId } : {})
     }
     this.#send(heartbeatApi, this.#joinVersion >= 5 ? 4 : 2, { body }, response => {
-      const error = response === null ? 'NONE' : nameOf(response.errorCode)
+      const error = response === null ? 'NONE' : errorNameOf(response.errorCode)
       // Coordinator errors are transient, so the member keeps sending heartbeats.
       if (error !== 'NONE' && !isRetriable(error)) return this.#onError(error)
       this.#schedule(this.#heartbeatMs, () => this.#heartbeat())
@@ -261,7 +261,7 @@ export class ClassicMemberActor implements MemberActor {
     const body = isBatched ? { groups: [{ groupId: this.groupId, topics }] } : { groupId: this.groupId, topics }
     this.#send(offsetFetchApi, isBatched ? 8 : 5, { body }, response => {
       const group = isBatched ? response?.groups[0] : response
-      const isSuccess = group != null && nameOf(group.errorCode) === 'NONE'
+      const isSuccess = group != null && errorNameOf(group.errorCode) === 'NONE'
       if (!isSuccess) return this.#schedule(BACKOFF_MS, () => this.#fetchOffsets())
       for (const { partitionIndex, committedOffset } of group.topics[0]?.partitions ?? []) {
         this.#positions.set(partitionIndex, Math.max(0, committedOffset))
@@ -296,7 +296,7 @@ export class ClassicMemberActor implements MemberActor {
       ]
     }
     this.#send(offsetCommitApi, this.#joinVersion >= 5 ? random.pick([7, 8, 9]) : 5, { body }, response => {
-      const error = response === null ? 'NONE' : nameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
+      const error = response === null ? 'NONE' : errorNameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
       if (error !== 'NONE' && !isRetriable(error)) return this.#onError(error)
       next()
     })

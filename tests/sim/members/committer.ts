@@ -1,6 +1,6 @@
 // Reads partitions and commits offsets for a simulated member of the consumer protocol.
 import { offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
-import { nameOf } from '../facts.ts'
+import { errorNameOf } from '../facts.ts'
 import { Violation } from '../kit/violation.ts'
 import { splitPartition } from '../topics.ts'
 import type { Process } from './process.ts'
@@ -20,7 +20,7 @@ const FENCING_ERRORS: ReadonlySet<string> = new Set([
   'GROUP_ID_NOT_FOUND'
 ])
 
-export function isPassing(error: string): boolean {
+export function isRetriable(error: string): boolean {
   return RETRIABLE_ERRORS.has(error)
 }
 
@@ -76,7 +76,7 @@ export class Committer {
   commitAll(untilMs: number, done: () => void): void {
     const { process } = this.#options
     this.#commit([...this.#positions.keys()], error => {
-      const mayRetry = error === 'none' || error === 'STALE_MEMBER_EPOCH' || isPassing(error)
+      const mayRetry = error === 'none' || error === 'STALE_MEMBER_EPOCH' || isRetriable(error)
       if (!mayRetry || process.nowMs >= untilMs) return done()
       process.later(BACKOFF_MS, () => this.commitAll(untilMs, done))
     })
@@ -133,7 +133,7 @@ export class Committer {
       body,
       timeoutMs: TIMEOUT_MS,
       done: response => {
-        const error = response === null ? 'none' : nameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
+        const error = response === null ? 'none' : errorNameOf(response.topics[0]?.partitions[0]?.errorCode ?? 0)
         const isCurrentEpoch = membership().epoch === epoch && epoch > 0
         if (FENCING_ERRORS.has(error) && isCurrentEpoch) onOut(error)
         else if (error !== 'none' && !EXPECTED.has(error) && !FENCING_ERRORS.has(error))
@@ -161,7 +161,7 @@ export class Committer {
       timeoutMs: TIMEOUT_MS,
       done: response => {
         const group = response?.groups[0]
-        const error = group === undefined ? 'none' : nameOf(group.errorCode)
+        const error = group === undefined ? 'none' : errorNameOf(group.errorCode)
         if (error === 'NONE') return this.#onOffsetsFetched(group?.topics ?? [])
         if (FENCING_ERRORS.has(error) && membership().epoch === memberEpoch) return onOut(error)
         if (error !== 'none' && !EXPECTED.has(error) && !FENCING_ERRORS.has(error))

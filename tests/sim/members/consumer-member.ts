@@ -1,9 +1,9 @@
 // A simulated consumer that uses the consumer group protocol (KIP-848), modelled on the Java client.
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, Input } from '@streambus/protocol'
-import { nameOf } from '../facts.ts'
+import { errorNameOf } from '../facts.ts'
 import { Violation } from '../kit/violation.ts'
-import type { Belief, MemberActor, MemberOptions, Surroundings } from './actor.ts'
-import { Committer, isPassing } from './committer.ts'
+import type { MemberActor, MemberEnvironment, MemberOptions, MemberView } from './actor.ts'
+import { Committer, isRetriable } from './committer.ts'
 import { HeartbeatFields } from './heartbeat-fields.ts'
 import { Heartbeats } from './heartbeats.ts'
 import { Process } from './process.ts'
@@ -38,7 +38,7 @@ export class ConsumerMemberActor implements MemberActor {
   #memberId: string
   #epoch = 0
 
-  constructor(of: MemberOptions, surroundings: Surroundings) {
+  constructor(of: MemberOptions, surroundings: MemberEnvironment) {
     const { random } = surroundings
     const { topics, name, habits, groupId, instanceId, rebalanceTimeoutMs } = of
     const process = new Process(name, surroundings)
@@ -88,7 +88,7 @@ export class ConsumerMemberActor implements MemberActor {
     return this.#process.isAlive
   }
 
-  get belief(): Belief {
+  get belief(): MemberView {
     return {
       epoch: this.#epoch,
       memberId: this.#memberId,
@@ -176,10 +176,10 @@ export class ConsumerMemberActor implements MemberActor {
   }
 
   #onResponse(response: ConsumerGroupHeartbeatResponse | null): void {
-    const error = response === null ? 'none' : nameOf(response.errorCode)
+    const error = response === null ? 'none' : errorNameOf(response.errorCode)
     if (response !== null && error === 'NONE') return this.#onSuccess(response)
     this.#fields.reset()
-    if (error !== 'none' && !isPassing(error)) this.#onError(error)
+    if (error !== 'none' && !isRetriable(error)) this.#onError(error)
   }
 
   /** Handles a non-retriable error as the Java client does. */

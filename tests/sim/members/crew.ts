@@ -1,10 +1,10 @@
 // Starts, crashes, pauses and restarts the members of all simulated groups.
 import { REBALANCE_MS_MAX, SESSION_MS_MAX, type Swarm } from '../swarm.ts'
 import type { Topics } from '../topics.ts'
-import type { Habits, MemberActor, MemberOptions, Surroundings } from './actor.ts'
+import type { BehaviorChances, MemberActor, MemberEnvironment, MemberOptions } from './actor.ts'
 import { Migration, type Protocol } from './migration.ts'
 
-export type MakeMember = (options: MemberOptions, surroundings: Surroundings, protocol: Protocol) => MemberActor
+export type MemberFactory = (options: MemberOptions, surroundings: MemberEnvironment, protocol: Protocol) => MemberActor
 
 interface Instance {
   readonly groupId: string
@@ -18,28 +18,28 @@ interface Instance {
   idleUntilMs: number
 }
 
-export interface CrewOptions {
-  readonly surroundings: Surroundings
+export interface MemberSupervisorOptions {
+  readonly surroundings: MemberEnvironment
   readonly swarm: Swarm
   readonly groupIds: readonly string[]
   readonly topics: Topics
   readonly topic: string
   readonly retentionMs: number
-  readonly make: MakeMember
+  readonly make: MemberFactory
 }
 
 /** How long after the fault phase a revocation may still begin to hang. Short enough to restart the member in time. */
 const HANGING_MS = 2_000
 
-export class Crew {
-  readonly #options: CrewOptions
+export class MemberSupervisor {
+  readonly #options: MemberSupervisorOptions
   readonly #instances: Instance[] = []
   /** All member processes that were ever started. */
   readonly actors: MemberActor[] = []
   isTroubled = true
   #healedMs = Number.MAX_SAFE_INTEGER
 
-  constructor(options: CrewOptions) {
+  constructor(options: MemberSupervisorOptions) {
     this.#options = options
     const { groupIds, swarm, surroundings } = options
     const random = surroundings.random.fork('places')
@@ -99,7 +99,7 @@ export class Crew {
   }
 
   /** Schedules slow polls and subscription changes of KIP-848 members, and restarts with the other protocol. */
-  #beginMigrating(instance: Instance, random: Surroundings['random']): void {
+  #beginMigrating(instance: Instance, random: MemberEnvironment['random']): void {
     const { timeline } = this.#options.surroundings
     const { rates } = this.#options.swarm
     const turn = (): void => {
@@ -119,7 +119,7 @@ export class Crew {
     timeline.after(random.between(500, 4_000), turn)
   }
 
-  #injectFault(instance: Instance, random: Surroundings['random']): void {
+  #injectFault(instance: Instance, random: MemberEnvironment['random']): void {
     const { rates } = this.#options.swarm
     const { nowMs } = this.#options.surroundings.timeline
     const { actor } = instance
@@ -167,7 +167,7 @@ export class Crew {
     actor.start()
   }
 
-  #habits(): Habits {
+  #habits(): BehaviorChances {
     const { rates } = this.#options.swarm
     const { nowMs } = this.#options.surroundings.timeline
     return {

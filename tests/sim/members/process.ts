@@ -1,15 +1,15 @@
 // A simulated client process. A pause delays its callbacks, and an exit cancels them.
 import type { Timer } from '@streambus/base'
 import type { Sending } from '../broker-client.ts'
-import type { Surroundings } from './actor.ts'
+import type { MemberEnvironment } from './actor.ts'
 
 export class Process {
   readonly name: string
-  readonly #env: Surroundings
+  readonly #env: MemberEnvironment
   #isAlive = true
   #stalledUntilMs = 0
 
-  constructor(name: string, surroundings: Surroundings) {
+  constructor(name: string, surroundings: MemberEnvironment) {
     this.name = name
     this.#env = surroundings
   }
@@ -22,7 +22,7 @@ export class Process {
     return this.#env.timeline.nowMs
   }
 
-  get random(): Surroundings['random'] {
+  get random(): MemberEnvironment['random'] {
     return this.#env.random
   }
 

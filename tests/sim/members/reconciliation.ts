@@ -1,5 +1,5 @@
 // Moves a simulated member from its current partitions to the ones that the broker assigned.
-import type { Habits } from './actor.ts'
+import type { BehaviorChances } from './actor.ts'
 import type { Committer } from './committer.ts'
 import { type LocalAssignment, NO_ASSIGNMENT } from './heartbeat-fields.ts'
 import type { Process } from './process.ts'
@@ -8,7 +8,7 @@ export interface ReconciliationOptions {
   readonly process: Process
   readonly committer: Committer
   readonly rebalanceTimeoutMs: number
-  readonly habits: () => Habits
+  readonly habits: () => BehaviorChances
   /** Whether the member's state allows the reconciliation to continue. */
   readonly isWanted: () => boolean
   /** Called when the member owns its target assignment, and must acknowledge it. */

@@ -1,7 +1,7 @@
 // Records every transaction that simulated producers begin, and checks what read_committed consumers see.
 import { holds } from '../kit/violation.ts'
 
-export interface Written {
+export interface WrittenRecord {
   readonly partition: number
   readonly value: string
 }
@@ -17,7 +17,7 @@ export interface KnownTransaction {
   /** The transaction's sequence number within its transactional id. */
   readonly number: number
   /** The acknowledged records. */
-  readonly written: Written[]
+  readonly written: WrittenRecord[]
   /** The consumer offset that the transaction commits, or −1 if it commits none. */
   offset: number
   outcome: TransactionOutcome

@@ -32,7 +32,7 @@ const RETRIABLE: ReadonlySet<ErrorName | null> = new Set<ErrorName | null>([
   'UNKNOWN_TOPIC_OR_PARTITION'
 ])
 
-export interface Surroundings {
+export interface ProducerEnvironment {
   readonly ledger: Ledger
   readonly random: Random
   /** Sends a request. Resolves with null if there is no response. */
@@ -59,7 +59,7 @@ interface Identity {
 
 /** One producer process. A newer process with the same transactional id makes it a zombie. */
 export class SimProducer {
-  readonly #env: Surroundings
+  readonly #env: ProducerEnvironment
   readonly #id: string
   #isV2: boolean
   readonly #changesVersion: boolean
@@ -67,7 +67,7 @@ export class SimProducer {
   #sequences: number[] = []
   #initialEpoch = -1
 
-  constructor(env: Surroundings, of: ProducerKind) {
+  constructor(env: ProducerEnvironment, of: ProducerKind) {
     this.#env = env
     this.#id = of.id
     this.#isV2 = of.isNew

@@ -9,7 +9,7 @@ import {
   offsetFetchApi
 } from '@streambus/protocol'
 import { readLastOffset, walkBatches } from '@streambus/protocol/records'
-import { letRun } from '../broker-parts.ts'
+import { yieldToEventLoop } from '../broker-parts.ts'
 import { type NetworkFaults, SimNetwork } from '../kit/network.ts'
 import { Random } from '../kit/random.ts'
 import { Timeline } from '../kit/timeline.ts'
@@ -180,7 +180,7 @@ class Run {
 
   async #until(untilMs: number): Promise<void> {
     while (this.#timeline.step(untilMs)) {
-      await letRun()
+      await yieldToEventLoop()
       if (this.#failure !== null) throw this.#failure
       this.#broker.watchSyncs()
       if (!this.#broker.isUp && this.#restartMs >= 0 && this.#timeline.nowMs >= this.#restartMs) {

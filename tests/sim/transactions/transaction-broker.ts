@@ -3,14 +3,12 @@ import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '
 import {
   BROKER_DEFAULTS,
   type Coordinators,
-  completed,
   DelayedFetches,
   type Exchange,
   fetchHandler,
   groupHandlers,
   HandlerRegistry,
   LazyPatterns,
-  letRun,
   openBareBroker,
   openCoordinators,
   Pipeline,
@@ -22,7 +20,9 @@ import {
   SILENT_REQUEST_PROBE,
   SILENT_TRANSACTION_PROBE,
   TOPIC_DEFAULTS,
-  transactionHandlers
+  transactionHandlers,
+  withSyncsCompleted,
+  yieldToEventLoop
 } from '../broker-parts.ts'
 import { TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
@@ -106,7 +106,7 @@ export class TransactionBroker {
       onFatal: bug,
       onStray: path => bug(new Error(`${path} belongs to no topic`))
     })
-    await completed(this.disk, registered)
+    await withSyncsCompleted(this.disk, registered)
     const patterns = new LazyPatterns()
     await patterns.load()
     const hosts = { loaded() {}, skipped: (_index: number, _offset: number, error: unknown) => bug(error), bug }
@@ -148,7 +148,7 @@ export class TransactionBroker {
         configs: new Map()
       }
       const made = controller.createTopics([topic], { validateOnly: false })
-      await completed(this.disk, Promise.all([made, groups.topic.ensure(), transactions.topic.ensure()]))
+      await withSyncsCompleted(this.disk, Promise.all([made, groups.topic.ensure(), transactions.topic.ensure()]))
     }
     partitions.apply(
       controller.image,
@@ -171,7 +171,7 @@ export class TransactionBroker {
     if (how === 'power-cut') this.disk.crash({ choice: { kind: 'random', index } })
     else this.disk.kill()
     for (const disconnect of life.unanswered) disconnect()
-    await letRun()
+    await yieldToEventLoop()
   }
 
   /** `done` receives the response, or null if there will be none. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { namesIn, PromqlError, parseDuration, parsePromql, typeOf } from '../../promql/index.ts'
-import { hasPromtool, promtoolTakes } from './promtool.ts'
+import { hasPromtool, promtoolAccepts } from './promtool.ts'
 import { print, randomExpr } from './random-expr.ts'
 
 const GOOD = [
@@ -79,8 +79,8 @@ test('takes what Prometheus takes, and refuses what it refuses', () => {
 })
 
 test.skipIf(!hasPromtool)('those lists are what promtool says (skipped without promtool)', () => {
-  expect(promtoolTakes(GOOD)).toEqual(GOOD.map(() => true))
-  expect(promtoolTakes(BAD)).toEqual(BAD.map(() => false))
+  expect(promtoolAccepts(GOOD)).toEqual(GOOD.map(() => true))
+  expect(promtoolAccepts(BAD)).toEqual(BAD.map(() => false))
 })
 
 test('reads what was printed', () => {
@@ -93,7 +93,7 @@ test('reads what was printed', () => {
 
 test.skipIf(!hasPromtool)('judges random expressions as promtool does (skipped without promtool)', () => {
   const texts = fc.sample(randomExpr, 500).map(print)
-  const theirs = promtoolTakes(texts)
+  const theirs = promtoolAccepts(texts)
   expect(texts.filter((text, index) => isTaken(text) !== theirs[index])).toEqual([])
 })
 

@@ -7,7 +7,7 @@ import path from 'node:path'
 export const hasPromtool = spawnSync('promtool', ['--version']).status === 0
 
 /** Whether Prometheus's own parser accepts each expression. */
-export function promtoolTakes(expressions: readonly string[]): boolean[] {
+export function promtoolAccepts(expressions: readonly string[]): boolean[] {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'promql-'))
   try {
     const file = path.join(directory, 'rules.yml')

@@ -14,7 +14,7 @@ interface ResourceIndex {
   /** PREFIXED ACLs by prefix. */
   readonly prefixed: Map<string, IndexedRule[]>
   /** How many different prefixes have each length. */
-  readonly lengths: Map<number, number>
+  readonly prefixCountByLength: Map<number, number>
 }
 
 const NO_RULES: readonly IndexedRule[] = []
@@ -48,12 +48,13 @@ export class RuleSet {
     const indexedRule = { rule, host: canonicalHost(rule.host) ?? rule.host }
     this.#rules.set(key, indexedRule)
     this.#version++
-    const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
+    const { literal, prefixed, prefixCountByLength } = this.#indexOf(rule.resourceType)
     const byName = rule.patternType === 'LITERAL' ? literal : prefixed
     const existingRules = byName.get(rule.resourceName)
     if (existingRules !== undefined) return void existingRules.push(indexedRule)
     byName.set(rule.resourceName, [indexedRule])
-    if (byName === prefixed) lengths.set(rule.resourceName.length, (lengths.get(rule.resourceName.length) ?? 0) + 1)
+    if (byName === prefixed)
+      prefixCountByLength.set(rule.resourceName.length, (prefixCountByLength.get(rule.resourceName.length) ?? 0) + 1)
   }
 
   delete(rule: AclRule): void {
@@ -63,15 +64,15 @@ export class RuleSet {
     this.#rules.delete(key)
     this.#version++
     const { resourceName: name, patternType } = rule
-    const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
+    const { literal, prefixed, prefixCountByLength } = this.#indexOf(rule.resourceType)
     const byName = patternType === 'LITERAL' ? literal : prefixed
     const remainingRules = (byName.get(name) ?? []).filter(each => each !== indexedRule)
     if (remainingRules.length > 0) return void byName.set(name, remainingRules)
     byName.delete(name)
     if (byName === literal) return
-    const count = (lengths.get(name.length) ?? 1) - 1
-    if (count === 0) lengths.delete(name.length)
-    else lengths.set(name.length, count)
+    const count = (prefixCountByLength.get(name.length) ?? 1) - 1
+    if (count === 0) prefixCountByLength.delete(name.length)
+    else prefixCountByLength.set(name.length, count)
   }
 
   clear(): void {
@@ -86,7 +87,7 @@ export class RuleSet {
     if (index === undefined) return
     yield* index.literal.get(name) ?? NO_RULES
     if (name !== WILDCARD) yield* index.literal.get(WILDCARD) ?? NO_RULES
-    for (const length of index.lengths.keys()) {
+    for (const length of index.prefixCountByLength.keys()) {
       if (length <= name.length) yield* index.prefixed.get(name.slice(0, length)) ?? NO_RULES
     }
   }
@@ -107,7 +108,7 @@ export class RuleSet {
   #indexOf(type: ResourceType): ResourceIndex {
     const existingIndex = this.#indexes.get(type)
     if (existingIndex !== undefined) return existingIndex
-    const index = { literal: new Map(), prefixed: new Map(), lengths: new Map() }
+    const index = { literal: new Map(), prefixed: new Map(), prefixCountByLength: new Map() }
     this.#indexes.set(type, index)
     return index
   }

@@ -41,7 +41,7 @@ export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   const planner = new Planner(options)
   const drafts = partitions
     .filter(isChosen)
-    .map((partition): DraftAssignment => ({ partition, target: planner.fit(partition) }))
+    .map((partition): DraftAssignment => ({ partition, target: planner.chooseReplicas(partition) }))
   while (isSpread && drafts.map(draft => planner.rebalance(draft)).includes(true));
   const moves = drafts.filter(draft => isSpread || isChanged(draft))
   // For a partition that is reassigned anyway, changing the preferred leader costs nothing.
@@ -73,7 +73,7 @@ class Planner {
   }
 
   /** Returns a replica list of the wanted size on the allowed brokers. */
-  fit({ topic, replicas }: HeldPartition): number[] {
+  chooseReplicas({ topic, replicas }: HeldPartition): number[] {
     const downCount = replicas.filter(nodeId => this.#downBrokers.has(nodeId)).length
     const replicaCount = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
     const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#downBrokers.has(nodeId))

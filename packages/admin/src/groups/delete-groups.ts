@@ -41,7 +41,7 @@ function errorOf(groupId: string, errorCode: number, membersCommand: string): Br
   return new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
 }
 
-export function unknownQueue(groupId: string): BrokerError {
+export function unknownQueueError(groupId: string): BrokerError {
   const detail = 'does not exist; `streambus queues` lists the share groups'
   return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `share group ${groupId}`, detail)
 }
@@ -55,5 +55,5 @@ export async function deleteShareGroups(
   const existingIds = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
   const unknownIds = groupIds.filter(id => !existingIds.includes(id))
   const failures = await deleteGroups(cluster, existingIds, 'streambus queues describe')
-  return [...failures, ...unknownIds.map(groupId => ({ groupId, error: unknownQueue(groupId) }))]
+  return [...failures, ...unknownIds.map(groupId => ({ groupId, error: unknownQueueError(groupId) }))]
 }

@@ -8,7 +8,7 @@ import {
   type ShareOffset
 } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
-import { unknownQueue } from '../groups/delete-groups.ts'
+import { unknownQueueError } from '../groups/delete-groups.ts'
 import { byTopicAndPartition } from '../groups/partition-lag.ts'
 import type { Queue, QueueDetails, QueueReader } from './queues.ts'
 
@@ -33,7 +33,7 @@ export function kafkaQueues(cluster: ClusterClient): QueueReader {
     async describe(groupIds) {
       const groups = await readGroups(cluster, groupIds)
       const unknownId = groupIds.find(id => !groups.some(({ groupId }) => groupId === id))
-      if (unknownId !== undefined) throw unknownQueue(unknownId)
+      if (unknownId !== undefined) throw unknownQueueError(unknownId)
       return { queues: groups.map(details), missingBrokers: [] }
     }
   }

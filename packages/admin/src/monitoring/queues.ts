@@ -1,7 +1,7 @@
 // Reads the state of job queues (share groups) from the admin API. Null values are unknown.
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
-import { unknownQueue } from '../groups/delete-groups.ts'
+import { unknownQueueError } from '../groups/delete-groups.ts'
 import { type AdminRequest, getInCamelCase as get } from './admin-http.ts'
 
 type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
@@ -93,7 +93,7 @@ export async function adminQueues(request: AdminRequest, clusterId: string | nul
 
 async function describe(request: AdminRequest, groupId: string): Promise<QueueDetails & Response> {
   const response = await get<QueueDetails & Response>(request, `/api/v1/queues/${encodeURIComponent(groupId)}`)
-  if (response.error === 'unknown_queue') throw unknownQueue(groupId)
+  if (response.error === 'unknown_queue') throw unknownQueueError(groupId)
   if (response.error !== 'coordinator_unavailable') return requireSuccess(response)
   throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `share group ${groupId}`, response.message ?? null)
 }

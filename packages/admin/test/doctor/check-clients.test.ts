@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkClients } from '../../src/doctor/check-clients.ts'
 import { CLIENT_PROBLEMS, compareVersions, parseVersion, softwareOf } from '../../src/doctor/known-clients.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts } from './facts.ts'
 
 const IDEMPOTENT = 'streambus_request_versions_total{api="InitProducerId",version="4"} 1\n'
 const CONSUMER_PROTOCOL = 'streambus_request_versions_total{api="ConsumerGroupHeartbeat",version="1"} 9\n'
 const UNSUPPORTED = 'streambus_request_parse_errors_total{reason="unsupported_version"} 1\n'
 
 function check(text: string) {
-  return checkClients(gathered({ admin: admin(text) }))
+  return checkClients(doctorFacts({ admin: admin(text) }))
 }
 
 function connected(name: string, version: string, signs = ''): string[] {
@@ -21,7 +21,7 @@ function connected(name: string, version: string, signs = ''): string[] {
 
 describe('clients', () => {
   it('are skipped without metrics, and ok without known problems', () => {
-    expect(checkClients(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkClients(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
     expect(check('streambus_client_software_connections{name="",version=""} 0')).toMatchObject([{ state: 'ok' }])
     expect(check('streambus_client_software_connections{name="librdkafka",version="2.15.0"} 2')).toMatchObject([
       { state: 'ok', found: 'no known problems in librdkafka 2.15.0 (2)' }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkClock, clockSkewMs } from '../../src/doctor/check-clock.ts'
-import { admin, DEAD_ADMIN, gathered, HEALTHY } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts, HEALTHY } from './facts.ts'
 
 const T0 = Date.parse('2026-01-01T00:00:00Z')
 
@@ -21,18 +21,18 @@ describe('the clock', () => {
     [70_000, 'failed'],
     [-70_000, 'failed']
   ])('that is ahead by %d ms is %s', (ms, state) => {
-    expect(checkClock(gathered({ admin: admin('', '', ahead(ms)) }))).toMatchObject([{ state }])
+    expect(checkClock(doctorFacts({ admin: admin('', '', ahead(ms)) }))).toMatchObject([{ state }])
   })
 
   it('is reported as ahead or behind', () => {
-    expect(checkClock(gathered({ admin: admin('', '', ahead(5_000)) }))[0]?.found).toContain('ahead of')
-    expect(checkClock(gathered({ admin: admin('', '', ahead(-5_000)) }))[0]?.found).toContain('behind')
+    expect(checkClock(doctorFacts({ admin: admin('', '', ahead(5_000)) }))[0]?.found).toContain('ahead of')
+    expect(checkClock(doctorFacts({ admin: admin('', '', ahead(-5_000)) }))[0]?.found).toContain('behind')
   })
 
   it('is skipped without an admin port or a timestamp', () => {
-    expect(checkClock(gathered())).toMatchObject([{ state: 'skipped' }])
-    expect(checkClock(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkClock(gathered({ admin: admin('', '', { ...HEALTHY, timestamp: 'noon' }) }))).toMatchObject([
+    expect(checkClock(doctorFacts())).toMatchObject([{ state: 'skipped' }])
+    expect(checkClock(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkClock(doctorFacts({ admin: admin('', '', { ...HEALTHY, timestamp: 'noon' }) }))).toMatchObject([
       { state: 'skipped' }
     ])
   })
@@ -56,12 +56,12 @@ describe('the clock', () => {
   it('has not jumped if the time passed while the broker was down', () => {
     const off =
       'streambus_retention_clock_behind_seconds 28800\nstreambus_retention_clock_steps_total{direction="off"} 1'
-    expect(checkClock(gathered({ admin: admin(off) }))).toMatchObject([
+    expect(checkClock(doctorFacts({ admin: admin(off) }))).toMatchObject([
       { state: 'ok' },
       { state: 'ok', found: expect.stringMatching(/was down for 8h/) }
     ])
     const jumped = `${off}\nstreambus_retention_clock_steps_total{direction="forward"} 1`
-    expect(checkClock(gathered({ admin: admin(jumped) }))).toMatchObject([
+    expect(checkClock(doctorFacts({ admin: admin(jumped) }))).toMatchObject([
       { state: 'ok' },
       { state: 'warning', found: expect.stringMatching(/jumped ahead by/) },
       { state: 'warning', found: expect.stringMatching(/stepped 1 times/) }
@@ -73,10 +73,10 @@ describe('the clock', () => {
     ['streambus_retention_clock_steps_total{direction="forward"} 2', /stepped 2 times/],
     ['streambus_invalid_records_total{reason="timestamp"} 4', /4 batches/]
   ])('%s is a warning', (text, found) => {
-    expect(checkClock(gathered({ admin: admin(text) }))).toMatchObject([
+    expect(checkClock(doctorFacts({ admin: admin(text) }))).toMatchObject([
       { state: 'ok' },
       { state: 'warning', found: expect.stringMatching(found) }
     ])
-    expect(checkClock(gathered({ admin: admin(text.replace(/\d+$/, '0')) }))).toHaveLength(1)
+    expect(checkClock(doctorFacts({ admin: admin(text.replace(/\d+$/, '0')) }))).toHaveLength(1)
   })
 })

@@ -2,7 +2,7 @@ import { loadConfig } from '@streambus/broker'
 import { describe, expect, it } from 'vitest'
 import { checkConfig } from '../../src/doctor/check-config.ts'
 import { findUnsafeSettings } from '../../src/doctor/config-rules.ts'
-import { broker, failedWith, gathered, settings, succeeded } from './facts.ts'
+import { broker, doctorFacts, failedWith, settings, succeeded } from './facts.ts'
 
 type Values = Readonly<Record<string, string>>
 
@@ -85,17 +85,17 @@ describe('the configuration', () => {
       broker({ id: 2, settings: failedWith('CLUSTER_AUTHORIZATION_FAILED') }),
       broker({ id: 3, settings: null })
     ]
-    expect(checkConfig(gathered({ brokers })).map(({ state, found }) => [state, found.slice(0, 9)])).toEqual([
+    expect(checkConfig(doctorFacts({ brokers })).map(({ state, found }) => [state, found.slice(0, 9)])).toEqual([
       ['warning', 'broker 0:'],
       ['ok', 'broker 1:'],
       ['skipped', 'broker 2:']
     ])
-    expect(checkConfig(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkConfig(doctorFacts({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
   })
 
   it('in an invalid file fails, with one finding per error', async () => {
     const text = 'log.retention.mss: 5\nnum.partitions: many\nssl.engine.factory.class: z'
-    const findings = checkConfig(gathered({ brokers: [], file: await file(text) }))
+    const findings = checkConfig(doctorFacts({ brokers: [], file: await file(text) }))
     expect(findings.map(({ state }) => state)).toEqual(['failed', 'failed', 'failed'])
     expect(findings.map(({ found }) => found).join('\n')).toMatch(/did you mean log.retention.ms[^]*z?o*/)
     for (const { found } of findings) expect(found).toContain('b.yaml')
@@ -104,7 +104,7 @@ describe('the configuration', () => {
   it('in a file is checked and compared with the running broker', async () => {
     const brokers = [broker({ settings: settings({ 'num.partitions': '3', 'log.flush.interval.ms': '100.0' }) })]
     const text = 'num.partitions: 4\nlog.flush.interval.ms: 100\nmax.incremental.fetch.session.cache.slots: 5'
-    const findings = checkConfig(gathered({ brokers, file: await file(text) }))
+    const findings = checkConfig(doctorFacts({ brokers, file: await file(text) }))
     expect(findings).toMatchObject([
       { state: 'ok', found: expect.stringMatching(/^b\.yaml: none/) },
       { state: 'warning', found: 'num.partitions is 4 in b.yaml, but 3 on broker 0' },
@@ -113,7 +113,7 @@ describe('the configuration', () => {
   })
 
   it('in a file for another broker is not compared', async () => {
-    const findings = checkConfig(gathered({ file: await file('node.id: 7') }))
+    const findings = checkConfig(doctorFacts({ file: await file('node.id: 7') }))
     expect(findings).toContainEqual(
       expect.objectContaining({ state: 'skipped', found: expect.stringContaining('broker 7') })
     )
@@ -121,7 +121,7 @@ describe('the configuration', () => {
 
   it('reports a problem of both the file and the broker once', async () => {
     const brokers = [broker({ settings: settings({ 'log.flush.policy': 'os' }) })]
-    const findings = checkConfig(gathered({ brokers, file: await file('log.flush.policy: os') }))
+    const findings = checkConfig(doctorFacts({ brokers, file: await file('log.flush.policy: os') }))
     expect(findings.map(({ state }) => state)).toEqual(['ok', 'warning'])
   })
 })
@@ -129,7 +129,7 @@ describe('the configuration', () => {
 it('a broker without the authorizer that others have is named', () => {
   const has = (id: number, value: string) => broker({ id, settings: settings({ 'authorizer.class.name': value }) })
   const warnings = (...brokers: ReturnType<typeof broker>[]) =>
-    checkConfig(gathered({ brokers })).filter(({ state }) => state === 'warning')
+    checkConfig(doctorFacts({ brokers })).filter(({ state }) => state === 'warning')
   expect(warnings(has(0, 'a.B'), has(1, ''), broker({ id: 2, settings: failedWith('away') }))).toEqual([
     expect.objectContaining({
       found: expect.stringMatching(/^broker 1 has no authorizer\.class\.name, unlike broker 0/)

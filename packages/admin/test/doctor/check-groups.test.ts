@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { checkGroups } from '../../src/doctor/check-groups.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts } from './facts.ts'
 
 function check(text: string) {
-  return checkGroups(gathered({ admin: admin(text) }))
+  return checkGroups(doctorFacts({ admin: admin(text) }))
 }
 
 describe('groups', () => {
   it('are skipped without metrics, and ok if none exist or all make progress', () => {
-    expect(checkGroups(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkGroups(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
     expect(check('streambus_consumer_group_lag{group=""} 0')).toMatchObject([{ state: 'ok', found: 'none' }])
     const text = `streambus_consumer_group_lag{group="g"} 5
 streambus_consumer_group_retention_headroom_seconds{group="g",topic="t"} +Inf

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import { checkLimits } from '../../src/doctor/check-limits.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts } from './facts.ts'
 
 const GIB = 2 ** 30
 
 function findingsOf(check: string, text: string) {
-  return checkLimits(gathered({ admin: admin(text) })).filter(finding => finding.check === check)
+  return checkLimits(doctorFacts({ admin: admin(text) })).filter(finding => finding.check === check)
 }
 
 describe('limits', () => {
   it('are each skipped if their metric is missing', () => {
-    expect(checkLimits(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkLimits(gathered({ admin: null }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkLimits(gathered({ admin: admin('x 1') })).map(({ check, state }) => [check, state])).toEqual([
+    expect(checkLimits(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkLimits(doctorFacts({ admin: null }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkLimits(doctorFacts({ admin: admin('x 1') })).map(({ check, state }) => [check, state])).toEqual([
       ['descriptors', 'skipped'],
       ['connections', 'skipped'],
       ['memory', 'skipped'],

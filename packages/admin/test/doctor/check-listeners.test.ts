@@ -3,29 +3,29 @@ import { describe, expect, it } from 'vitest'
 import { checkAdvertised, isWildcard } from '../../src/doctor/check-listeners.ts'
 import { listenersOf } from '../../src/doctor/config-rules.ts'
 import { isLoopback } from '../../src/monitoring/admin-http.ts'
-import { broker, failedWith, gathered, port, settings, succeeded } from './facts.ts'
+import { broker, doctorFacts, failedWith, port, settings, succeeded } from './facts.ts'
 
 const LOCAL = { host: '127.0.0.1', port: 9092 }
 
 describe('advertised addresses', () => {
   it('are ok if the expected broker responds there', () => {
-    expect(checkAdvertised(gathered())).toMatchObject([{ state: 'ok', found: expect.stringContaining('one:9092') }])
+    expect(checkAdvertised(doctorFacts())).toMatchObject([{ state: 'ok', found: expect.stringContaining('one:9092') }])
   })
 
   it('are skipped without a broker, and failed without metadata or brokers', () => {
-    expect(checkAdvertised(gathered({ metadata: null, brokers: [] }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkAdvertised(gathered({ metadata: failedWith('late'), brokers: [] }))).toMatchObject([
+    expect(checkAdvertised(doctorFacts({ metadata: null, brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkAdvertised(doctorFacts({ metadata: failedWith('late'), brokers: [] }))).toMatchObject([
       { state: 'failed' }
     ])
-    expect(checkAdvertised(gathered({ brokers: [] }))).toMatchObject([{ state: 'failed' }])
+    expect(checkAdvertised(doctorFacts({ brokers: [] }))).toMatchObject([{ state: 'failed' }])
   })
 
   it('fail if they are unreachable', () => {
     const latency = failedWith(new WireError('unresolved', { host: 'one', port: 9092 }, ''))
-    expect(checkAdvertised(gathered({ brokers: [broker({ latency })] }))).toMatchObject([
+    expect(checkAdvertised(doctorFacts({ brokers: [broker({ latency })] }))).toMatchObject([
       { state: 'failed', found: expect.stringContaining('cannot be resolved') }
     ])
-    expect(checkAdvertised(gathered({ brokers: [broker({ latency, isFenced: true })] }))).toMatchObject([
+    expect(checkAdvertised(doctorFacts({ brokers: [broker({ latency, isFenced: true })] }))).toMatchObject([
       { state: 'failed', found: 'broker 0 is down', wayOut: expect.stringContaining('start it') }
     ])
   })
@@ -50,7 +50,7 @@ describe('advertised addresses', () => {
       /a different broker/
     ]
   ])('%s are failed', (_, brokers, found) => {
-    const [finding] = checkAdvertised(gathered({ brokers }))
+    const [finding] = checkAdvertised(doctorFacts({ brokers }))
     expect(finding).toMatchObject({ state: 'failed', found: expect.stringMatching(found) })
     expect(finding?.wayOut).toContain('advertised.listeners')
   })
@@ -58,7 +58,7 @@ describe('advertised addresses', () => {
   it('on loopback are ok locally, unless the broker also accepts remote connections', () => {
     const diagnose = (listeners: string, others: Readonly<Record<string, string>> = {}) =>
       checkAdvertised(
-        gathered({
+        doctorFacts({
           bootstrap: [port({ address: LOCAL })],
           brokers: [broker({ address: LOCAL, settings: settings({ listeners, ...others }) })]
         })

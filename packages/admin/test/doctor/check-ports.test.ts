@@ -1,7 +1,7 @@
 import { WireError, type WireFailure } from '@streambus/wire-client'
 import { describe, expect, it } from 'vitest'
 import { checkAdminIdentity, checkBootstrap, checkHealth } from '../../src/doctor/check-ports.ts'
-import { admin, DEAD_ADMIN, failedWith, gathered, HEALTHY, port, succeeded } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts, failedWith, HEALTHY, port, succeeded } from './facts.ts'
 
 const ADDRESS = { host: 'one', port: 9092 }
 
@@ -71,10 +71,10 @@ describe('the admin port', () => {
 
   it('of another broker or cluster is noticed', () => {
     const of = (labels: string) =>
-      checkAdminIdentity(gathered({ admin: admin(`streambus_broker_info{${labels}} 1`) })).map(({ found }) => found)
+      checkAdminIdentity(doctorFacts({ admin: admin(`streambus_broker_info{${labels}} 1`) })).map(({ found }) => found)
     expect(of('broker_id="0",cluster_id="c"')).toEqual([])
     expect(of('broker_id="0",cluster_id="d"')).toEqual([expect.stringContaining('belongs to cluster d')])
     expect(of('broker_id="7",cluster_id="c"')).toEqual([expect.stringContaining('belongs to broker 7')])
-    expect(checkAdminIdentity(gathered())).toEqual([])
+    expect(checkAdminIdentity(doctorFacts())).toEqual([])
   })
 })

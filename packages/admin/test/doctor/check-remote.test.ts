@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { checkRemote } from '../../src/doctor/check-storage.ts'
 import type { AdminFacts } from '../../src/doctor/facts.ts'
-import { admin, gathered, succeeded } from './facts.ts'
+import { admin, doctorFacts, succeeded } from './facts.ts'
 
 function check(remote: NonNullable<AdminFacts['remote']>): string[] {
-  const findings = checkRemote(gathered({ admin: { ...(admin('') as AdminFacts), remote } }))
+  const findings = checkRemote(doctorFacts({ admin: { ...(admin('') as AdminFacts), remote } }))
   return findings.map(({ state, found }) => `${state}: ${found}`)
 }
 

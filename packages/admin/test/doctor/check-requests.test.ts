@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { checkRequests } from '../../src/doctor/check-runtime.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts } from './facts.ts'
 
 describe('requests', () => {
   const error = (kind: string, count: number) =>
     `streambus_request_errors_total{api="Produce",error="E",class="${kind}"} ${count}`
-  const diagnose = (after: string, before = '') => checkRequests(gathered({ admin: admin(after, before) }))
+  const diagnose = (after: string, before = '') => checkRequests(doctorFacts({ admin: admin(after, before) }))
 
   it('are skipped without metrics', () => {
-    expect(checkRequests(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkRequests(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
   })
 
   it('with current broker-side errors are a warning, unlike past or client errors', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkRuntime } from '../../src/doctor/check-runtime.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
+import { admin, DEAD_ADMIN, doctorFacts } from './facts.ts'
 
 const BEFORE =
   'nodejs_eventloop_time_seconds_total{state="active"} 10\nnodejs_eventloop_time_seconds_total{state="idle"} 90'
@@ -11,7 +11,7 @@ nodejs_eventloop_time_seconds_total{state="idle"} ${91 - busy}
 nodejs_gc_duration_seconds_sum{kind="minor"} ${gc}
 nodejs_eventloop_delay_seconds_bucket{le="${delay}"} 100
 nodejs_eventloop_delay_seconds_bucket{le="+Inf"} 100`
-  return checkRuntime(gathered({ admin: admin(after, BEFORE) })).map(({ state }) => state)
+  return checkRuntime(doctorFacts({ admin: admin(after, BEFORE) })).map(({ state }) => state)
 }
 
 describe('event loop and garbage collector', () => {
@@ -27,13 +27,13 @@ describe('event loop and garbage collector', () => {
     const text = (seconds: number) =>
       `${BEFORE.replace('10', '10.5')}\nstreambus_cpu_throttled_seconds_total ${seconds}`
     const of = (seconds: number) =>
-      checkRuntime(gathered({ admin: admin(text(seconds), `${BEFORE}\nstreambus_cpu_throttled_seconds_total 1`) }))
+      checkRuntime(doctorFacts({ admin: admin(text(seconds), `${BEFORE}\nstreambus_cpu_throttled_seconds_total 1`) }))
     expect(of(1.2)).toContainEqual(expect.objectContaining({ check: 'cpu', state: 'warning' }))
     expect(of(1.01).map(({ check }) => check)).not.toContain('cpu')
   })
 
   it('are skipped without metrics', () => {
-    expect(checkRuntime(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkRuntime(gathered({ admin: admin('x 1') }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkRuntime(doctorFacts({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkRuntime(doctorFacts({ admin: admin('x 1') }))).toMatchObject([{ state: 'skipped' }])
   })
 })

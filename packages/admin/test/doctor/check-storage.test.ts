@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkDisks, checkPartitions } from '../../src/doctor/check-storage.ts'
-import { admin, broker, failedWith, gathered, settings, succeeded } from './facts.ts'
+import { admin, broker, doctorFacts, failedWith, settings, succeeded } from './facts.ts'
 
 const GIB = 2 ** 30
 const LIMITS = { 'log.dir.free.refuse.bytes': String(GIB), 'log.dir.free.warn.bytes': String(5 * GIB) }
@@ -9,7 +9,7 @@ function space(usableBytes: number, options: { total?: number; error?: string; l
   const { total = 100 * GIB, error = null, limits = LIMITS } = options
   const directory = { path: '/data', error, totalBytes: total, usableBytes }
   return checkDisks(
-    gathered({ brokers: [broker({ logDirectories: succeeded([directory]), settings: settings(limits) })] })
+    doctorFacts({ brokers: [broker({ logDirectories: succeeded([directory]), settings: settings(limits) })] })
   )
 }
 
@@ -44,10 +44,10 @@ describe('disk space', () => {
     expect(space(GIB, { error: 'KAFKA_STORAGE_ERROR' })).toMatchObject([
       { state: 'failed', found: expect.stringContaining('KAFKA_STORAGE_ERROR') }
     ])
-    expect(checkDisks(gathered({ brokers: [broker({ logDirectories: failedWith('late') })] }))).toMatchObject([
+    expect(checkDisks(doctorFacts({ brokers: [broker({ logDirectories: failedWith('late') })] }))).toMatchObject([
       { state: 'skipped' }
     ])
-    expect(checkDisks(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkDisks(doctorFacts({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
   })
 })
 
@@ -56,7 +56,7 @@ describe('the check of disk metrics', () => {
     const directory = { path: '/srv/ann/data', error: null, totalBytes: -1, usableBytes: -1 }
     const brokers = [broker({ logDirectories: succeeded([directory]) })]
     const metrics = 'streambus_log_dir_stalls_total{log_dir="./data"} 2'
-    expect(checkDisks(gathered({ brokers, admin: admin(metrics) })).at(-1)).toMatchObject({
+    expect(checkDisks(doctorFacts({ brokers, admin: admin(metrics) })).at(-1)).toMatchObject({
       found: expect.stringContaining('/srv/ann/data: 2 fsyncs')
     })
   })
@@ -84,7 +84,7 @@ describe('the check of disk metrics', () => {
     ['streambus_storage_errors_total{op="sync",code="EIO"} 1', 'warning', /sync failed 1 times with EIO/],
     ['streambus_log_corruptions_total{reason="range"} 1', 'warning', /corruption/]
   ])('%s', (text, state, found) => {
-    const [, ...findings] = checkDisks(gathered({ brokers: [], admin: admin(text) }))
+    const [, ...findings] = checkDisks(doctorFacts({ brokers: [], admin: admin(text) }))
     expect(findings).toMatchObject([{ state, found: expect.stringMatching(found) }])
   })
 
@@ -96,7 +96,7 @@ streambus_log_dir_total_inodes{log_dir="/d"} 0
 streambus_log_dir_free_inodes{log_dir="/d"} 0
 streambus_storage_errors_total{op="sync",code="EIO"} 0
 streambus_log_corruptions_total{reason="range"} 0`
-    expect(checkDisks(gathered({ brokers: [], admin: admin(text) }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkDisks(doctorFacts({ brokers: [], admin: admin(text) }))).toMatchObject([{ state: 'skipped' }])
   })
 })
 
@@ -104,7 +104,7 @@ describe('partitions', () => {
   const diagnose = (leaderId: number, inSync: number, text = '') => {
     const partitions = [{ name: 't-0', leaderId, replicas: 2, inSync }]
     const metadata = succeeded({ clusterId: 'c', brokers: [], partitions, topics: succeeded([]) })
-    return checkPartitions(gathered({ metadata, admin: admin(text) }))
+    return checkPartitions(doctorFacts({ metadata, admin: admin(text) }))
   }
 
   it('are ok with a leader and a full ISR, and are listed otherwise', () => {
@@ -112,6 +112,6 @@ describe('partitions', () => {
     expect(diagnose(-1, 2)).toMatchObject([{ state: 'failed', found: 'offline (no leader): t-0' }])
     expect(diagnose(0, 1)).toMatchObject([{ state: 'warning', found: 'under-replicated: t-0' }])
     expect(diagnose(0, 2, 'streambus_offline_partitions 3')).toMatchObject([{ state: 'failed' }])
-    expect(checkPartitions(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkPartitions(doctorFacts({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })
 })

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { checkTopics } from '../../src/doctor/check-config.ts'
-import { failedWith, gathered, succeeded } from './facts.ts'
+import { doctorFacts, failedWith, succeeded } from './facts.ts'
 
 function check(settings: Readonly<Record<string, string>>, replicas = 1) {
   const topics = succeeded([{ name: 't', replicas, settings: new Map(Object.entries(settings)) }])
-  return checkTopics(gathered({ metadata: succeeded({ clusterId: 'c', brokers: [], partitions: [], topics }) }))
+  return checkTopics(doctorFacts({ metadata: succeeded({ clusterId: 'c', brokers: [], partitions: [], topics }) }))
 }
 
 describe('settings of topics', () => {
@@ -26,7 +26,7 @@ describe('settings of topics', () => {
 
   it('are skipped where they cannot be read', () => {
     const metadata = succeeded({ clusterId: 'c', brokers: [], partitions: [], topics: failedWith('late') })
-    expect(checkTopics(gathered({ metadata }))).toMatchObject([{ state: 'skipped' }])
-    expect(checkTopics(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkTopics(doctorFacts({ metadata }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkTopics(doctorFacts({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })
 })

@@ -3,7 +3,7 @@ import type { BrokerFacts, DoctorFacts, HealthFacts, KafkaPort } from '../../src
 import { parseExposition, type ScrapeInterval } from '../../src/monitoring/metrics.ts'
 
 /** The facts of one healthy broker, with a test's overrides. */
-export function gathered(parts: Partial<DoctorFacts> = {}): DoctorFacts {
+export function doctorFacts(parts: Partial<DoctorFacts> = {}): DoctorFacts {
   return {
     bootstrap: [port()],
     metadata: succeeded({

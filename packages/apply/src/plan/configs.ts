@@ -12,7 +12,7 @@ import {
 } from '@streambus/admin'
 import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
-import { change, inOrder, type Plan } from './plan.ts'
+import { change, inRequestOrder, type Plan } from './plan.ts'
 
 interface ConfigEdit extends ConfigChange {
   readonly before: string | null
@@ -143,7 +143,7 @@ export async function planConfigs(
   await plan.addValidated(items, async (batch, validateOnly) => {
     const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
     const responses = await incrementalAlterConfigs(plan.target, updates, validateOnly)
-    return inOrder(batch, responses, ({ resourceName }) => resourceName)
+    return inRequestOrder(batch, responses, ({ resourceName }) => resourceName)
   })
   for (const { name: resource, edits } of kind === 'group' ? [] : items) {
     for (const { name } of edits) if (GROUP_LIMIT.test(name)) plan.changingGroupLimits.push({ resource, name })

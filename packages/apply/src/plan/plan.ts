@@ -137,7 +137,7 @@ export function titleOf({ kind, name }: Change): string {
 }
 
 /** Orders results like their items; brokers may respond in any order. */
-export function inOrder<R>(
+export function inRequestOrder<R>(
   items: readonly { readonly name: string }[],
   results: readonly R[],
   nameOf: (result: R) => string | null

@@ -1,7 +1,7 @@
 // Plans changes of client quotas.
 import { alterQuotas, entityKey, isStreamBus, readQuotas, userFirst } from '@streambus/admin'
 import type { QuotaSpec } from '../spec.ts'
-import { change, inOrder, type Plan } from './plan.ts'
+import { change, inRequestOrder, type Plan } from './plan.ts'
 
 export async function planQuotas(plan: Plan, declaredQuotas: readonly QuotaSpec[], file: string): Promise<void> {
   const hasIpQuotas = !(await isStreamBus(plan.target))
@@ -34,6 +34,6 @@ export async function planQuotas(plan: Plan, declaredQuotas: readonly QuotaSpec[
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const entries = await alterQuotas(plan.target, batch, validateOnly)
-    return inOrder(batch, entries, ({ entity }) => entityKey(entity))
+    return inRequestOrder(batch, entries, ({ entity }) => entityKey(entity))
   })
 }

@@ -4,7 +4,7 @@ import { isAuthorized } from '@streambus/admin/acl'
 import { Errors } from '@streambus/protocol'
 import type { TopicSpec } from '../spec.ts'
 import { editsOf, planConfigs, positionOf } from './configs.ts'
-import { change, inOrder, type Plan } from './plan.ts'
+import { change, inRequestOrder, type Plan } from './plan.ts'
 
 const SUCCESS = { errorCode: 0 }
 
@@ -47,7 +47,7 @@ async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<
   await plan.addValidated(items, async (batch, validateOnly) => {
     const results = await createTopics(plan.target, batch, validateOnly)
     // A retried request or another broker that applies the same file may have created the topic.
-    return inOrder(batch, results, ({ name }) => name).map(result =>
+    return inRequestOrder(batch, results, ({ name }) => name).map(result =>
       result?.errorCode === Errors.TOPIC_ALREADY_EXISTS.code ? SUCCESS : result
     )
   })
@@ -79,7 +79,7 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const results = await createPartitions(plan.target, batch, validateOnly)
-    return inOrder(batch, results, ({ name }) => name)
+    return inRequestOrder(batch, results, ({ name }) => name)
   })
 }
 
@@ -95,7 +95,7 @@ export function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[
   plan.add(items, async batch => {
     const names = batch.map(({ name }) => name)
     const responses = await deleteTopics(plan.target, names)
-    return inOrder(batch, responses, ({ name }) => name).map(result =>
+    return inRequestOrder(batch, responses, ({ name }) => name).map(result =>
       result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code ? SUCCESS : result
     )
   })

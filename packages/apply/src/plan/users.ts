@@ -2,7 +2,7 @@
 import { alterCredentials, type CredentialChange, readUsers, splitByMechanism } from '@streambus/admin'
 import type { ScramName } from '@streambus/wire-client'
 import type { UserSpec } from '../spec.ts'
-import { type Change, change, type Item, inOrder, type Plan } from './plan.ts'
+import { type Change, change, type Item, inRequestOrder, type Plan } from './plan.ts'
 
 type UserItem = Item & CredentialChange
 
@@ -72,5 +72,5 @@ async function alterUsers({ target }: Plan, users: readonly UserItem[]) {
     const results = await alterCredentials(target, batch)
     failures.push(...results.filter(({ errorCode }) => errorCode !== 0))
   }
-  return inOrder(users, failures, ({ user }) => user).map(result => result ?? { errorCode: 0 })
+  return inRequestOrder(users, failures, ({ user }) => user).map(result => result ?? { errorCode: 0 })
 }

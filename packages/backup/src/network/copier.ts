@@ -138,8 +138,12 @@ export class Copier {
     }
     this.#checkedEpochs.set(copy, partition.leaderEpoch)
     const { isCompacted, deleteRetentionMs } = partition.topic
-    const isOld = isCompacted && clock.monotonicMs() - (this.#firstFetchMs.get(copy) ?? 0) >= deleteRetentionMs
-    const { bytes, hasGap } = copy.append(batches, { isOld, untilOffset: hasFixedEnd ? target.endOffset : Infinity })
+    const exceedsDeleteRetention =
+      isCompacted && clock.monotonicMs() - (this.#firstFetchMs.get(copy) ?? 0) >= deleteRetentionMs
+    const { bytes, hasGap } = copy.append(batches, {
+      exceedsDeleteRetention,
+      untilOffset: hasFixedEnd ? target.endOffset : Infinity
+    })
     onBytes(bytes)
     if (hasGap && hasFixedEnd) throw new RetriableCutError(`${name} was compacted before it was copied`)
     if (hasGap) target.endOffset = Math.max(target.endOffset, highWatermark)

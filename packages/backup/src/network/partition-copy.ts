@@ -30,7 +30,7 @@ export interface AppendLimits {
   /**
    * Whether the copy is older than `delete.retention.ms`, so that compaction may have removed tombstones or markers.
    */
-  readonly isOld: boolean
+  readonly exceedsDeleteRetention: boolean
 }
 
 export class PartitionCopy {
@@ -68,7 +68,7 @@ export class PartitionCopy {
   }
 
   /** Appends fetched batches. On a CRC mismatch, throws CorruptBatchError and appends nothing. */
-  append(batches: Buffer, { untilOffset, isOld }: AppendLimits): AppendResult {
+  append(batches: Buffer, { untilOffset, exceedsDeleteRetention }: AppendLimits): AppendResult {
     walkBatches(batches, (position, sizeBytes) => {
       if (computeCrc(batches, position, position + sizeBytes) === readCrc(batches, position)) return
       throw new CorruptBatchError(
@@ -84,7 +84,7 @@ export class PartitionCopy {
       const isCompacted = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
       if (isCompacted || readBaseOffset(batch, 0) > this.nextOffset) {
         hasGap = true
-        this.mayLackTombstones ||= isOld && this.bytes > 0
+        this.mayLackTombstones ||= exceedsDeleteRetention && this.bytes > 0
       }
       this.#advancePast(batch)
       end = position + sizeBytes

@@ -10,7 +10,7 @@ export const PAGE_ROWS = 4_000
 const ROW_TEXT_LENGTH = 256
 
 /** An entry's weight against PAGE_ROWS, by its text length. Ids can have 32 KiB, and commit metadata 4 KiB. */
-export function rowsOf(textLength: number): number {
+export function rowWeight(textLength: number): number {
   return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
 }
 
@@ -75,7 +75,7 @@ export async function fromLeaders<Item extends PartitionId & { readonly group?: 
   const byLeader = Map.groupBy(items.keys(), index => partitionIn(image, items[index] as Item)?.leader ?? -1)
   byLeader.delete(-1)
   const collect = async ([leader, positions]: [number, number[]]): Promise<void> => {
-    for (const page of pagesOf(positions, index => rowsOf(items[index]?.group?.length ?? 0))) {
+    for (const page of pagesOf(positions, index => rowWeight(items[index]?.group?.length ?? 0))) {
       const response = await request(
         leader,
         page.map(index => items[index] as Item)
@@ -97,7 +97,7 @@ function* pagesOf(positions: readonly number[], rowsAt: (index: number) => numbe
 }
 
 /** The brokers to blame for missing results: each partition's leader, or its replicas if it has none. Sorted. */
-export function ownersOf(image: TopicLookup, partitions: Iterable<PartitionId>): number[] {
+export function responsibleBrokers(image: TopicLookup, partitions: Iterable<PartitionId>): number[] {
   const brokerIds = new Set<number>()
   for (const id of partitions) {
     const { leader = -1, replicas = [] } = partitionIn(image, id) ?? {}

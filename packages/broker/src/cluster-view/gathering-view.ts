@@ -3,7 +3,13 @@ import { SharedResult, timeSlicer } from '@streambus/base/scheduling'
 import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
 import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
-import { BrokerCalls, type BrokerCallsOptions, fromLeaders, ownersOf, type TopicLookup } from './broker-calls.ts'
+import {
+  BrokerCalls,
+  type BrokerCallsOptions,
+  fromLeaders,
+  responsibleBrokers,
+  type TopicLookup
+} from './broker-calls.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView } from './broker-view.ts'
 import {
   type ClusterTopic,
@@ -109,7 +115,7 @@ export class GatheringView implements ClusterView {
       partitions: topic.partitions.map(partition => ({ ...partition, log: logs[logIndex++] ?? null }))
     })
     const unreportedPartitions = ids.filter((_, i) => logs[i] === null)
-    return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unreportedPartitions) }
+    return { value: topics.map(withLogs), missingBrokers: responsibleBrokers(lookup, unreportedPartitions) }
   }
 
   async transactions(): Promise<GatheredResult<ClusterTransactions>> {
@@ -151,14 +157,14 @@ export class GatheringView implements ClusterView {
     const unreportedPartitions = groups.flatMap(({ lag, partitions }) =>
       lag === null ? partitions.filter(each => each.lag === null) : []
     )
-    return ownersOf(this.#cachedLookup(), unreportedPartitions)
+    return responsibleBrokers(this.#cachedLookup(), unreportedPartitions)
   }
 
   #unmeasuredLeaders(queues: readonly QueueView[]): number[] {
     const unreportedPartitions = queues.flatMap(({ partitions }) =>
       partitions.filter(({ measure }) => measure === null)
     )
-    return ownersOf(this.#cachedLookup(), unreportedPartitions)
+    return responsibleBrokers(this.#cachedLookup(), unreportedPartitions)
   }
 
   async #fromCoordinator<T>(
@@ -171,7 +177,7 @@ export class GatheringView implements ClusterView {
     const leader = partitions[partition]?.leader
     if (leader === undefined) return { value: null, missingBrokers: [] }
     const response = leader < 0 ? null : await request(leader)
-    const missingBrokers = response === null ? ownersOf(lookup, [{ topic: OFFSETS_TOPIC, partition }]) : []
+    const missingBrokers = response === null ? responsibleBrokers(lookup, [{ topic: OFFSETS_TOPIC, partition }]) : []
     return { value: response?.found ?? null, missingBrokers }
   }
 
@@ -200,7 +206,10 @@ export class GatheringView implements ClusterView {
     }
     await Promise.all([...new Set(leaders)].filter(id => id >= 0).map(collect))
     const shards = Array.from(missingShards, partition => ({ topic, partition }))
-    return { value: items.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)), missingBrokers: ownersOf(lookup, shards) }
+    return {
+      value: items.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)),
+      missingBrokers: responsibleBrokers(lookup, shards)
+    }
   }
 
   async #fromBrokers<T>(request: (brokerId: number) => Promise<T | null>): Promise<GatheredResult<T[]>> {

@@ -43,7 +43,7 @@ import type { GroupLagView } from './lag/lag-view.ts'
 import type { GroupQueues } from './queues/group-queues.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { type RemoteSource, type RemoteView, remoteLogViewOf, remoteViewOf } from './remote-view.ts'
-import { countPartitions, countReplicas, type Observer } from './replica-counts.ts'
+import { countPartitions, countReplicas, type ReportingBroker } from './replica-counts.ts'
 
 /** The subsystems, which exist once the log directories are open. */
 export interface LocalParts {
@@ -391,7 +391,7 @@ function logViewOf({ log, clientLogStart, highWatermark, lastStableOffset, lastA
   }
 }
 
-function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {
+function observerOf({ quorum, peers }: LocalParts, nodeId: number): ReportingBroker {
   const { role, leader } = quorum.status
   const exitedMembers = quorum.members.filter(({ id }) => peers.network?.lastContactOf(id) === 'gone')
   const exitedWithoutController =

@@ -4,7 +4,7 @@ import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sy
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { PartitionHealth, ReplicaCounts } from './broker-view.ts'
 
-export interface Observer {
+export interface ReportingBroker {
   readonly nodeId: number
   readonly isController: boolean
   /**
@@ -18,7 +18,7 @@ export interface Observer {
 export function countReplicas(
   topics: Iterable<TopicImage>,
   partitions: ReplicaManager,
-  observer: Observer
+  observer: ReportingBroker
 ): ReplicaCounts {
   const { nodeId, isController, exitedWithoutController = null } = observer
   const isOffline = offlinePredicate(partitions, observer)
@@ -63,7 +63,7 @@ export function countReplicas(
 export function countPartitions(
   topics: Iterable<TopicImage>,
   partitions: ReplicaManager,
-  observer: Observer & { readonly minInSyncOf: (topic: TopicImage) => MinInSyncSetting }
+  observer: ReportingBroker & { readonly minInSyncOf: (topic: TopicImage) => MinInSyncSetting }
 ): PartitionHealth {
   const isOffline = offlinePredicate(partitions, observer)
   const counts = { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
@@ -84,7 +84,7 @@ export function countPartitions(
 
 function offlinePredicate(
   partitions: ReplicaManager,
-  { nodeId, exitedWithoutController }: Observer
+  { nodeId, exitedWithoutController }: ReportingBroker
 ): (topic: TopicImage, partition: PartitionImage) => boolean {
   const offlineLogs = new Set([...partitions.offline()].map(({ topic, index }) => `${topic}-${index}`))
   return ({ name }, { index, leader }) =>

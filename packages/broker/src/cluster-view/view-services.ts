@@ -3,7 +3,7 @@ import type { BrokerReportFacts, CheckFacts, Totals } from '@streambus/console'
 import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
-import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
+import { PAGE_ROWS, rowWeight } from './broker-calls.ts'
 import {
   type BrokerView,
   clientListeners,
@@ -89,7 +89,7 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
     listQueues: whileRunning(async (cursor: string | null) => {
       const page = pageOf(await view.queues(), cursor, ({ groupId: id, partitions }) => [
         id,
-        rowsOf(id.length) + partitions.length
+        rowWeight(id.length) + partitions.length
       ])
       return { ...page, shards: view.loadedShards().groups }
     }),
@@ -97,7 +97,7 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
     listTransactions: whileRunning((cursor: string | null) => {
       const page = pageOf([...view.transactions()], cursor, ({ transactionalId: id, partitions }) => [
         id,
-        rowsOf(id.length) + partitions.size
+        rowWeight(id.length) + partitions.size
       ])
       return { ...page, shards: view.loadedShards().transactions }
     }),
@@ -109,8 +109,8 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
 
 function rowsOfGroup({ group: { groupId }, partitions }: GroupLagView): number {
   return partitions.reduce(
-    (rows, { metadata }) => rows + rowsOf(groupId.length + metadata.length),
-    rowsOf(groupId.length)
+    (rows, { metadata }) => rows + rowWeight(groupId.length + metadata.length),
+    rowWeight(groupId.length)
   )
 }
 

@@ -2,8 +2,14 @@
 import type { Clock, Prng, Timer } from '@streambus/base'
 import { backoffMs, sleep } from '@streambus/base/scheduling'
 import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from '@streambus/raft/network'
-import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from '../controller/node-ids.ts'
-import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from '../controller/quorum/bootstrap.ts'
+import { type AbsentMember, type NodeIdResponse, nodeIdRequest, parseNodeIdResponse } from '../controller/node-ids.ts'
+import {
+  BOOTSTRAP_REQUEST,
+  countVotes,
+  encodeBallot,
+  type HandshakeResults,
+  handshakeAllSeeds
+} from '../controller/quorum/bootstrap.ts'
 
 /** The maximum retry backoff. It starts lower, because a seed that started with this broker will listen soon. */
 const RETRY_MS_MAX = 250
@@ -134,8 +140,8 @@ class ClusterBootstrap {
       const portHint = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
       return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${portHint}` }
     }
-    const survey = await surveyAll(seedResponses, address => this.#request(address))
-    const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
+    const survey = await handshakeAllSeeds(seedResponses, address => this.#request(address))
+    const { vote, obstacle } = countVotes(survey, { id: this.#id, seeds })
     this.#vote = vote
     if (obstacle !== null) return { obstacle }
     // Only cluster.join must name another broker. In Kafka's settings, the first node lists just itself.
@@ -151,7 +157,7 @@ class ClusterBootstrap {
   }
 
   /** Waits for all seeds, unless one is a member of a cluster. */
-  async #handshakeSeeds(): Promise<Survey> {
+  async #handshakeSeeds(): Promise<HandshakeResults> {
     const { seeds, clock } = this.#options
     const responses = new Map<string, HandshakeResponse | Error>()
     const graceTimeout = Promise.withResolvers<void>()
@@ -180,9 +186,9 @@ class ClusterBootstrap {
   /** Requests a node id from the active controller. Any other member redirects the request. */
   async #requestAdmission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
-    const requestNodeId = async (memberAddress: string): Promise<Admission> => {
+    const requestNodeId = async (memberAddress: string): Promise<NodeIdResponse> => {
       const response = await identifyPeer(memberAddress, sockets, nodeIdRequest(nodeId)).catch(() => null)
-      return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
+      return (response?.cluster === clusterId ? parseNodeIdResponse(response.greeting) : null) ?? { leader: null }
     }
     const firstResponse = await requestNodeId(address)
     const admission =
@@ -225,7 +231,7 @@ function isMember(response: HandshakeResponse | Error): response is HandshakeRes
   return !(response instanceof Error) && response.cluster !== ''
 }
 
-function membersIn(survey: Survey): readonly Member[] {
+function membersIn(survey: HandshakeResults): readonly Member[] {
   return [...survey].flatMap(([address, response]) =>
     isMember(response) ? { address, cluster: response.cluster } : []
   )

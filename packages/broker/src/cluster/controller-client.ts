@@ -4,7 +4,7 @@ import { Sleeper, sleep } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
 import type { IsrChange } from '../controller/cluster-commands.ts'
-import { type ApiError, apiError, type Decide } from '../controller/command-queue.ts'
+import { type ApiError, apiError, type ControllerOperation } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
 import {
   CLUSTER_COMMANDS,
@@ -159,7 +159,7 @@ export class ControllerClient {
   }
 
   /** Like CommandQueue.run, on any broker. Runs `decide` on the local metadata image, and retries if it was stale. */
-  async #execute<T>(event: ControllerEvent, decide: Decide<T>): Promise<T> {
+  async #execute<T>(event: ControllerEvent, decide: ControllerOperation<T>): Promise<T> {
     const { queue, store } = this.#options
     for (;;) {
       if (queue.isActive) return queue.run(event, decide)

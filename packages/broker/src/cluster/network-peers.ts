@@ -4,7 +4,12 @@ import type { BufferPool, Clock, ReadInto } from '@streambus/base'
 import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { Socket } from '@streambus/raft/network'
 import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
-import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
+import {
+  isAvailable,
+  type LogReportSource,
+  type LogReports,
+  type PartitionName
+} from '../controller/cluster-commands.ts'
 import { ControllerApis } from '../controller/controller-apis.ts'
 import { type DescribedLogs, surveyLogs } from '../controller/log-survey.ts'
 import { Membership, type MembershipOptions } from '../controller/membership.ts'
@@ -80,10 +85,10 @@ const DUPLICATE_POLL_MS = 100
 /** How long startup waits for a member's first handshake, which tells whether this broker was declared lost. */
 const FIRST_HANDSHAKE_TIMEOUT_MS = 500
 
-export class NetworkPeers implements Peers, ReplicaSurvey {
+export class NetworkPeers implements Peers, LogReportSource {
   readonly network: QuorumNetwork
   readonly replication: Replication
-  readonly survey: ReplicaSurvey = this
+  readonly survey: LogReportSource = this
   readonly clock: ClusterClock
   readonly retentionTimeMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions

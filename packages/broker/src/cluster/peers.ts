@@ -3,7 +3,7 @@
 import type { Clock } from '@streambus/base'
 import type { Socket } from '@streambus/raft/network'
 import type { LocalMetadata } from '../controller/broker-liveness.ts'
-import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
+import type { ClusterCommands, LogReportSource } from '../controller/cluster-commands.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { CLUSTER_COMMANDS } from '../controller/controller-apis.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
@@ -46,7 +46,7 @@ export interface Peers extends OtherBrokers {
    */
   readonly replication: Replication | null
   readonly network: QuorumNetwork | null
-  readonly survey: ReplicaSurvey | null
+  readonly survey: LogReportSource | null
 
   /** Connects the local controller to the cluster. Called once, before `start`. */
   connect(local: LocalMetadata): RoutedCommands

@@ -75,7 +75,10 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
 }
 
 /** Returns warnings about cluster settings that are valid, but ineffective or risky in this combination. */
-export function clusterNotes(cluster: ClusterConfig, configuredNames: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
+export function clusterWarnings(
+  cluster: ClusterConfig,
+  configuredNames: Pick<ReadonlySet<SettingName>, 'has'>
+): string[] {
   const { listener, seeds, seedSetting, mappedAddress } = cluster
   const warnings: string[] = []
   const ineffectiveSettings =

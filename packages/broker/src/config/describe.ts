@@ -1,5 +1,5 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
-import { ConfigSource, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
+import { ConfigSource, type ConfigSynonym, dynamicProblem, effectiveValues, synonymsOf } from './dynamic.ts'
 import { groupValue } from './group.ts'
 import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting, isGroupConfigName } from './group-schema.ts'
 import { isIgnoredSetting } from './ignored-dynamic.ts'
@@ -11,7 +11,7 @@ import type { Setting, SettingKind } from './setting.ts'
 import { validateTopicConfigs } from './topic.ts'
 import {
   IGNORED_TOPIC_SETTINGS,
-  inherited,
+  inheritedValue,
   isTopicSettingName,
   TOPIC_SETTING_NAMES,
   TOPIC_SETTINGS,
@@ -32,7 +32,7 @@ export interface DescribedSetting {
   readonly type: number
   readonly documentation: string | null
   /** The value from each source, in order of precedence. */
-  readonly synonyms: readonly Layer[]
+  readonly synonyms: readonly ConfigSynonym[]
 }
 
 /** Kafka's ConfigType codes; it has none for enumerations. */
@@ -54,7 +54,7 @@ export function describeBroker(config: Config, dynamicLayers: DynamicLayers): re
     const setting = SETTINGS[name] as Setting<unknown>
     const isReadOnly = setting.dynamic === 'no'
     const value = setting.format(values[name])
-    return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamicLayers) })
+    return describe(name, setting, { value, isReadOnly, synonyms: synonymsOf(name, config, dynamicLayers) })
   })
   const overrides = [...describeListenerOverrides(config, dynamicLayers), ...describeIgnored(config, dynamicLayers)]
   return overrides.length === 0 ? rows : [...rows, ...overrides].sort(byName)
@@ -70,7 +70,7 @@ function configuredLayers(
   dynamicLayers: DynamicLayers,
   staticValue: string | undefined,
   isSensitive: boolean
-): Layer[] {
+): ConfigSynonym[] {
   const layers: readonly (readonly [string | undefined, number])[] = [
     [dynamicLayers.broker.get(name), ConfigSource.dynamicBroker],
     [dynamicLayers.clusterDefault.get(name), ConfigSource.dynamicDefault],
@@ -104,7 +104,7 @@ function describeIgnored(config: Config, dynamicLayers: DynamicLayers): readonly
   return [...new Set([...dynamicNames, ...config.ignored.keys()])].map(name => {
     const isSensitive = isSecret(name)
     const synonyms = configuredLayers(name, dynamicLayers, config.ignored.get(name)?.text, isSensitive)
-    const { value, source } = synonyms[0] as Layer
+    const { value, source } = synonyms[0] as ConfigSynonym
     return {
       name,
       value,
@@ -123,7 +123,7 @@ export function describeTopicDefaults(config: Config, dynamicLayers: DynamicLaye
   const broker = effectiveValues(config, dynamicLayers)
   return TOPIC_SETTING_NAMES.map(name => {
     const setting = TOPIC_SETTINGS[name].setting as Setting<unknown>
-    const value = setting.format(inherited(name, broker))
+    const value = setting.format(inheritedValue(name, broker))
     return describe(name, setting, { value, isReadOnly: false, synonyms: inheritedLayers(name, config, dynamicLayers) })
   })
 }
@@ -161,7 +161,7 @@ export function describeGroup(
     const { setting, ancestor }: GroupSetting = GROUP_CONFIGS[name]
     const value = setting.format(groupValue(name, overrides, broker))
     const parentLayers =
-      ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamicLayers)
+      ancestor === undefined ? [defaultLayer(name, setting)] : synonymsOf(ancestor, config, dynamicLayers)
     const isOverridden = normalisedValue(setting, overrides.get(name)) !== null
     const synonyms = isOverridden ? [{ name, value, source: ConfigSource.group }, ...parentLayers] : parentLayers
     return describe(name, setting, { value, isReadOnly: false, synonyms })
@@ -204,13 +204,17 @@ function describe(
 }
 
 /** The synonyms that a topic setting inherits from broker settings. As in Kafka, each keeps its name and unit. */
-function inheritedLayers(name: TopicSettingName, config: Config, dynamicLayers: DynamicLayers): readonly Layer[] {
+function inheritedLayers(
+  name: TopicSettingName,
+  config: Config,
+  dynamicLayers: DynamicLayers
+): readonly ConfigSynonym[] {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
-  if (ancestors.length > 0) return ancestors.flatMap(ancestor => layersOf(ancestor.name, config, dynamicLayers))
+  if (ancestors.length > 0) return ancestors.flatMap(ancestor => synonymsOf(ancestor.name, config, dynamicLayers))
   return [defaultLayer(name, setting)]
 }
 
-function defaultLayer(name: string, setting: Setting<unknown>): Layer {
+function defaultLayer(name: string, setting: Setting<unknown>): ConfigSynonym {
   return { name, value: setting.format(setting.default), source: ConfigSource.default }
 }
 

@@ -29,7 +29,7 @@ export const ConfigSource = {
 } as const
 
 /** The value of a setting in one source, which Kafka calls a synonym. */
-export interface Layer {
+export interface ConfigSynonym {
   readonly name: string
   /** The value as text. Null if it is unset or sensitive. */
   readonly value: string | null
@@ -43,9 +43,9 @@ export function effectiveValues(config: Config, layers: DynamicLayers): ConfigVa
 }
 
 /** The value of `name` in each source, in order of precedence. Without `config`, the static value is omitted. */
-export function layersOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly Layer[] {
+export function synonymsOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly ConfigSynonym[] {
   const setting = SETTINGS[name] as Setting<unknown>
-  const layers: Layer[] = []
+  const layers: ConfigSynonym[] = []
   const addSynonym = (value: string | null | undefined, source: number): void => {
     if (value === undefined || value === null) return
     layers.push({ name, value: setting.isSensitive ? null : value, source })

@@ -134,31 +134,33 @@ interface UnsupportedFeature {
   /** The feature's name in error messages. */
   readonly description: string
   /** The values that are accepted because they match this broker's behaviour. Default: `DISABLED_VALUES`. */
-  readonly except?: RegExp
+  readonly acceptedValues?: RegExp
 }
 
 const UNSUPPORTED_FEATURES: readonly UnsupportedFeature[] = [
   {
     names: /^ssl\.(engine\.factory\.class|provider)$|^security\.providers$/,
     description: 'a custom TLS provider',
-    except: /^(|null|SunJSSE|org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)$/
+    acceptedValues: /^(|null|SunJSSE|org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)$/
   },
   {
     names: /^ssl\.(key|trust)manager\.algorithm$/,
     description: 'a custom key or trust manager',
-    except: /^(|PKIX|SunX509|NewSunX509)$/i
+    acceptedValues: /^(|PKIX|SunX509|NewSunX509)$/i
   },
-  { names: /^ssl\.protocol$/, description: 'a protocol older than TLS 1.2', except: /^(|TLS|TLSv1\.[23])$/i },
+  { names: /^ssl\.protocol$/, description: 'a protocol older than TLS 1.2', acceptedValues: /^(|TLS|TLSv1\.[23])$/i },
   {
     names: /^ssl\.allow\.(dn|san)\.changes$/,
     description: 'a name check on reloaded certificates',
-    except: /^(|true)$/i
+    acceptedValues: /^(|true)$/i
   },
   { names: /^(sasl\.kerberos|delegation\.token)\./, description: 'Kerberos or delegation tokens' },
   {
     names: /^principal\.builder\.class$|^sasl\.(server\.callback\.handler|oauthbearer\.jwt\.validator)\.class$/,
     description: 'a custom authentication class',
-    except: new RegExp(String.raw`^(|null|org\.apache\.kafka\.common\.security\.[a-z.]+\.(${BUILT_IN_CLASSES}))$`)
+    acceptedValues: new RegExp(
+      String.raw`^(|null|org\.apache\.kafka\.common\.security\.[a-z.]+\.(${BUILT_IN_CLASSES}))$`
+    )
   },
   {
     names: /^max\.connection\.creation\.rate$|^max\.connections\.per\.ip\.overrides$/,
@@ -194,7 +196,7 @@ export function unsupportedEffectOf(name: string, text: string): string | null {
   if (SECURITY_TUNING.some(names => names.test(baseName))) return null
   if (baseName === 'sasl.kerberos.principal.to.local.rules' && text.trim() === 'DEFAULT') return null
   const feature = UNSUPPORTED_FEATURES.find(({ names }) => names.test(baseName))
-  if ((feature?.except ?? DISABLED_VALUES).test(text.trim())) return null
+  if ((feature?.acceptedValues ?? DISABLED_VALUES).test(text.trim())) return null
   const isControllerOnly = baseName === 'process.roles' && !/broker/i.test(text)
   return feature?.description ?? (isControllerOnly ? 'a controller-only node' : null)
 }

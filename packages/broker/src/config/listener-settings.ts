@@ -179,7 +179,7 @@ export function listenerSettingOf(variable: string, listeners: readonly string[]
 }
 
 /** Warns of security settings that are valid but, as in Kafka, apply to no listener of this broker. */
-export function securityNotes(
+export function securityWarnings(
   config: ListenerConfig & { readonly cluster: ClusterConfig },
   controller: ListenerAddress | null
 ): readonly string[] {

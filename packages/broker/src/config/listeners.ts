@@ -62,7 +62,7 @@ export function controllerListeners(kafka: ReadonlyMap<string, { readonly text: 
 
 export interface ListenerRules {
   /** The names of the listeners to exclude. */
-  readonly without: ReadonlySet<string>
+  readonly excludedNames: ReadonlySet<string>
   /** Whether `advertised.listeners` is a default. It then applies only to listeners with the same name and port. */
   readonly isPreset: boolean
 }
@@ -70,10 +70,10 @@ export interface ListenerRules {
 /** Parses and validates the three listener settings together. Appends errors to `problems`. */
 export function parseListeners(
   settings: ListenerSettings,
-  { without, isPreset }: ListenerRules,
+  { excludedNames, isPreset }: ListenerRules,
   problems: string[]
 ): ParsedListeners {
-  const isClientListener = ({ name }: ListenerAddress): boolean => !without.has(name)
+  const isClientListener = ({ name }: ListenerAddress): boolean => !excludedNames.has(name)
   const allListeners = parseAll('listeners', settings.listeners, problems)
   const listeners = allListeners.filter(isClientListener)
   const allAdvertised = parseAll('advertised.listeners', settings['advertised.listeners'], problems).filter(
@@ -89,10 +89,10 @@ export function parseListeners(
     if (listeners.some(listener => listener.name === name)) continue
     problems.push(`advertised.listeners has ${name}, which is not in listeners: add it there, or remove it here`)
   }
-  const controllerListener = allListeners.find(({ name }) => without.has(name))
+  const controllerListener = allListeners.find(({ name }) => excludedNames.has(name))
   // A broker-only node names the controller listener without opening it. As in Kafka, a controller listener that is
   // missing from the protocol map uses PLAINTEXT.
-  const controllers = [...without].map(name => ({ name, host: '', port: 0 }))
+  const controllers = [...excludedNames].map(name => ({ name, host: '', port: 0 }))
   const controllerProtocols = protocolsOf(settings['listener.security.protocol.map'], controllers, [])
   const securedIndex = controllerProtocols.findIndex(protocol => protocol !== 'PLAINTEXT')
   return {

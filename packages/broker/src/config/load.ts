@@ -1,10 +1,10 @@
 // Loads the configuration from flags, environment and files, and reports all errors together.
-import { type ClusterConfig, clusterConfig, clusterNotes } from './cluster-settings.ts'
+import { type ClusterConfig, clusterConfig, clusterWarnings } from './cluster-settings.ts'
 import { type Diagnostics, type RawValue, rawTextOf, type Settings } from './entries.ts'
 import { ConfigErrors } from './errors.ts'
 import { readKafkaImage } from './kafka-image/read-image.ts'
 import { MOUNTED_PROPERTIES } from './kafka-image/variables.ts'
-import { listenerSetting, securityNotes } from './listener-settings.ts'
+import { listenerSetting, securityWarnings } from './listener-settings.ts'
 import {
   type Address,
   controllerListeners,
@@ -158,7 +158,7 @@ function buildConfig(
   const values = Object.freeze({ ...parsedValues, ...expandPaths(parsedValues, environment, problems) })
   const { listeners, protocols, advertised, ...controllerInfo } = parseListeners(
     values,
-    { without: controllerListeners(ignored), isPreset: isPreset('advertised.listeners') },
+    { excludedNames: controllerListeners(ignored), isPreset: isPreset('advertised.listeners') },
     problems
   )
   const adminListener = parseHttpListener('admin.listener', values, problems)
@@ -190,8 +190,8 @@ function buildConfig(
   }
   if (problems.length > 0) throw new ConfigErrors(problems)
   const sources = new Map([...rawValues].map(([name, { where }]) => [name, where]))
-  notes.push(...ignoredSettingNotes([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
-  notes.push(...securityNotes({ values, listeners, protocols, ofListeners, cluster }, controllerInfo.controller))
+  notes.push(...ignoredSettingNotes([...ignored.keys()].sort(), cluster), ...clusterWarnings(cluster, sources))
+  notes.push(...securityWarnings({ values, listeners, protocols, ofListeners, cluster }, controllerInfo.controller))
   return Object.freeze({
     values,
     sources,

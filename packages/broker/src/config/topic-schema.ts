@@ -6,7 +6,7 @@ const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
 /** A broker setting that provides a topic setting's default. `unitMs` converts its minutes or hours to ms. */
-export interface Ancestor {
+export interface ParentSetting {
   readonly name: SettingName
   readonly unitMs: number
 }
@@ -14,7 +14,7 @@ export interface Ancestor {
 /** A topic setting's definition, and the broker settings that provide its default, in order of precedence. */
 export interface TopicSetting<T> {
   readonly setting: Setting<T>
-  readonly ancestors: readonly Ancestor[]
+  readonly ancestors: readonly ParentSetting[]
 }
 
 const THROTTLED_REPLICAS_OPTIONS = {
@@ -186,7 +186,7 @@ export function isTopicSettingName(name: string): name is TopicSettingName {
 }
 
 /** The value for a topic that does not override the setting. */
-export function inherited(name: TopicSettingName, broker: ConfigValues): unknown {
+export function inheritedValue(name: TopicSettingName, broker: ConfigValues): unknown {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
   for (const ancestor of ancestors) {
     const value = broker[ancestor.name]
@@ -204,7 +204,7 @@ function inheritFrom<Name extends SettingName>(name: Name): TopicSetting<ConfigV
   return { setting: SETTINGS[name] as unknown as Setting<ConfigValues[Name]>, ancestors: [{ name, unitMs: 1 }] }
 }
 
-function inheritFromFirst<T>(base: Setting<T | null>, ancestors: readonly Ancestor[]): TopicSetting<T> {
+function inheritFromFirst<T>(base: Setting<T | null>, ancestors: readonly ParentSetting[]): TopicSetting<T> {
   return { setting: base as Setting<T>, ancestors }
 }
 

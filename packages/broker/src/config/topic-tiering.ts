@@ -7,7 +7,7 @@ const USE_TOTAL_RETENTION = -2
 
 type RetentionUnit = 'ms' | 'bytes'
 
-export interface Tiering {
+export interface TieringSettings {
   /** The local retention of uploaded segments. It never exceeds the total retention. */
   readonly local: RetentionLimits
   /** A closed segment is uploaded once it reaches `copyLagMs` or `copyLagBytes`. Infinity disables a threshold. */
@@ -16,7 +16,7 @@ export interface Tiering {
 }
 
 /** The topic's tiered storage settings, or null if it uploads no segments. */
-export function tieringOf(values: TopicValues): Tiering | null {
+export function tieringOf(values: TopicValues): TieringSettings | null {
   if (!values['remote.storage.enable'] || values['remote.log.copy.disable']) return null
   const [copyLagMs, copyLagBytes] = [copyLag(values, 'ms'), copyLag(values, 'bytes')]
   return {

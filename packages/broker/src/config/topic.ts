@@ -6,14 +6,14 @@ import { LONG_MAX } from './setting.ts'
 import { didYouMean } from './suggest.ts'
 import {
   IGNORED_TOPIC_SETTINGS,
-  inherited,
+  inheritedValue,
   isTopicSettingName,
   TOPIC_SETTING_NAMES,
   TOPIC_SETTINGS,
   type TopicSettingName,
   type TopicValues
 } from './topic-schema.ts'
-import { type Tiering, tieringOf } from './topic-tiering.ts'
+import { type TieringSettings, tieringOf } from './topic-tiering.ts'
 
 /** The settings of one topic in the shape that partitions use. */
 export interface TopicSettings {
@@ -32,7 +32,7 @@ export interface TopicSettings {
   /** Whether cleanup.policy includes `delete`. Otherwise retention removes nothing. */
   readonly retentionDeletes: boolean
   /** The tiered storage settings, or null if nothing is uploaded. If set, retention in `log` covers both tiers. */
-  readonly tiering: Tiering | null
+  readonly tiering: TieringSettings | null
   /** Whether the remote segments must be deleted because tiering was disabled. */
   readonly deletesRemote: boolean
   /** How keys and values are validated against schemas, or null if they are not. */
@@ -107,7 +107,7 @@ export function topicValues(configs: ReadonlyMap<string, string>, broker: Config
   const entries = TOPIC_SETTING_NAMES.map(name => {
     const text = configs.get(name)
     const parsed = text === undefined ? null : TOPIC_SETTINGS[name].setting.parse(text)
-    return [name, parsed !== null && 'value' in parsed ? parsed.value : inherited(name, broker)]
+    return [name, parsed !== null && 'value' in parsed ? parsed.value : inheritedValue(name, broker)]
   })
   return Object.fromEntries(entries) as TopicValues
 }

@@ -16,10 +16,10 @@ import {
   type Registration,
   registerBroker
 } from './broker-changes.ts'
-import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
+import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import { type ElectionContext, elect, preferLeader } from './election.ts'
-import type { ElectionWatch } from './election-watch.ts'
+import type { ElectionReporter } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'
 import {
   cancelReassignment,
@@ -48,7 +48,7 @@ export interface Reassignment extends PartitionName {
 export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
 
 /** The information about other brokers that an election needs to compare the replicas' logs. */
-export interface ReplicaSurvey {
+export interface LogReportSource {
   /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
   /** Whether the broker was decommissioned or declared lost. */
@@ -60,9 +60,9 @@ export interface ClusterCommandsOptions {
   readonly image: MetadataImage
   readonly rules: ElectionRules
   /** Reports leader elections to metrics and the log. Default: they are not reported. */
-  readonly elections?: Pick<ElectionWatch, 'decided'>
+  readonly elections?: Pick<ElectionReporter, 'decided'>
   /** Provides the other brokers' log reports. Undefined if this broker has no inter-broker listener. */
-  readonly replicas?: ReplicaSurvey
+  readonly replicas?: LogReportSource
 }
 
 /** Returns the partition's new state, or the error that prevents the change. */
@@ -274,9 +274,9 @@ export class ClusterCommands {
   }
 
   /** Calls CommandQueue.run, and reports the leader elections in the committed records. */
-  #run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
+  #run<T>(event: ControllerEvent, decide: ControllerOperation<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
-    const decideAndReport: Decide<T> = () => {
+    const decideAndReport: ControllerOperation<T> = () => {
       const { records, respond } = decide()
       const reportElections = elections?.decided(records)
       return {

@@ -23,7 +23,7 @@ export function apiError(error: ErrorName, errorMessage: string): ApiError {
 export const NO_ERROR = apiError('NONE', '')
 
 /** A controller command. From the committed image, it computes the records to commit and the later response. */
-export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
+export type ControllerOperation<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
 
 export interface CommandQueueOptions {
   readonly stream: MetadataStream
@@ -82,7 +82,7 @@ export class CommandQueue implements LeaderChangeListener {
    * `onRejected` builds the response if this broker is not the active controller, the metadata log is full, or the
    * records break a partition invariant. Without it, the promise rejects.
    */
-  run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
+  run<T>(event: ControllerEvent, decide: ControllerOperation<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
@@ -99,7 +99,11 @@ export class CommandQueue implements LeaderChangeListener {
     return result
   }
 
-  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
+  async #execute<T>(
+    event: ControllerEvent,
+    decide: ControllerOperation<T>,
+    onRejected?: (rejection: ApiError) => T
+  ): Promise<T> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')

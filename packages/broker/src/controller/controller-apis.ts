@@ -6,7 +6,7 @@ import type { RpcCall, RpcResponse } from '../rpc/rpc.ts'
 import { metadataLevelOf } from '../rpc/table.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import { type AbsentMember, type Admission, NodeIds, parseNodeIdRequest } from './node-ids.ts'
+import { type AbsentMember, type NodeIdResponse, NodeIds, parseNodeIdRequest } from './node-ids.ts'
 import { peerIdOf } from './quorum/metadata-quorum.ts'
 import { ProposalRefused } from './quorum/metadata-stream.ts'
 import type { QuorumAdmin } from './quorum/quorum-admin.ts'
@@ -123,7 +123,7 @@ export class ControllerApis {
     })
   }
 
-  #admit(nodeId: number | null): Admission {
+  #admit(nodeId: number | null): NodeIdResponse {
     const { queue, quorum, network, store, clock, nodeId: ownId } = this.#context
     if (!queue.isActive) {
       const id = this.#liveness.remoteLeader()

@@ -16,7 +16,7 @@ import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-nam
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { isAvailable } from './cluster-commands.ts'
-import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
+import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
@@ -269,7 +269,11 @@ export class Controller {
   }
 
   /** Executes a command that is defined outside this class. See CommandQueue.run. */
-  execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected: (rejection: ApiError) => T): Promise<T> {
+  execute<T>(
+    event: ControllerEvent,
+    decide: ControllerOperation<T>,
+    onRejected: (rejection: ApiError) => T
+  ): Promise<T> {
     return this.#queue.run(event, decide, onRejected)
   }
 

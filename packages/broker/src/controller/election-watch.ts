@@ -4,7 +4,7 @@ import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { ControllerProbe, ElectionType } from './controller-probe.ts'
 
-export interface ElectionWatchOptions {
+export interface ElectionReporterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly image: MetadataImage
   readonly probe: Pick<ControllerProbe, 'elected'>
@@ -16,12 +16,12 @@ export interface ElectionWatchOptions {
 
 type PartitionRecord = Extract<MetadataRecord, { type: 'partition' }>
 
-export class ElectionWatch {
-  readonly #options: ElectionWatchOptions
+export class ElectionReporter {
+  readonly #options: ElectionReporterOptions
   /** The time at which each partition lost its leader, as observed by this controller. */
   readonly #leaderlessSinceMs = new Map<string, number>()
 
-  constructor(options: ElectionWatchOptions) {
+  constructor(options: ElectionReporterOptions) {
     this.#options = options
   }
 

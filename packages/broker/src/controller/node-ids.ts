@@ -1,7 +1,7 @@
 // Assigns each new broker a unique node id before it writes its first file.
 
 /** The response to a joining broker that requests a node id, or wants to use its configured one. */
-export type Admission =
+export type NodeIdResponse =
   /**
    * A newly assigned id comes with the disconnected members, which may include the requester. Older releases omit them.
    */
@@ -28,8 +28,8 @@ export function parseNodeIdRequest(request: string): { readonly nodeId: number |
 }
 
 /** Parses the response to a node id request. Null if it is empty, as from a broker that is itself still joining. */
-export function readAdmission(response: string): Admission | null {
-  return response === '' ? null : (JSON.parse(response) as Admission)
+export function parseNodeIdResponse(response: string): NodeIdResponse | null {
+  return response === '' ? null : (JSON.parse(response) as NodeIdResponse)
 }
 
 /** How long an assigned id is reserved for a broker that has not joined yet. */

@@ -29,7 +29,7 @@ import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
 import { delayLeaderHint, isNotLeaderError } from './current-leaders.ts'
-import { type ErrorFields, errorFields, invalid } from './errors.ts'
+import { type ErrorFields, errorFields, invalidRequestError } from './errors.ts'
 import { type HandlerOf, type HandlerResponse, NoResponse, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
@@ -172,7 +172,7 @@ class ProduceCall {
       return errorFields('INVALID_REQUIRED_ACKS', `acks is ${acks}; it must be -1 (all), 0 or 1`)
     }
     const key = `${topic}/${index}`
-    if (this.#seenPartitions.has(key)) return invalid(`${key} appears twice in the request`)
+    if (this.#seenPartitions.has(key)) return invalidRequestError(`${key} appears twice in the request`)
     this.#seenPartitions.add(key)
     if (!this.#context.access.isAllowed('WRITE', 'TOPIC', topic)) {
       return errorFields('TOPIC_AUTHORIZATION_FAILED', `not authorized to write to topic ${topic}`)

@@ -84,7 +84,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
         replicaId,
         timeoutMs,
         needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
-        late: uncommittedLeaders,
+        uncommittedLeaders: uncommittedLeaders,
         unconfirmed: [],
         downloads: []
       }
@@ -105,7 +105,7 @@ interface Lookup {
   readonly timeoutMs: number
   readonly needsRemoteEpochs: boolean
   /** The partitions whose appended records were not committed in time. */
-  readonly late: ReadonlySet<Leadership>
+  readonly uncommittedLeaders: ReadonlySet<Leadership>
   /** Responses to timestamp searches that found no record. A newer leader may have a matching record. */
   readonly unconfirmed: UnconfirmedResponse[]
   /** Each promise adds a partition to the response, once its remote data has arrived. */
@@ -203,9 +203,9 @@ function partitionResponse(
   source: Leadership | FollowerReader,
   lookup: Lookup
 ): PartitionResponse {
-  const { apiVersion, late, unconfirmed } = lookup
+  const { apiVersion, uncommittedLeaders, unconfirmed } = lookup
   const leader = source instanceof Leadership ? source : null
-  if (leader !== null && late.has(leader) && !START_TIMESTAMPS.has(request.timestamp)) {
+  if (leader !== null && uncommittedLeaders.has(leader) && !START_TIMESTAMPS.has(request.timestamp)) {
     const isErrorSupported = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
     return errorResponse(request, (isErrorSupported ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
   }

@@ -2,7 +2,7 @@
 // top-level error. v5: leader epochs. v7: require stable. v8: many groups. v9: members of the consumer protocol. v10:
 // topic ids instead of names.
 import { type ErrorName, Errors, offsetFetchApi } from '@streambus/protocol'
-import type { OffsetCaller } from '../coordinator/group/group.ts'
+import type { OffsetRequestMember } from '../coordinator/group/group.ts'
 import { errorNameOf, type FetchedOffset } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
@@ -83,7 +83,7 @@ async function fetchGroup(
   { groupId, memberId, memberEpoch, topics }: GroupRequest,
   { apiVersion, access, requireStable }: FetchOptions
 ): Promise<{ groupId: string; topics: TopicResponse[]; errorCode: number }> {
-  const caller: OffsetCaller = { memberId: memberId ?? '', instanceId: null, epoch: memberEpoch, apiVersion }
+  const caller: OffsetRequestMember = { memberId: memberId ?? '', instanceId: null, epoch: memberEpoch, apiVersion }
   const hasIds = apiVersion >= TOPIC_ID_VERSION
   const deniedResponse = { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
   if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return deniedResponse

@@ -9,7 +9,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { storedText } from './config-changes.ts'
-import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
+import { invalidRequestError, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { batchesOf, encodeSliced, mapSequentially } from './time-slicing.ts'
@@ -91,13 +91,13 @@ function withCreatedTopics(
 
 /** Parses the request's entries for one topic name. The controller does the remaining validation. */
 function parseTopic([topic, ...duplicates]: TopicEntries): NewTopic | ApiError {
-  if (duplicates.length > 0) return invalid(`topic ${topic.name} appears twice in the request`)
+  if (duplicates.length > 0) return invalidRequestError(`topic ${topic.name} appears twice in the request`)
   const { name, numPartitions: partitionCount, replicationFactor } = topic
   const assignments = assignmentsOf(topic)
   if (assignments !== null && 'errorCode' in assignments) return assignments
   const configs = new Map<string, string>()
   for (const { name: key, value } of topic.configs) {
-    if (configs.has(key)) return invalid(`${key} is set twice for topic ${name}`)
+    if (configs.has(key)) return invalidRequestError(`${key} is set twice for topic ${name}`)
     if (value === null)
       return { errorCode: Errors.INVALID_CONFIG.code, errorMessage: `${key} is null; omit it to use the default` }
     configs.set(key, storedText('topic', key, value))
@@ -110,7 +110,7 @@ function assignmentsOf(topic: TopicRequest): (readonly number[])[] | ApiError | 
   const { assignments, numPartitions, replicationFactor } = topic
   if (assignments.length === 0) return null
   if (numPartitions !== -1 || replicationFactor !== -1) {
-    return invalid('with replica assignments, the partition count and the replication factor must be -1')
+    return invalidRequestError('with replica assignments, the partition count and the replication factor must be -1')
   }
   const byIndex = new Map(assignments.map(({ partitionIndex, brokerIds }) => [partitionIndex, brokerIds]))
   const replicas: (readonly number[])[] = []

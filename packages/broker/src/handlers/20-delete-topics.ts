@@ -6,7 +6,7 @@ import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { ApiError, Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_DENIED } from './errors.ts'
+import { invalidRequestError, QUOTA_EXCEEDED_ERROR, TOPIC_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
@@ -47,7 +47,9 @@ export function deleteTopicsHandler(
     const topics = targets.map(find)
     const duplicates = duplicateIndexes(targets, topics)
     const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
-      const failure = duplicates.has(i) ? invalid('the topic appears twice in the request') : identifierError(target)
+      const failure = duplicates.has(i)
+        ? invalidRequestError('the topic appears twice in the request')
+        : identifierError(target)
       if (failure !== null) return { ...target, ...failure }
       const denial = authorizationError(context.access, target, topics[i])
       if (denial !== null) return denial
@@ -80,7 +82,7 @@ function duplicateIndexes(
 function identifierError({ name, topicId }: TopicRequest): ApiError | null {
   const hasName = name !== null
   const hasId = topicId !== ZERO_UUID
-  if (hasName === hasId) return invalid('specify either the topic name or the topic id, not both')
+  if (hasName === hasId) return invalidRequestError('specify either the topic name or the topic id, not both')
   return null
 }
 

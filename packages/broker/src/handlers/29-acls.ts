@@ -21,7 +21,7 @@ import {
 } from '@streambus/protocol'
 import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
 import type { ApiError } from '../controller/controller.ts'
-import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
+import { CLUSTER_DENIED, invalidRequestError, NO_ERROR, resultFields } from './errors.ts'
 import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -80,7 +80,7 @@ function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | 
     operation: request.operation,
     permission: request.permissionType
   })
-  return typeof filter === 'string' ? invalid(filter) : filter
+  return typeof filter === 'string' ? invalidRequestError(filter) : filter
 }
 
 function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | ApiError {
@@ -88,10 +88,13 @@ function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | Api
   const patternType = wordOf(PATTERN_CODES, creation.resourcePatternType)
   const operation = wordOf(OPERATION_CODES, creation.operation)
   const permission = wordOf(PERMISSION_CODES, creation.permissionType)
-  if (resourceType === undefined) return invalid(`resource type ${creation.resourceType} is not valid in an ACL`)
-  if (patternType === undefined) return invalid(`pattern type ${creation.resourcePatternType} is not valid in an ACL`)
-  if (operation === undefined) return invalid(`operation ${creation.operation} is not valid in an ACL`)
-  if (permission === undefined) return invalid(`permission ${creation.permissionType} is not valid in an ACL`)
+  if (resourceType === undefined)
+    return invalidRequestError(`resource type ${creation.resourceType} is not valid in an ACL`)
+  if (patternType === undefined)
+    return invalidRequestError(`pattern type ${creation.resourcePatternType} is not valid in an ACL`)
+  if (operation === undefined) return invalidRequestError(`operation ${creation.operation} is not valid in an ACL`)
+  if (permission === undefined)
+    return invalidRequestError(`permission ${creation.permissionType} is not valid in an ACL`)
   const { resourceName, principal, host } = creation
   return { resourceType, resourceName, patternType, principal, host, operation, permission }
 }

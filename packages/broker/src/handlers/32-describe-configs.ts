@@ -6,7 +6,7 @@ import { ConfigSource } from '../config/dynamic.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import { describeSettings, STRING_TYPE } from './config-catalogue.ts'
 import { type ConfigTarget, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
-import { invalid, NO_ERROR } from './errors.ts'
+import { invalidRequestError, NO_ERROR } from './errors.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
@@ -31,9 +31,9 @@ export function describeConfigsHandler(services: DescribeConfigsServices): Handl
       const { resourceType, resourceName } = resource
       const resourceFields = { resourceType, resourceName }
       const target = duplicateKeys.has(resourceKey(resource))
-        ? invalid('the resource appears twice in the request')
+        ? invalidRequestError('the resource appears twice in the request')
         : i >= RESOURCES_MAX
-          ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
+          ? invalidRequestError(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
           : resolveResource(resource, { image, nodeId, access, operation: 'DESCRIBE_CONFIGS' })
       if ('errorCode' in target) return { ...resourceFields, ...target, configs: [] }
       const rows = requestedRows(rowsFor(services, target), resource)

@@ -2,7 +2,7 @@
 import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
 import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
-import { invalid } from './errors.ts'
+import { invalidRequestError } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 
 type ResourceRequest = AlterConfigsRequest['resources'][number]
@@ -18,8 +18,8 @@ function replacementOf({
 }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {
   const operations = new Map<string, ConfigOperation>()
   for (const { name, value } of configs) {
-    if (operations.has(name)) return invalid(`${name} appears twice for one resource`)
-    if (value === null) return invalid(`${name} is null; omit it to restore its default`)
+    if (operations.has(name)) return invalidRequestError(`${name} appears twice for one resource`)
+    if (value === null) return invalidRequestError(`${name} is null; omit it to restore its default`)
     operations.set(name, { name, do: 'set', value })
   }
   return { operations: [...operations.values()], isReplacement: true }

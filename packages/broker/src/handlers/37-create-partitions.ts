@@ -1,7 +1,7 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
 import { type CreatePartitionsRequest, createPartitionsApi, Errors } from '@streambus/protocol'
 import { type ApiError, type Commands, PARTITIONS_PER_REQUEST_MAX } from '../controller/controller.ts'
-import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
+import { invalidRequestError, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
@@ -44,7 +44,7 @@ function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): 
   const seenNames = new Set<string>()
   let addedCount = 0
   for (const { name, count } of topics) {
-    if (seenNames.has(name)) errors.set(name, invalid(`topic ${name} appears twice in the request`))
+    if (seenNames.has(name)) errors.set(name, invalidRequestError(`topic ${name} appears twice in the request`))
     seenNames.add(name)
     const newPartitionCount = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
     if (addedCount + newPartitionCount <= PARTITIONS_PER_REQUEST_MAX) addedCount += newPartitionCount

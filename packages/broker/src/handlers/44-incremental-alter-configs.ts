@@ -2,7 +2,7 @@
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
 import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
-import { invalid } from './errors.ts'
+import { invalidRequestError } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 
 /** Indexed by the operation's code in the request. */
@@ -22,7 +22,7 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
   const operations = new Map<string, ConfigOperation>()
   for (const config of configs) {
     const { name } = config
-    if (operations.has(name)) return invalid(`${name} appears twice for one resource`)
+    if (operations.has(name)) return invalidRequestError(`${name} appears twice for one resource`)
     const operation = operationOf(config)
     if ('errorCode' in operation) return operation
     operations.set(name, operation)
@@ -33,10 +33,12 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
 function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | ApiError {
   const operation = OPERATIONS[configOperation]
   if (operation === undefined) {
-    return invalid(`${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`)
+    return invalidRequestError(
+      `${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`
+    )
   }
   if (operation === 'delete') return { name, do: operation }
   return value === null
-    ? invalid(`${name} is null; use delete (1) to restore its default`)
+    ? invalidRequestError(`${name} is null; use delete (1) to restore its default`)
     : { name, do: operation, value }
 }

@@ -11,7 +11,7 @@ import {
 import type { ApiError } from '../controller/controller.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
-import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
+import { CLUSTER_DENIED, invalidRequestError, NO_ERROR, resultFields } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -66,15 +66,18 @@ function partsOf({ user, clientId }: QuotaEntity): EntityPart[] {
 function validateFilter(components: readonly Component[]): ApiError | null {
   const seenTypes = new Set<string>()
   for (const { entityType, matchType, match } of components) {
-    if (seenTypes.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)
+    if (seenTypes.has(entityType)) return invalidRequestError(`entity type ${entityType} appears twice in the filter`)
     seenTypes.add(entityType)
     // Kafka also has IP quotas. A filter for them is valid here, and matches nothing.
     if (!ENTITY_TYPES.includes(entityType) && entityType !== 'ip') {
       return { errorCode: Errors.UNSUPPORTED_VERSION.code, errorMessage: `unsupported entity type ${entityType}` }
     }
-    if (matchType === MATCH_EXACT && match === null) return invalid('an exact match requires an entity name')
-    if (matchType !== MATCH_EXACT && match !== null) return invalid('only an exact match may have an entity name')
-    if (![MATCH_EXACT, MATCH_DEFAULT, MATCH_ANY].includes(matchType)) return invalid(`unknown match type ${matchType}`)
+    if (matchType === MATCH_EXACT && match === null)
+      return invalidRequestError('an exact match requires an entity name')
+    if (matchType !== MATCH_EXACT && match !== null)
+      return invalidRequestError('only an exact match may have an entity name')
+    if (![MATCH_EXACT, MATCH_DEFAULT, MATCH_ANY].includes(matchType))
+      return invalidRequestError(`unknown match type ${matchType}`)
   }
   return null
 }

@@ -5,7 +5,7 @@ import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
 import type { ApiError, Commands, ConfigAlteration } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
-import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
+import { FEATURES, levelOf, METADATA_FEATURE, SHARE_FEATURE, TRANSACTION_FEATURE, type Versions } from './features.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -35,8 +35,9 @@ export function updateFeaturesHandler(services: UpdateFeaturesServices): Handler
 
 /** The message of a successful response, which `streambus feature set` prints. */
 function warningOf(updates: readonly Update[]): string | null {
-  if (!updates.some(({ feature, maxVersionLevel }) => feature === SHARE.name && maxVersionLevel === 1)) return null
-  return `${SHARE.name}=1 has no effect: the level is ${SHARE.maxVersion}, and dead-letter topics stay enabled`
+  if (!updates.some(({ feature, maxVersionLevel }) => feature === SHARE_FEATURE.name && maxVersionLevel === 1))
+    return null
+  return `${SHARE_FEATURE.name}=1 has no effect: the level is ${SHARE_FEATURE.maxVersion}, and dead-letter topics stay enabled`
 }
 
 /** Applies the updates. metadata.version is applied first, because the controller may reject that update. */
@@ -46,15 +47,15 @@ async function update(
   validateOnly: boolean
 ): Promise<ApiError> {
   const level = requestedMetadataLevel(updates)
-  if (level !== undefined && level !== levelOf(METADATA, versions())) {
-    const result = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
+  if (level !== undefined && level !== levelOf(METADATA_FEATURE, versions())) {
+    const result = await cluster.raiseVersion({ version: level - METADATA_FEATURE.minVersion, validateOnly })
     if (result.errorCode !== Errors.NONE.code) return { ...result, errorCode: updateErrorOf(result.errorCode) }
   }
   return updateTransactions(controller, updates, validateOnly)
 }
 
 function requestedMetadataLevel(updates: readonly Update[]): number | undefined {
-  return updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
+  return updates.findLast(({ feature }) => feature === METADATA_FEATURE.name)?.maxVersionLevel
 }
 
 /** Clients would take UNSUPPORTED_VERSION to mean that their request version is unsupported. */
@@ -68,7 +69,7 @@ async function updateTransactions(
   updates: readonly Update[],
   validateOnly: boolean
 ): Promise<ApiError> {
-  const { name: setting } = TRANSACTIONS
+  const { name: setting } = TRANSACTION_FEATURE
   const featureUpdate = updates.findLast(({ feature }) => feature === setting)
   if (featureUpdate === undefined) return SUCCESS
   const commonFields = { resource: 'broker', validateOnly, isReplacement: false } as const
@@ -84,11 +85,14 @@ async function updateTransactions(
 }
 
 function validateUpdates(updates: readonly Update[], versions: Versions): ApiError | null {
-  const targetVersion = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
+  const targetVersion = (requestedMetadataLevel(updates) ?? 0) - METADATA_FEATURE.minVersion
   // The other features are validated against the metadata.version that applies after this request.
   const updatedVersions = { ...versions, protocolVersion: Math.max(versions.protocolVersion, targetVersion) }
   for (const featureUpdate of updates) {
-    const problem = problemOf(featureUpdate, featureUpdate.feature === METADATA.name ? versions : updatedVersions)
+    const problem = problemOf(
+      featureUpdate,
+      featureUpdate.feature === METADATA_FEATURE.name ? versions : updatedVersions
+    )
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
@@ -106,18 +110,18 @@ function problemOf(
   const currentLevel = levelOf(feature, versions)
   if (level === currentLevel) return null
   // Earlier releases report the same share group features as level 1, so scripts may still request that level.
-  if (feature === SHARE && level === 1 && currentLevel > level) return null
+  if (feature === SHARE_FEATURE && level === 1 && currentLevel > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADE_TYPES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE_TYPE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
   if (level > currentLevel && isDowngrade) return `${name} is ${currentLevel}: ${level} would not be a downgrade`
   if (level < currentLevel && !isDowngrade)
     return `${name} is ${currentLevel}: ${level} must be requested as a downgrade`
-  if (feature === METADATA) return level > currentLevel ? null : `${name} cannot be lowered`
-  if (feature === SHARE && level > currentLevel) {
+  if (feature === METADATA_FEATURE) return level > currentLevel ? null : `${name} cannot be lowered`
+  if (feature === SHARE_FEATURE && level > currentLevel) {
     const requiredLevel = metadataLevelOf(SHARE_GROUP_VERSION)
     const command = `streambus feature set metadata.version=${requiredLevel}`
     return `${name} follows metadata.version: upgrade all brokers, then run \`${command}\``
   }
-  return feature === TRANSACTIONS ? null : `${name} cannot be changed`
+  return feature === TRANSACTION_FEATURE ? null : `${name} cannot be changed`
 }

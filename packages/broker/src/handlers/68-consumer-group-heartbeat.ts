@@ -3,7 +3,7 @@
 import { consumerGroupHeartbeatApi, Errors } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import { memberHost } from '../security/session.ts'
-import { coordinatorErrorFields, GROUP_DENIED, heartbeatError, invalid, TOPIC_DENIED } from './errors.ts'
+import { coordinatorErrorFields, GROUP_DENIED, heartbeatError, invalidRequestError, TOPIC_DENIED } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -12,7 +12,7 @@ export function consumerGroupHeartbeatHandler({
 }: Services<'groups'>): HandlerOf<typeof consumerGroupHeartbeatApi> {
   return handler(consumerGroupHeartbeatApi, async (request, { apiVersion, clientId, session, access }) => {
     const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
-    if (groupId.trim() === '') return heartbeatError(invalid('the group id is empty'))
+    if (groupId.trim() === '') return heartbeatError(invalidRequestError('the group id is empty'))
     if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
     if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
       return heartbeatError(TOPIC_DENIED)

@@ -2,7 +2,14 @@
 import { shareGroupHeartbeatApi } from '@streambus/protocol'
 import { toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import { memberHost } from '../security/session.ts'
-import { coordinatorErrorFields, GROUP_DENIED, heartbeatError, invalid, NO_ERROR, TOPIC_DENIED } from './errors.ts'
+import {
+  coordinatorErrorFields,
+  GROUP_DENIED,
+  heartbeatError,
+  invalidRequestError,
+  NO_ERROR,
+  TOPIC_DENIED
+} from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -12,7 +19,7 @@ export function shareGroupHeartbeatHandler({ groups }: Services<'groups'>): Hand
     if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
     if (subscribedTopics?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
       return heartbeatError(TOPIC_DENIED)
-    if (groupId.trim() === '') return heartbeatError(invalid('the group id is empty'))
+    if (groupId.trim() === '') return heartbeatError(invalidRequestError('the group id is empty'))
     const heartbeat = { ...member, subscribedTopics, clientId, clientHost: memberHost(session.host) }
     try {
       const { assignment, ...response } = await groups.share.heartbeat(groupId, heartbeat)

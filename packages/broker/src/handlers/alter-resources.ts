@@ -1,7 +1,7 @@
 // Changes the settings of each resource in a request, for AlterConfigs and IncrementalAlterConfigs.
 import type { ApiError, ConfigAlteration } from '../controller/controller.ts'
 import { type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
-import { type ErrorFields, invalid, invalidConfig, resultFields } from './errors.ts'
+import { type ErrorFields, invalidConfig, invalidRequestError, resultFields } from './errors.ts'
 import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { batchesOf, mapSequentially } from './time-slicing.ts'
@@ -25,7 +25,8 @@ export async function alterResources<R extends NamedResource>(
   const duplicateKeys = repeatedResources(resources)
   const alterBatch = async (requests: readonly R[]): Promise<AlteredResource[]> => {
     const alterations = requests.map((request): ConfigAlteration | ApiError => {
-      if (duplicateKeys.has(resourceKey(request))) return invalid('the resource appears twice in the request')
+      if (duplicateKeys.has(resourceKey(request)))
+        return invalidRequestError('the resource appears twice in the request')
       const target = resolveResource(request, resolveOptions)
       if ('errorCode' in target) return target
       const change = parse(request)

@@ -7,7 +7,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
-import { errorFields, invalid } from './errors.ts'
+import { errorFields, invalidRequestError } from './errors.ts'
 
 /** Kafka's `ConfigResource.Type` codes. */
 export const ResourceTypes = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const
@@ -39,20 +39,26 @@ export function resolveResource(request: NamedResource, options: ResolveOptions)
   if (denial !== null) return denial
   if (resourceType === ResourceTypes.TOPIC) {
     if (image.topicByName(name) !== undefined) return { resource: 'topic', name }
-    if (name === '') return invalid('a topic name is required: topics have no default resource')
+    if (name === '') return invalidRequestError('a topic name is required: topics have no default resource')
     const problem = nameProblem(name)
     if (problem !== null) return { errorCode: Errors.INVALID_TOPIC_EXCEPTION.code, errorMessage: problem }
     return { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: `topic ${name} does not exist` }
   }
   if (resourceType === ResourceTypes.BROKER) {
     if (name === '' || name === String(nodeId)) return { resource: 'broker', name }
-    return invalid(`broker "${name}": this is broker ${nodeId}; use "${nodeId}", or "" for the cluster-wide defaults`)
+    return invalidRequestError(
+      `broker "${name}": this is broker ${nodeId}; use "${nodeId}", or "" for the cluster-wide defaults`
+    )
   }
   if (resourceType === ResourceTypes.GROUP) {
     if (name !== '') return { resource: 'group', name }
-    return invalid('a group id is required: to change the default for all groups, change the broker settings')
+    return invalidRequestError(
+      'a group id is required: to change the default for all groups, change the broker settings'
+    )
   }
-  return invalid(`resource type ${resourceType} is not supported; only topics (2), brokers (4) and groups (32) are`)
+  return invalidRequestError(
+    `resource type ${resourceType} is not supported; only topics (2), brokers (4) and groups (32) are`
+  )
 }
 
 /** The ACL resource type for each config resource type. All other types are authorized on the cluster. */

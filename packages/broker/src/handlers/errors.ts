@@ -58,7 +58,7 @@ export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'):
   return { errorCode: code, errorMessage: error === 'NONE' ? null : message }
 }
 
-export function invalid(errorMessage: string): ApiError {
+export function invalidRequestError(errorMessage: string): ApiError {
   return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 

@@ -13,7 +13,7 @@ export type TransactionVerifier = Pick<TransactionRouter, 'verify' | 'addPartiti
 /** Partitions that one producer adds in the same turn of the event loop. */
 interface PartitionBatch extends ProducerIdAndEpoch {
   readonly partitions: Map<string, Set<number>>
-  readonly added: Promise<void>
+  readonly whenAdded: Promise<void>
 }
 
 /**
@@ -96,17 +96,17 @@ export class TransactionStart {
     const pendingBatch = isSameProducer ? currentBatch : this.#startBatch(producer)
     const indexes = pendingBatch.partitions.get(topic) ?? new Set()
     pendingBatch.partitions.set(topic, indexes.add(index))
-    return pendingBatch.added
+    return pendingBatch.whenAdded
   }
 
   #startBatch(producer: ProducerIdAndEpoch): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
     // Deferred by a microtask, so that the request's other partitions can join the batch.
-    const added = Promise.resolve().then(() => {
+    const whenAdded = Promise.resolve().then(() => {
       if (this.#pendingBatch === pendingBatch) this.#pendingBatch = null
       return this.#transactions.addPartitions(this.#transactionalId, producer, { partitions, version: 2 })
     })
-    const pendingBatch: PartitionBatch = { ...producer, partitions, added }
+    const pendingBatch: PartitionBatch = { ...producer, partitions, whenAdded }
     this.#pendingBatch = pendingBatch
     return pendingBatch
   }

@@ -52,17 +52,17 @@ const STREAM_MS_MAX = 300_000
 
 type BodyChunks = NonNullable<AdminResponse['pieces']>
 
-export interface Delivery {
+export interface ResponseContext {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly correlationId: string
   /** The connection is closed after this response. */
-  readonly isLast: boolean
+  readonly closesConnection: boolean
 }
 
 /** Sends a response. Resolves with the body size when the socket has accepted it or the client has disconnected. */
-export async function send(delivery: Delivery, result: AdminResponse): Promise<number> {
-  const { request, response, correlationId, isLast } = delivery
+export async function send(delivery: ResponseContext, result: AdminResponse): Promise<number> {
+  const { request, response, correlationId, closesConnection } = delivery
   const { stream, text, pieces, status, contentType, headers = {} } = result
   response.statusCode = status
   response.setHeader('Content-Type', contentType)
@@ -71,7 +71,7 @@ export async function send(delivery: Delivery, result: AdminResponse): Promise<n
   response.setHeader('X-Correlation-ID', correlationId)
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value)
   // The connection cannot be reused if the request body was not fully read, or if the server is stopping.
-  if (!request.complete || isLast) response.setHeader('Connection', 'close')
+  if (!request.complete || closesConnection) response.setHeader('Connection', 'close')
   if (stream !== undefined) return sendStream(response, stream)
   if (pieces !== undefined && request.method !== 'HEAD') return sendChunks(response, pieces)
   const bytes = pieces === undefined ? Buffer.byteLength(text) : lengthOf(pieces)
@@ -133,7 +133,7 @@ export function acceptsGzip(acceptEncoding: string | undefined): boolean {
 export class GzipCache {
   readonly #cache = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
 
-  of(chunks: readonly string[]): Promise<readonly Uint8Array[]> {
+  getOrCompress(chunks: readonly string[]): Promise<readonly Uint8Array[]> {
     let gzipChunks = this.#cache.get(chunks)
     if (gzipChunks === undefined) this.#cache.set(chunks, (gzipChunks = compress(chunks)))
     return gzipChunks

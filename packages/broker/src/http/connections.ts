@@ -43,12 +43,12 @@ export class AdminConnections {
   }
 
   /** Marks the connection as busy. Call after the body has arrived, so that a stalled upload can still be evicted. */
-  began(socket: Socket): void {
+  requestStarted(socket: Socket): void {
     const inFlightCount = this.#inFlightBySocket.get(socket)
     if (inFlightCount !== undefined) this.#inFlightBySocket.set(socket, inFlightCount + 1)
   }
 
-  ended(socket: Socket): void {
+  requestEnded(socket: Socket): void {
     const inFlightCount = this.#inFlightBySocket.get(socket)
     if (inFlightCount === undefined) return
     // Reinserting the key keeps the map in LRU order.

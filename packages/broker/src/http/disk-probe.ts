@@ -11,7 +11,7 @@ const DISK_FULL_CODES = new Set(['ENOSPC', 'EDQUOT'])
 interface ProbeState {
   file: DiskFile | null
   /** The test write in flight. */
-  running: Promise<DiskError | null> | null
+  pendingWrite: Promise<DiskError | null> | null
   startedMs: number
   last: { readonly error: DiskError | null; readonly endedMs: number } | null
 }
@@ -36,28 +36,28 @@ export class DiskProbe {
   probe(directory: string): Promise<DiskError | null> {
     if (this.#isClosed) return Promise.resolve(null)
     const state = this.#stateOf(directory)
-    if (state.running !== null) return state.running
+    if (state.pendingWrite !== null) return state.pendingWrite
     const nowMs = this.#clock.monotonicMs()
     if (state.last !== null && nowMs - state.last.endedMs < RESULT_CACHE_MS) return Promise.resolve(state.last.error)
     state.startedMs = nowMs
-    state.running = this.#write(directory, state).then(error => this.#onWriteEnded(state, error))
-    return state.running
+    state.pendingWrite = this.#write(directory, state).then(error => this.#onWriteEnded(state, error))
+    return state.pendingWrite
   }
 
   /** The age of the directory's test write in flight; 0 if there is none. */
   runningMs(directory: string, nowMs: number): number {
     const state = this.#states.get(directory)
-    return state === undefined || state.running === null ? 0 : nowMs - state.startedMs
+    return state === undefined || state.pendingWrite === null ? 0 : nowMs - state.startedMs
   }
 
   /** Stops probing. A file with an fsync in flight is closed when the fsync completes. */
   close(): void {
     this.#isClosed = true
-    for (const state of this.#states.values()) if (state.running === null) closeFile(state)
+    for (const state of this.#states.values()) if (state.pendingWrite === null) closeFile(state)
   }
 
   #stateOf(directory: string): ProbeState {
-    const state = this.#states.get(directory) ?? { file: null, running: null, startedMs: 0, last: null }
+    const state = this.#states.get(directory) ?? { file: null, pendingWrite: null, startedMs: 0, last: null }
     this.#states.set(directory, state)
     return state
   }
@@ -79,7 +79,7 @@ export class DiskProbe {
 
   #onWriteEnded(state: ProbeState, error: DiskError | null): DiskError | null {
     const reportedError = error !== null && DISK_FULL_CODES.has(error.code) ? null : error
-    state.running = null
+    state.pendingWrite = null
     state.last = { error: reportedError, endedMs: this.#clock.monotonicMs() }
     if (error !== null || this.#isClosed) closeFile(state)
     return reportedError

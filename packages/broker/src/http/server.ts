@@ -229,9 +229,9 @@ export class AdminServer {
     const result = await this.#respondOrFail(target, exchange)
     // Audit before sending, while the client's address is still available.
     this.#audit(exchange, target, result)
-    const isLast = !this.#server.listening
-    const bodyBytes = await send({ request, response, correlationId: id, isLast }, result)
-    if (exchange.isBeingHandled) this.#connections.ended(request.socket)
+    const closesConnection = !this.#server.listening
+    const bodyBytes = await send({ request, response, correlationId: id, closesConnection }, result)
+    if (exchange.isBeingHandled) this.#connections.requestEnded(request.socket)
     this.#addInFlight(-1)
     this.#report(exchange, target, { ...result, bodyBytes })
   }
@@ -290,7 +290,7 @@ export class AdminServer {
     const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
     if (target.kind === 'mounted') {
       exchange.isBeingHandled = true
-      this.#connections.began(request.socket)
+      this.#connections.requestStarted(request.socket)
       const isAdmin = exchange.login === null || exchange.login.result === 'admin'
       const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
       return handleMounted(
@@ -329,7 +329,7 @@ export class AdminServer {
       body = parsedBody.value
     }
     exchange.isBeingHandled = true
-    this.#connections.began(request.socket)
+    this.#connections.requestStarted(request.socket)
     return target.route.handle({ ...routeRequest, body })
   }
 

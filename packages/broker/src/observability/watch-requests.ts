@@ -213,7 +213,7 @@ export class RequestReporter implements RequestProbe {
     const completedRequest = { apiName: name, track, subject, phases, activeMs, error: errorType, traceId }
     if (state.isSlow) lines.slow(completedRequest)
     if (error !== null) lines.failed(completedRequest)
-    if (lines.logsEveryRequest) lines.all(completedRequest)
+    if (lines.logsEveryRequest) lines.logAtDebug(completedRequest)
   }
 
   /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */

@@ -58,7 +58,7 @@ export interface PartitionLocatorOptions {
 }
 
 /** Handles the leftover directory of a deleted topic with the same name. */
-export interface Deletions {
+export interface DeletedTopicHandler {
   wasDeleted(topicId: string): boolean
   /** The directory has been renamed to `path`, and is to be removed. */
   onDeleted(path: string, topicId: string): void
@@ -67,9 +67,9 @@ export interface Deletions {
 /** Finds partition directories. If there are several copies, the metadata's assignment decides (KIP-858). */
 export class PartitionLocator {
   readonly #options: PartitionLocatorOptions
-  readonly #deletions: Deletions | null
+  readonly #deletions: DeletedTopicHandler | null
 
-  constructor(options: PartitionLocatorOptions, deletions: Deletions | null = null) {
+  constructor(options: PartitionLocatorOptions, deletions: DeletedTopicHandler | null = null) {
     this.#deletions = deletions
     this.#options = options
   }

@@ -21,7 +21,7 @@ import {
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { createPartitionDirectories } from './new-partitions.ts'
-import { type Deletions, PartitionMissing, ReplicaLost } from './partition-locator.ts'
+import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
 import { type RecoverySyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
@@ -82,7 +82,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
     this.#remover = new ReplicaRemover(options)
-    const deletions: Deletions = {
+    const deletions: DeletedTopicHandler = {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }

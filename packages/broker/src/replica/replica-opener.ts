@@ -17,7 +17,7 @@ import type { TopicEntry } from './hosted-partition.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { writeTopicId } from './partition-files.ts'
 import {
-  type Deletions,
+  type DeletedTopicHandler,
   type PartitionLocation,
   PartitionLocator,
   type PartitionLocatorOptions,
@@ -69,7 +69,7 @@ export class ReplicaOpener {
   readonly #uncleanLogPaths = new Set<string>()
   #isSyncingNow = false
 
-  constructor(options: ReplicaOpenerOptions, deletions: Deletions, onTruncationFailed: TruncationListener) {
+  constructor(options: ReplicaOpenerOptions, deletions: DeletedTopicHandler, onTruncationFailed: TruncationListener) {
     const { directories, openFiles } = options
     this.#options = options
     this.#onTruncationFailed = onTruncationFailed

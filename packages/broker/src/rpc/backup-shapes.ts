@@ -3,7 +3,7 @@ import { array, boolean, nullable, number, optional, string, struct } from './sh
 
 const partition = { topicId: string, index: number, leaderEpoch: number }
 
-export const hold = struct({
+export const holdResponse = struct({
   shards: array(struct({ partitionIndex: number, leaderEpoch: number })),
   pendingCommits: array(struct({ topic: string, index: number, producerId: number }))
 })

@@ -335,14 +335,19 @@ export const RPCS = {
   describeGroupLag: rpc(
     'describeGroupLag',
     [string],
-    view.found(struct({ ...view.groupDetails, lag: view.groupLag })),
+    view.lookupResult(struct({ ...view.groupDetails, lag: view.groupLag })),
     OPTIONAL_RPC
   ),
-  describeGroupMembers: rpc('describeGroupMembers', [string], view.found(struct(view.groupDetails)), OPTIONAL_RPC),
+  describeGroupMembers: rpc(
+    'describeGroupMembers',
+    [string],
+    view.lookupResult(struct(view.groupDetails)),
+    OPTIONAL_RPC
+  ),
   listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL_RPC),
   measureQueues: rpc('measureQueues', [view.queueQueries], array(nullable(view.queueMeasure)), { since: 2 }),
   listQueues: rpc('listQueues', [nullable(string)], view.coordinatorPage(struct(view.queue)), { since: 2 }),
-  describeQueue: rpc('describeQueue', [string], view.found(view.queueDetails), { since: 2 }),
+  describeQueue: rpc('describeQueue', [string], view.lookupResult(view.queueDetails), { since: 2 }),
   listTransactions: rpc('listTransactions', [nullable(string)], view.coordinatorPage(view.transaction), OPTIONAL_RPC),
   listHangingTransactions: rpc('listHangingTransactions', [], nullable(array(view.hangingTransaction)), OPTIONAL_RPC),
   describeLeaderLogs: rpc(
@@ -408,7 +413,7 @@ export const RPCS = {
   ),
 
   // Served by any broker with an object store, to create a restore point (a cut) of the continuous backup.
-  holdForCut: rpc('holdForCut', [string], backup.hold, { since: 3 }),
+  holdForCut: rpc('holdForCut', [string], backup.holdResponse, { since: 3 }),
   releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
   pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
   startPacking: rpc(

@@ -228,6 +228,6 @@ export function coordinatorPage<Item>(item: Shape<Item>) {
   return nullable(struct({ shards: array(number), items: array(item), nextAfter: nullable(string) }))
 }
 
-export function found<T>(value: Shape<T>) {
+export function lookupResult<T>(value: Shape<T>) {
   return nullable(struct({ found: nullable(value) }))
 }

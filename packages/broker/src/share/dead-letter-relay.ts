@@ -16,7 +16,7 @@ const REMOTE_WAIT_MS = 10_000
 
 interface DeadLetterRead {
   readonly letters: DeadLetter[]
-  readonly unreadable: Error | null
+  readonly readError: Error | null
 }
 
 export interface DeadLetterRelayOptions extends DispatcherOptions {
@@ -56,7 +56,7 @@ export class DeadLetterRelay {
     for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
     // Commit first: a former leader must not dead-letter a record that a member has accepted on the new leader.
     if (!(await commit()) || this.#state === 'stopped') return
-    const { letters, unreadable } = await this.#readWhenLoaded(offsets)
+    const { letters, readError } = await this.#readWhenLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
     if (this.#state !== 'busy') return
     for (const [index, { record }] of letters.entries()) {
@@ -65,7 +65,7 @@ export class DeadLetterRelay {
       else if (delivery.archiving.has(record.offset))
         delivery.finish(delivery.table.get(record.offset) as InFlightRecord, 'dead_lettered')
     }
-    const error = errors.find(each => each !== null) ?? unreadable
+    const error = errors.find(each => each !== null) ?? readError
     if (error !== null) probe.deadLetterFailed(error)
     if (error === null || errors.includes(null)) this.#state = 'idle'
     else {
@@ -80,17 +80,17 @@ export class DeadLetterRelay {
   /** Reads the records, and waits if the first one is in remote storage. */
   #readWhenLoaded(offsets: readonly number[]): Promise<DeadLetterRead> {
     const read = (): DeadLetterRead =>
-      this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets)
+      this.#state === 'stopped' ? { letters: [], readError: null } : this.#read(offsets)
     return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
-      return { letters: [], unreadable: error }
+      return { letters: [], readError: error }
     })
   }
 
   #read(offsets: readonly number[]): DeadLetterRead {
     const { delivery, log } = this.#options
     const letters: DeadLetter[] = []
-    let unreadable: Error | null = null
+    let readError: Error | null = null
     let bytes = 0
     for (const offset of offsets) {
       if (!delivery.archiving.has(offset) || bytes >= DEAD_LETTER_BYTES_MAX) continue
@@ -106,10 +106,10 @@ export class DeadLetterRelay {
       } catch (error) {
         if (isLoading(error) && letters.length > 0) break
         if (!isUnreadable(error) || isLoading(error)) throw error
-        unreadable = error
+        readError = error
         delivery.postponeArchiving(offset)
       }
     }
-    return { letters, unreadable }
+    return { letters, readError }
   }
 }

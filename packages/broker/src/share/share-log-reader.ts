@@ -68,7 +68,7 @@ export class ShareLogReader {
     if (readBaseOffset(bytes, 0) > offset) return { first: null, nextOffset: readBaseOffset(bytes, 0) }
     const nextOffset = readLastOffset(bytes, 0) + 1
     if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
-    const batch = window.indexed.get(bytes) ?? this.#index(bytes, window)
+    const batch = window.indexedBatches.get(bytes) ?? this.#index(bytes, window)
     const { offsets } = batch
     const position = firstWhere(offsets.length, index => (offsets[index] as number) >= offset)
     return { first: position === offsets.length ? null : { batch, position }, nextOffset }
@@ -94,7 +94,14 @@ export class ShareLogReader {
     this.bytesRead += bytes
     const [oldest] = this.#windows
     if (oldest !== undefined && this.#windows.size >= WINDOWS_PER_LOG_MAX) this.#cache.evict(oldest)
-    const window = { fromOffset, lastStableOffset, ...read, indexed: new Map(), siblings: this.#windows, bytes: 0 }
+    const window = {
+      fromOffset,
+      lastStableOffset,
+      ...read,
+      indexedBatches: new Map(),
+      siblings: this.#windows,
+      bytes: 0
+    }
     this.#cache.charge(window, bytes)
     return window
   }
@@ -151,7 +158,7 @@ export class ShareLogReader {
   #index(bytes: Buffer, window: ReadWindow): IndexedBatch {
     try {
       const batch = new IndexedBatch(bytes)
-      window.indexed.set(bytes, batch)
+      window.indexedBatches.set(bytes, batch)
       this.#cache.charge(window, batch.extraBytes)
       this.bytesRead += batch.extraBytes
       return batch
@@ -201,7 +208,7 @@ export interface ReadWindow {
   readonly lastStableOffset: number
   /** The aborted transactions at the time of the read, because compaction later removes their index entries. */
   readonly aborted: RemoteBatches['aborted']
-  readonly indexed: Map<Buffer, IndexedBatch>
+  readonly indexedBatches: Map<Buffer, IndexedBatch>
   /** All cached windows of the same reader. */
   readonly siblings: Set<ReadWindow>
   bytes: number

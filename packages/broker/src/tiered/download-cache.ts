@@ -6,7 +6,7 @@ import { RemoteMiss } from '../replica/remote-tier.ts'
 const DOWNLOADS_MAX = 32
 /** Limits read-ahead, so that the other connections and half of the cache stay free for waiting readers. */
 const READ_AHEAD_DOWNLOADS_MAX = 24
-export const AHEAD_SHARE = 0.5
+export const READ_AHEAD_FRACTION = 0.5
 /** A download that a reader waits for is not evicted for this long, or readers could evict each other forever. */
 const EVICTION_GRACE_MS = 5_000
 /** The first read shortens the protection from eviction to this time. */
@@ -152,7 +152,7 @@ export class DownloadCache<T extends object> {
   /** Whether a read-ahead download fits. If necessary, releases the read-ahead data of readers that have stopped. */
   #fitsReadAhead(sizeBytes: number): boolean {
     const { bytesMax, clock } = this.#options
-    const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * AHEAD_SHARE
+    const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * READ_AHEAD_FRACTION
     const nowMs = clock.monotonicMs()
     for (const entry of this.#unreadEntries) {
       if (fits()) return true

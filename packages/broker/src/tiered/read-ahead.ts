@@ -36,7 +36,7 @@ export class ReadAhead {
   }
 
   /** A reader has received `bytes` from the start of `range` up to `nextOffset`. */
-  served(range: RemoteRange, nextOffset: number, bytes: number): void {
+  recordRead(range: RemoteRange, nextOffset: number, bytes: number): void {
     const nowMs = this.#clock.monotonicMs()
     const prefix = `${range.topicId}/${range.index}/`
     const positionKey = prefix + range.startOffset
@@ -54,7 +54,7 @@ export class ReadAhead {
       return
     }
     this.#sequentialReaders.set(prefix + nextOffset, reader)
-    const bytesPerReader = this.#cache.aheadBytesMax / this.#sequentialReaders.size
+    const bytesPerReader = this.#cache.readAheadBytesMax / this.#sequentialReaders.size
     const windowBytes = Math.min(reader.bytesRead * WINDOW_GROWTH, WINDOW_BYTES_MAX, bytesPerReader)
     reader.bytesRead += bytes
     reader.readMs = nowMs

@@ -68,7 +68,7 @@ export class RemoteReader implements RemoteTier {
     })
     if (!isFull) this.#cache.release(open, chunk)
     const batches = bytes.subarray(start, end)
-    if (batches.length > 0) this.#readAhead.served(range, nextOffset, batches.length)
+    if (batches.length > 0) this.#readAhead.recordRead(range, nextOffset, batches.length)
     else if (!isFull) {
       // The segment's remaining offsets have no batches, so skip to its end.
       nextOffset = open.endOffset

@@ -10,7 +10,7 @@ import {
 } from '@streambus/tiered-storage'
 import { type RemoteSegment, segmentIndexAt } from '../metadata/remote-table.ts'
 import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
-import { AHEAD_SHARE, type Download, DownloadCache } from './download-cache.ts'
+import { type Download, DownloadCache, READ_AHEAD_FRACTION } from './download-cache.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import type { Stores } from './stores.ts'
 
@@ -47,7 +47,7 @@ interface ChunkRun {
 
 export class SegmentCache {
   /** The memory that read-ahead may fill. */
-  readonly aheadBytesMax: number
+  readonly readAheadBytesMax: number
   readonly #options: SegmentCacheOptions
   readonly #indexes: DownloadCache<SegmentIndex>
   readonly #runs: DownloadCache<ChunkRun>
@@ -58,7 +58,7 @@ export class SegmentCache {
     this.#options = options
     this.#indexes = new DownloadCache({ clock, bytesMax: bytesMax * INDEX_CACHE_FRACTION, bytesPerSecond: unlimited })
     this.#runs = new DownloadCache({ ...options, bytesMax: bytesMax * (1 - INDEX_CACHE_FRACTION) })
-    this.aheadBytesMax = bytesMax * (1 - INDEX_CACHE_FRACTION) * AHEAD_SHARE
+    this.readAheadBytesMax = bytesMax * (1 - INDEX_CACHE_FRACTION) * READ_AHEAD_FRACTION
   }
 
   get sizeBytes(): number {

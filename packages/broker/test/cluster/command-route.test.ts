@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { CommandRoute } from '../../src/cluster/command-route.ts'
 import { PeerCallFailed } from '../../src/rpc/peer-calls.ts'
-import { letRun } from '../completed.ts'
+import { yieldToEventLoop } from '../completed.ts'
 
 test('when the active controller exits, only idempotent commands are retried on the next one', async () => {
   const clock = new ManualClock()
@@ -61,7 +61,7 @@ function withLostResponse() {
   const advance = async (ms: number): Promise<void> => {
     for (let passedMs = 0; passedMs < ms; passedMs += 50) {
       clock.advance(50)
-      await letRun()
+      await yieldToEventLoop()
     }
   }
   return { quorum, sent, outcomes, send, advance }

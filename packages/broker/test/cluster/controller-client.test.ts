@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { ControllerClient, type ControllerClientOptions } from '../../src/cluster/controller-client.ts'
 import { ProposalRefused } from '../../src/controller/quorum/metadata-stream.ts'
-import { letRun } from '../completed.ts'
+import { yieldToEventLoop } from '../completed.ts'
 
 const REGISTRATION = { nodeId: 1, host: 'n1', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
 
@@ -47,10 +47,10 @@ test('a broker is up to date only once it has applied the index that the control
   const results: boolean[] = []
   const client = clientWith({ store, apis: { catchUp: async () => 9 } })
   void client.isUpToDate().then(result => results.push(result))
-  await letRun()
+  await yieldToEventLoop()
   expect(results).toEqual([])
   applied.resolve()
-  await letRun()
+  await yieldToEventLoop()
   expect(results).toEqual([true])
 })
 

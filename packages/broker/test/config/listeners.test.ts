@@ -10,7 +10,7 @@ function parse(listeners: string, advertised = '', map = 'PLAINTEXT:PLAINTEXT', 
       'advertised.listeners': split(advertised),
       'listener.security.protocol.map': split(map)
     },
-    { without: new Set(), isPreset: false, ...rules },
+    { excludedNames: new Set(), isPreset: false, ...rules },
     problems
   )
   return { ...parsed, problems }
@@ -142,8 +142,10 @@ describe('names and protocols', () => {
   })
 
   test("the listeners of Kafka's controller are left out", () => {
-    const without = controllerListeners(new Map([['controller.listener.names', { text: 'controller, QUORUM' }]]))
-    const { listeners, problems } = parse('PLAINTEXT://a:1,CONTROLLER://:2', 'CONTROLLER://b:2', '', { without })
+    const excludedNames = controllerListeners(new Map([['controller.listener.names', { text: 'controller, QUORUM' }]]))
+    const { listeners, problems } = parse('PLAINTEXT://a:1,CONTROLLER://:2', 'CONTROLLER://b:2', '', {
+      excludedNames
+    })
     expect(problems).toEqual([])
     expect(listeners).toEqual([{ name: 'PLAINTEXT', host: 'a', port: 1 }])
   })

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { type CreatedTopic, PARTITIONS_PER_REQUEST_MAX } from '../../src/controller/controller.ts'
 import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { completed, letRun } from '../completed.ts'
+import { withSyncsCompleted, yieldToEventLoop } from '../completed.ts'
 import { change, dump, newTopic, openController } from './harness.ts'
 
 function codes(responses: readonly CreatedTopic[]): readonly number[] {
@@ -199,10 +199,10 @@ describe('creating topics', () => {
 describe('order', () => {
   test('a change is neither visible nor acknowledged before it is durable', async () => {
     const disk = new MemoryDisk({ syncs: 'manual' })
-    const { controller } = await completed(disk, openController({ disk }))
+    const { controller } = await withSyncsCompleted(disk, openController({ disk }))
     let hasResponded = false
     const creation = controller.createTopics([newTopic('t')], { validateOnly: false }).then(() => (hasResponded = true))
-    await letRun()
+    await yieldToEventLoop()
     expect(disk.pendingSyncs).toBe(1)
     expect(hasResponded).toBe(false)
     expect(controller.image.topicCount).toBe(0)
@@ -376,11 +376,11 @@ describe('start', () => {
   test('a command is atomic if the broker crashes during its append', async () => {
     for (let keep = 0; keep < 400; keep += 7) {
       const disk = new MemoryDisk({ syncs: 'manual' })
-      const { controller } = await completed(disk, openController({ disk }))
+      const { controller } = await withSyncsCompleted(disk, openController({ disk }))
       void controller.createTopics([newTopic('t', { partitionCount: 3 })], { validateOnly: false })
-      await letRun()
+      await yieldToEventLoop()
       disk.crash({ keep: (_path, unsyncedBytes) => Math.min(keep, unsyncedBytes) })
-      const { image } = (await completed(disk, openController({ disk, isClean: false }))).controller
+      const { image } = (await withSyncsCompleted(disk, openController({ disk, isClean: false }))).controller
       expect([0, 3]).toContain(image.partitionCount)
       expect(image.topicCount).toBe(image.partitionCount / 3)
     }

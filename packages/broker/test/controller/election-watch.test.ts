@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest'
-import { ElectionWatch } from '../../src/controller/election-watch.ts'
+import { ElectionReporter } from '../../src/controller/election-watch.ts'
 import { newTopic, openController } from './harness.ts'
 
 /** A partition with replicas on brokers 1 to 3, led by the first. `lastContact`: the last contact times. */
 async function open(minInSync = 1) {
   const elected: [type: string, leaderlessMs: number | null][] = []
   const lastContact = new Map<number, number>()
-  let watch: ElectionWatch | undefined
+  let watch: ElectionReporter | undefined
   const elections = {
-    decided: (records: Parameters<ElectionWatch['decided']>[0]) => watch?.decided(records) ?? (() => {})
+    decided: (records: Parameters<ElectionReporter['decided']>[0]) => watch?.decided(records) ?? (() => {})
   }
   const { clock, store, controller, cluster } = await openController({ brokerIds: [1, 2, 3], minInSync, elections })
   const { image } = store
   const probe = { elected: (type: string, leaderlessMs: number | null) => void elected.push([type, leaderlessMs]) }
   const unclean: unknown[] = []
   const onUnclean = (...of: [topic: string, index: number, leader: number]) => void unclean.push(of)
-  watch = new ElectionWatch({
+  watch = new ElectionReporter({
     clock,
     image,
     probe,

@@ -6,7 +6,7 @@ import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
 import { CommandQueue } from '../../src/controller/command-queue.ts'
 import { type ConfigAlteration, Controller, type ControllerOptions } from '../../src/controller/controller.ts'
 import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
-import type { ElectionWatch } from '../../src/controller/election-watch.ts'
+import type { ElectionReporter } from '../../src/controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
 import type { MetadataLocation } from '../../src/controller/quorum/metadata-location.ts'
@@ -49,7 +49,7 @@ export function openQuorum(
 }
 
 export interface HarnessOptions {
-  readonly elections?: Pick<ElectionWatch, 'decided'>
+  readonly elections?: Pick<ElectionReporter, 'decided'>
   readonly disk?: MemoryDisk
   readonly clock?: ManualClock
   /** Default: a single broker. */

@@ -16,7 +16,7 @@ function segment(baseOffset: number, endOffset: number, sequence: number, origin
 }
 
 /** One partition, and a controller that applies each command at once. */
-class Rig {
+class Fixture {
   readonly image = new MetadataState()
   readonly controller = {
     image: this.image,
@@ -71,7 +71,7 @@ class Rig {
 }
 
 test('a change needs the topic, the leader epoch and the store, and is the only one of its partition', async () => {
-  const rig = new Rig()
+  const rig = new Fixture()
   const append = { kind: 'append', storeId, segment: segment(0, 5, 0) } as const
   expect(
     await rig.change(
@@ -87,7 +87,7 @@ test('a change needs the topic, the leader epoch and the store, and is the only 
 })
 
 test('a snapshot splits a long log into records, and a deleted topic has no remote log', async () => {
-  const rig = new Rig()
+  const rig = new Fixture()
   for (let offset = 0; offset < 900; offset += 2) await rig.append(offset, offset + 2)
   await rig.change({ kind: 'trim', offset: 3 })
   expect(rig.image.records().filter(({ type }) => type === 'remote-log')).toHaveLength(3)
@@ -100,7 +100,7 @@ test('a snapshot splits a long log into records, and a deleted topic has no remo
 })
 
 test('a store is replaced only while it has no segments, and only the current one records a cut', async () => {
-  const rig = new Rig()
+  const rig = new Fixture()
   await rig.append(0, 5)
   await claimStore(rig.controller, 'next', storeId)
   await recordCut(rig.controller, storeId, 9)
@@ -148,7 +148,7 @@ class Model {
   }
 }
 
-function expectEqual({ log }: Rig, model: Model): void {
+function expectEqual({ log }: Fixture, model: Model): void {
   const { startOffset = 0, endOffset = 0, segments = [], sizeBytes = 0 } = log ?? {}
   const holders = segments.flatMap(({ baseOffset, endOffset: end, sequence: id, origin }) => {
     const from = Math.max(baseOffset, startOffset)
@@ -162,7 +162,7 @@ function expectEqual({ log }: Rig, model: Model): void {
 test('any sequence of changes matches a model of offsets, also after a snapshot', () =>
   fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async steps => {
-      const [rig, model] = [new Rig(), new Model()]
+      const [rig, model] = [new Fixture(), new Model()]
       for (const each of steps) {
         const { kind, shift, length, isFaulty } = each
         if (kind === 'elect') {

@@ -15,7 +15,7 @@ import {
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { completed } from '../completed.ts'
+import { withSyncsCompleted } from '../completed.ts'
 import { newTopic, openController } from '../controller/harness.ts'
 import { batchOf, type DataPlane, openDataPlane, type Reply } from '../data-plane.ts'
 import { openGroups } from './group-plane.ts'
@@ -29,7 +29,9 @@ test('10,000 partitions in a request and 100,000 in all, also after a restart an
     const topics = counts.map((partitionCount, i) =>
       newTopic(`t${controller.image.topicCount + i}-${partitionCount}`, { partitionCount })
     )
-    return (await completed(disk, controller.createTopics(topics, { validateOnly: false }))).map(each => each.errorCode)
+    return (await withSyncsCompleted(disk, controller.createTopics(topics, { validateOnly: false }))).map(
+      each => each.errorCode
+    )
   }
   expect(await create(10_001)).toEqual([INVALID_PARTITIONS])
   expect(await create(9_999, 1, 1)).toEqual([0, 0, INVALID_PARTITIONS])
@@ -37,7 +39,7 @@ test('10,000 partitions in a request and 100,000 in all, also after a restart an
   disk.crash()
   ;({ controller } = await openController({ disk, isClean: false }))
   expect([controller.image.partitionCount, await create(1)]).toEqual([100_000, [INVALID_PARTITIONS]])
-  await completed(disk, controller.deleteTopic(controller.image.topicByName('t1-1')?.id ?? ''))
+  await withSyncsCompleted(disk, controller.deleteTopic(controller.image.topicByName('t1-1')?.id ?? ''))
   expect([await create(2), await create(1)]).toEqual([[INVALID_PARTITIONS], [0]])
 }, 60_000)
 

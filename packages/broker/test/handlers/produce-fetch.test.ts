@@ -10,7 +10,7 @@ import {
 } from '@streambus/protocol'
 import { MemoryDisk } from '@streambus/testkit'
 import { describe, expect, test, vi } from 'vitest'
-import { completed } from '../completed.ts'
+import { withSyncsCompleted } from '../completed.ts'
 import { batchOf, type DataPlane, openDataPlane, valuesIn } from '../data-plane.ts'
 
 function produce(
@@ -57,7 +57,7 @@ const fetched = (reply: ReturnType<typeof fetch>) => reply.body?.responses[0]?.p
 test('produce requests of one event loop turn share an fsync', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk, syncs: 'manual' })
-  await completed(disk, plane.createTopic('t'))
+  await withSyncsCompleted(disk, plane.createTopic('t'))
   const replies = ['a', 'b'].map(value => produce(plane, batchOf([value])))
   await plane.settle()
   disk.completeSyncs()
@@ -78,7 +78,7 @@ test('a killed broker does not write the journal frame that waited for the end o
 test('acks=all is acknowledged only after an fsync that began after the write', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk, syncs: 'manual' })
-  await completed(disk, plane.createTopic('t'))
+  await withSyncsCompleted(disk, plane.createTopic('t'))
   const first = produce(plane, batchOf(['a']))
   await plane.settle()
   const second = produce(plane, batchOf(['b']))

@@ -7,9 +7,9 @@ test('gzip round-trips, and the same text is compressed only once', async () => 
   await fc.assert(
     fc.asyncProperty(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 8 }), async pieces => {
       const compressed = new GzipCache()
-      const [first, second] = await Promise.all([compressed.of(pieces), compressed.of(pieces)])
+      const [first, second] = await Promise.all([compressed.getOrCompress(pieces), compressed.getOrCompress(pieces)])
       expect(second).toBe(first)
-      expect(await compressed.of([...pieces])).not.toBe(first)
+      expect(await compressed.getOrCompress([...pieces])).not.toBe(first)
       expect(gunzipSync(Buffer.concat(first ?? [])).toString()).toBe(pieces.join(''))
     }),
     { numRuns: 30 }
@@ -24,7 +24,7 @@ test('compressing a large text does not block the event loop', async () => {
     timer = setImmediate(count)
   }
   let timer = setImmediate(count)
-  await new GzipCache().of(pieces)
+  await new GzipCache().getOrCompress(pieces)
   clearImmediate(timer)
   expect(turns).toBeGreaterThanOrEqual(pieces.length)
 })

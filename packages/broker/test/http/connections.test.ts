@@ -53,10 +53,10 @@ describe('AdminConnections', () => {
             model = model.filter(other => other !== one)
           } else if (each.kind === 'began') {
             one.busy++
-            connections.began(socket)
+            connections.requestStarted(socket)
           } else if (one.busy > 0) {
             one.busy--
-            connections.ended(socket)
+            connections.requestEnded(socket)
             model = [...model.filter(other => other !== one), one]
           }
         }

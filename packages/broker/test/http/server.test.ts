@@ -85,7 +85,12 @@ describe('AdminServer', () => {
     const { response, ends } = recorded(() => turns)
     setImmediate(turn)
     await send(
-      { request: { method: 'GET', complete: true } as IncomingMessage, response, correlationId: '', isLast: false },
+      {
+        request: { method: 'GET', complete: true } as IncomingMessage,
+        response,
+        correlationId: '',
+        closesConnection: false
+      },
       { status: 200, contentType: 'text/plain', text: '', pieces: PIECES }
     )
     isOver = true

@@ -41,7 +41,7 @@ test('schemas are read with the released RPC', async () => {
   const records = [{ offset: 0, key: null, value: null, timestampMs: 1 }]
   const log = new SchemasTopicReader({
     clock,
-    own: {} as SchemaTopic,
+    localTopic: {} as SchemaTopic,
     locateLeader: () => 2,
     reader: () => readerWith([1, 2]),
     sendRpc: async (_, name) =>

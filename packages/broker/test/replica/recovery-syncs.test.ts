@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { RecoverySyncs } from '../../src/replica/replica-opener.ts'
-import { letRun } from '../completed.ts'
+import { yieldToEventLoop } from '../completed.ts'
 
 test('the fsyncs of all logs start at once, and the wait ends with the last one', async () => {
   const clock = new ManualClock()
@@ -19,11 +19,11 @@ test('the fsyncs of all logs start at once, and the wait ends with the last one'
     isOver = true
   })
   for (const log of logs) {
-    await letRun()
+    await yieldToEventLoop()
     expect(isOver).toBe(false)
     log.durableEndOffset = 5
     clock.advance(2)
   }
-  await letRun()
+  await yieldToEventLoop()
   expect(isOver).toBe(true)
 })

@@ -3,7 +3,7 @@ import { describeCluster } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printFacts, printJson, printTable } from '../output/table.ts'
+import { printFields, printJson, printTable } from '../output/table.ts'
 
 export async function clusterDescribe(call: Call): Promise<number> {
   const { io, options } = call
@@ -15,7 +15,7 @@ export async function clusterDescribe(call: Call): Promise<number> {
     printJson(io.stdout, { clusterId: response.clusterId, controllerId: response.controllerId, brokers })
     return ExitCode.ok
   }
-  printFacts(io.stdout, [
+  printFields(io.stdout, [
     ['cluster', response.clusterId],
     ['controller', response.controllerId < 0 ? 'none' : `broker ${response.controllerId}`]
   ])

@@ -21,13 +21,13 @@ import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
+import { bold, printFields, printIndented, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import {
   type RemoteStatus,
   type RemoteStatusReader,
-  remoteFacts,
   remoteFindings,
+  remoteStatusFields,
   remoteStatusReader
 } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
@@ -113,10 +113,10 @@ function printStatus(sink: Sink, status: Status): void {
   // Without an active controller, broker liveness is stale.
   const isStale = state.quorum !== null && state.quorum.leaderId < 0
   const topics = new Set(partitions.map(({ topic }) => topic)).size
-  printFacts(sink, [
+  printFields(sink, [
     ['cluster', clusterId],
     ['holds', `${counted(topics, 'topic')} with ${counted(partitions.length, 'partition')}`],
-    ...remoteFacts(status.remoteStorage),
+    ...remoteStatusFields(status.remoteStorage),
     ['state', findings.length === 0 ? 'healthy' : `${counted(findings.length, 'problem')}, see below`]
   ])
   printTable(

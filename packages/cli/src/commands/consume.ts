@@ -17,7 +17,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { jsonPrinter, OutputBuffer, type Printer, rawPrinter } from '../output/records.ts'
-import type { ReadSchemas } from '../schema/record-schemas.ts'
+import type { SchemaRecordDecoder } from '../schema/record-schemas.ts'
 import { parseTime } from '../time-text.ts'
 import { parseInteger, UsageError, unescape } from '../usage-error.ts'
 
@@ -149,8 +149,8 @@ function toCliError(error: unknown, { args: [topic], options: { group } }: Call<
   return new Error(lines.join('\n'))
 }
 
-async function openSchemas(call: Call<ConsumeOptions>): Promise<ReadSchemas> {
-  const [{ ReadSchemas: Schemas, warningPrinter }, { SchemaRegistry }] = await Promise.all([
+async function openSchemas(call: Call<ConsumeOptions>): Promise<SchemaRecordDecoder> {
+  const [{ SchemaRecordDecoder: Schemas, warningPrinter }, { SchemaRegistry }] = await Promise.all([
     import('../schema/record-schemas.ts'),
     import('../schema/registry.ts')
   ])
@@ -178,7 +178,7 @@ interface DeliveryContext {
   readonly stopsAtEnd: boolean
   readonly state: ConsumeState
   /** Null if records are printed without schema decoding. */
-  readonly schemas: ReadSchemas | null
+  readonly schemas: SchemaRecordDecoder | null
 }
 
 function createDeliverCallback(

@@ -3,7 +3,7 @@ import { dumpCheckpoint, dumpMarker, dumpSnapshot } from '../dump/dump-checkpoin
 import { dumpOffsetIndex, dumpTimeIndex, dumpTransactionIndex } from '../dump/dump-index.ts'
 import { SegmentDump } from '../dump/dump-segment.ts'
 import { type DumpFile, findFiles } from '../dump/find-files.ts'
-import { Report } from '../dump/report.ts'
+import { DumpReport } from '../dump/report.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 
@@ -16,7 +16,7 @@ export interface DumpLogOptions {
 /** Prints and checks log files. Fails if one is corrupt. */
 export async function dumpLog({ io, args, options }: Call<DumpLogOptions>): Promise<number> {
   const { json = false, quiet = false, records = false, values = false } = options
-  const report = new Report(io.stdout, { json, quiet })
+  const report = new DumpReport(io.stdout, { json, quiet })
   for (const file of findFiles(args)) {
     await dumpFile(file, report, { records: records || values, values })
     await report.drained()
@@ -25,7 +25,11 @@ export async function dumpLog({ io, args, options }: Call<DumpLogOptions>): Prom
   return report.damagedFiles === 0 ? ExitCode.ok : ExitCode.failure
 }
 
-async function dumpFile(file: DumpFile, report: Report, options: { records: boolean; values: boolean }): Promise<void> {
+async function dumpFile(
+  file: DumpFile,
+  report: DumpReport,
+  options: { records: boolean; values: boolean }
+): Promise<void> {
   switch (file.kind) {
     case 'log':
       return new SegmentDump(file, report, options).run()

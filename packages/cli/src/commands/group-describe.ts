@@ -13,7 +13,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { bold, type Column, printFields, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
@@ -82,7 +82,7 @@ function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
 function printGroup(sink: Sink, groupLag: GroupLag, { members, state }: GroupDescribeOptions): void {
   const { group } = groupLag
   sink.line(bold(sink, `Group ${group.groupId}`))
-  printFacts(sink, [
+  printFields(sink, [
     ...summaryFields(group),
     ...(members || state ? [] : [['lag', groupLag.totalLag ?? 'unknown'] as const])
   ])

@@ -16,7 +16,7 @@ import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { bold, type Column, printFields, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 import { deleteConfirmed, type GroupDeleteOptions } from './group-delete.ts'
@@ -133,7 +133,7 @@ function printQueues(sink: Sink, queues: readonly Queue[]): void {
 function printQueue(sink: Sink, queue: QueueDetails): void {
   const { group, partitions, members } = queue
   sink.line(bold(sink, `Queue ${printable(group)}`))
-  printFacts(sink, summaryFields(queue))
+  printFields(sink, summaryFields(queue))
   const columns: readonly Column<QueuePartition>[] = [
     { title: 'TOPIC', value: row => row.topic, canTruncate: true },
     countColumn('PARTITION', row => row.partition),

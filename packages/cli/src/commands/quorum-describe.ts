@@ -6,7 +6,7 @@ import { BrokerError } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printFacts, printJson, printTable } from '../output/table.ts'
+import { printFields, printJson, printTable } from '../output/table.ts'
 
 export async function quorumDescribe(call: Call): Promise<number> {
   const { io, options } = call
@@ -19,7 +19,7 @@ export async function quorumDescribe(call: Call): Promise<number> {
   }
   const { leaderId, epoch, highWatermark, voters, observers } = quorum
   const majority = Math.floor(voters.length / 2) + 1
-  printFacts(io.stdout, [
+  printFields(io.stdout, [
     ['leader', leaderId < 0 ? 'none: metadata changes are unavailable' : `broker ${leaderId}, epoch ${epoch}`],
     ['voters', `${voters.length}, of which ${majority} must be live`],
     ['high watermark', highWatermark]

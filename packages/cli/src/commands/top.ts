@@ -7,7 +7,7 @@ import type { Call, InternalOption } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import { usableRows, watch } from '../output/watch.ts'
 import { sampleCluster } from '../top/cluster.ts'
-import { type Reading, readingOf } from '../top/reading.ts'
+import { readingOf, type TopSnapshot } from '../top/reading.ts'
 import { type ScreenSize, screenOf } from '../top/screen.ts'
 
 export interface TopOptions extends AdminOption, InternalOption {
@@ -25,7 +25,7 @@ export async function top(call: Call<TopOptions>): Promise<number> {
   const target = { address, clock: io.clock, timeoutMs: options.timeout }
   let before = await takeScrape(target)
   let sample = await sampleCluster(target)
-  const read = async (): Promise<Reading> => {
+  const read = async (): Promise<TopSnapshot> => {
     const after = await takeNewerScrape(before, target)
     const nextSample = await sampleCluster(target)
     const reading = readingOf({ before, after }, { before: sample, after: nextSample })

@@ -8,7 +8,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { retentionBoundsOf, retentionText } from '../output/effective-retention.ts'
-import { bold, printFacts, printJson, printTable } from '../output/table.ts'
+import { bold, printFields, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 
@@ -75,7 +75,7 @@ function remoteLogsOf(
 function printTopic(sink: Sink, { name, id, configs, keeps, partitions }: Description): void {
   const settings = Object.entries(configs).map(([setting, value]) => `${setting}=${value ?? ''}`)
   sink.line(bold(sink, `Topic ${name}`))
-  printFacts(sink, [
+  printFields(sink, [
     ['id', id],
     ['partitions', partitions.length],
     ['changed settings', settings.join(', ') || 'none'],

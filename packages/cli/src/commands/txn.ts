@@ -22,7 +22,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { parseTopics, resolveTopics } from '../options/topic-selection.ts'
-import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { bold, type Column, printFields, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import { confirmChange } from '../prompt.ts'
 import type { Sink } from '../sink.ts'
@@ -124,7 +124,7 @@ function printTransaction(sink: Sink, transaction: TransactionDescription, nowMs
   const startTime = startedMs === null ? 'never' : formatTimestamp(startedMs)
   const age = startedMs !== null && isOpen(transaction) ? `, ${formatDuration(Math.max(0, nowMs - startedMs))} ago` : ''
   sink.line(bold(sink, `Transactional id ${transactionalId}`))
-  printFacts(sink, [
+  printFields(sink, [
     ['state', state],
     ['last transaction', `${startTime}${age}`],
     ['timeout', formatDuration(timeoutMs)],

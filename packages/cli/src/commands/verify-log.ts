@@ -59,7 +59,7 @@ export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): 
   } finally {
     progress.stop()
   }
-  if (output.hasDamage) return ExitCode.damaged
+  if (output.hasCorruption) return ExitCode.damaged
   return output.hasUnreadable ? ExitCode.usage : ExitCode.ok
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { markerProblem, readCheckpointText, snapshotProblem } from '@streambus/storage-log/verify'
 import type { DumpFile } from './find-files.ts'
-import type { Fact, Report } from './report.ts'
+import type { DumpReport, FieldValue } from './report.ts'
 
 interface CheckpointLayout {
   readonly item: string
@@ -19,7 +19,7 @@ const LAYOUTS: Partial<Record<DumpFile['kind'], CheckpointLayout>> = {
 }
 
 /** Prints a file in Kafka's checkpoint format: version, row count, rows. StreamBus appends a checksum line. */
-export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
+export function dumpCheckpoint({ path, kind }: DumpFile, report: DumpReport): void {
   const layout = LAYOUTS[kind]
   if (layout === undefined) return
   const bytes = readFileSync(path)
@@ -27,7 +27,7 @@ export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
   const row = { numbers: layout.numbers.length, isNamed: layout.name !== null, needsChecksum: false }
   const text = readCheckpointText(bytes, row)
   for (const [i, fields] of text.rows.entries()) {
-    const rowFields: Record<string, Fact> = layout.name === null ? {} : { [layout.name]: text.names[i] ?? '' }
+    const rowFields: Record<string, FieldValue> = layout.name === null ? {} : { [layout.name]: text.names[i] ?? '' }
     for (const [column, name] of layout.numbers.entries()) rowFields[name] = fields[column] ?? 0
     report.item(layout.item, rowFields)
   }
@@ -36,11 +36,11 @@ export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
 }
 
 /** The clean-shutdown marker: JSON with a version and the broker's epoch. */
-export function dumpMarker({ path }: DumpFile, report: Report): void {
+export function dumpMarker({ path }: DumpFile, report: DumpReport): void {
   const bytes = readFileSync(path)
   report.begin(path)
   const problem = markerProblem(bytes)
-  if (problem === null) report.item('marker', JSON.parse(bytes.toString('utf8')) as Record<string, Fact>)
+  if (problem === null) report.item('marker', JSON.parse(bytes.toString('utf8')) as Record<string, FieldValue>)
   else report.problem(0, problem)
   report.end({ file: path, bytes: bytes.length, counts: {} })
 }
@@ -49,7 +49,7 @@ const HEADER_BYTES = 10
 const ENTRY_BYTES = 46
 
 /** Producer snapshot in Kafka's format: version, CRC-32C, count, and 46 bytes per entry. */
-export function dumpSnapshot({ path }: DumpFile, report: Report): void {
+export function dumpSnapshot({ path }: DumpFile, report: DumpReport): void {
   const bytes = readFileSync(path)
   report.begin(path)
   const problem = snapshotProblem(bytes)

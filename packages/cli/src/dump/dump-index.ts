@@ -4,13 +4,13 @@ import { formatTimestamp } from '@streambus/admin/format'
 import { nodeDisk } from '@streambus/base/node'
 import { readTransactionSeal, TRANSACTION_ENTRY_BYTES, TRANSACTION_SEAL_BYTES } from '@streambus/storage-log/verify'
 import type { DumpFile } from './find-files.ts'
-import type { Report } from './report.ts'
+import type { DumpReport } from './report.ts'
 
 const OFFSET_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
 
 /** An offset index entry is an int32 relative offset and an int32 position. Both must increase. */
-export function dumpOffsetIndex(file: DumpFile, report: Report): void {
+export function dumpOffsetIndex(file: DumpFile, report: DumpReport): void {
   const previousEntry = { offset: -1, position: -1 }
   dumpEntries(file, report, OFFSET_ENTRY_BYTES, (bytes, at) => {
     const relativeOffset = bytes.readInt32BE(at)
@@ -24,7 +24,7 @@ export function dumpOffsetIndex(file: DumpFile, report: Report): void {
 }
 
 /** A time index entry is an int64 timestamp and an int32 relative offset. Neither may decrease. */
-export function dumpTimeIndex(file: DumpFile, report: Report): void {
+export function dumpTimeIndex(file: DumpFile, report: DumpReport): void {
   const previousEntry = { timestamp: -1, offset: -1 }
   dumpEntries(file, report, TIME_ENTRY_BYTES, (bytes, at) => {
     const timestamp = Number(bytes.readBigInt64BE(at))
@@ -40,7 +40,7 @@ export function dumpTimeIndex(file: DumpFile, report: Report): void {
 /** Kafka preallocates the indexes of an active segment, so trailing zeros are not entries. */
 function dumpEntries(
   { path }: DumpFile,
-  report: Report,
+  report: DumpReport,
   entryBytes: number,
   visit: (bytes: Buffer, at: number) => void
 ): void {
@@ -60,7 +60,7 @@ function dumpEntries(
  * Aborted transactions in Kafka's format: int16 version (0), int64 producer id, first offset, offset of the marker,
  * last stable offset. StreamBus appends a checksummed trailer (the seal), which is shorter than an entry.
  */
-export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
+export function dumpTransactionIndex({ path }: DumpFile, report: DumpReport): void {
   const bytes = readFileSync(path)
   const trailer = readTransactionSeal(nodeDisk, path)
   const endPosition = bytes.length - (trailer === null ? 0 : TRANSACTION_SEAL_BYTES)

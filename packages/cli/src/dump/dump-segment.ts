@@ -33,7 +33,7 @@ import {
 import { findValidBatch } from '@streambus/storage-log/verify'
 import { jsonContents } from '../output/records.ts'
 import type { DumpFile } from './find-files.ts'
-import type { Report } from './report.ts'
+import type { DumpReport } from './report.ts'
 
 export interface SegmentOptions {
   readonly records: boolean
@@ -58,14 +58,14 @@ const ZERO_CHECK_BYTES = 64 * 1024
 /** Goes through a .log file batch by batch, holding one batch in memory at a time. */
 export class SegmentDump {
   readonly #file: DumpFile
-  readonly #report: Report
+  readonly #report: DumpReport
   readonly #options: SegmentOptions
   #buffer: Buffer = Buffer.allocUnsafe(1024 * 1024)
   #batches = 0
   #records = 0
   #nextOffset: number
 
-  constructor(file: DumpFile, report: Report, options: SegmentOptions) {
+  constructor(file: DumpFile, report: DumpReport, options: SegmentOptions) {
     this.#file = file
     this.#report = report
     this.#options = options

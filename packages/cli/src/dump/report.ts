@@ -2,9 +2,9 @@
 import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
 
-export type Fact = string | number | boolean | null | Record<string, unknown> | readonly Record<string, unknown>[]
+export type FieldValue = string | number | boolean | null | Record<string, unknown> | readonly Record<string, unknown>[]
 
-export interface Verdict {
+export interface FileSummary {
   readonly file: string
   readonly bytes: number
   /** Item counts, such as batches and records. */
@@ -12,7 +12,7 @@ export interface Verdict {
 }
 
 /** Prints one line per batch, record or entry, and one verdict per file, as text or as JSON lines. */
-export class Report {
+export class DumpReport {
   readonly #sink: Sink
   readonly #json: boolean
   readonly #quiet: boolean
@@ -41,7 +41,7 @@ export class Report {
   }
 
   /** Prints one batch, record or index entry. */
-  item(type: string, fields: Readonly<Record<string, Fact>>): void {
+  item(type: string, fields: Readonly<Record<string, FieldValue>>): void {
     if (this.#quiet) return
     if (this.#json) {
       this.#sink.line(JSON.stringify({ type, file: this.#file, ...fields }))
@@ -59,7 +59,7 @@ export class Report {
     this.#sink.line(`  DAMAGED at byte ${position}: ${message}`)
   }
 
-  end({ file, bytes, counts }: Verdict): void {
+  end({ file, bytes, counts }: FileSummary): void {
     const problems = this.#problems
     if (problems.length > 0) this.#corruptFileCount++
     const isSound = problems.length === 0
@@ -78,7 +78,7 @@ export class Report {
 }
 
 /** Quotes anything but a plain word, so that a value cannot look like another field or control the terminal. */
-function formatValue(value: Fact): string {
+function formatValue(value: FieldValue): string {
   if (typeof value === 'string') return /^[\w.:+-]+$/.test(value) ? value : printable(JSON.stringify(value))
   return typeof value === 'object' && value !== null ? printable(JSON.stringify(value)) : String(value)
 }

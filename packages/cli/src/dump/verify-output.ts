@@ -7,8 +7,8 @@ import type { Sink } from '../sink.ts'
 const FINDINGS_MAX = 100
 
 interface FileFindings {
-  readonly listed: Finding[]
-  damage: number
+  readonly printableFindings: Finding[]
+  corruptionCount: number
   warnings: number
   total: number
 }
@@ -36,7 +36,7 @@ export class VerifyOutput {
     this.#options = options
   }
 
-  get hasDamage(): boolean {
+  get hasCorruption(): boolean {
     return this.#totals.damaged > 0
   }
 
@@ -51,17 +51,22 @@ export class VerifyOutput {
   finding(finding: Finding): void {
     const { onlyPath } = this.#options
     if (onlyPath !== null && finding.path !== onlyPath) return
-    const fileFindings = this.#findings.get(finding.path) ?? { listed: [], damage: 0, warnings: 0, total: 0 }
+    const fileFindings = this.#findings.get(finding.path) ?? {
+      printableFindings: [],
+      corruptionCount: 0,
+      warnings: 0,
+      total: 0
+    }
     this.#findings.set(finding.path, fileFindings)
     fileFindings.total++
     if (finding.severity === 'warning') fileFindings.warnings++
     if (finding.code === 'unreadable' && finding.severity === 'damage') this.#totals.unreadable++
-    else if (finding.severity === 'damage') fileFindings.damage++
+    else if (finding.severity === 'damage') fileFindings.corruptionCount++
     // When the limit is reached, corruption findings replace less severe ones.
-    if (fileFindings.listed.length < FINDINGS_MAX) fileFindings.listed.push(finding)
+    if (fileFindings.printableFindings.length < FINDINGS_MAX) fileFindings.printableFindings.push(finding)
     else if (finding.severity === 'damage') {
-      const minorIndex = fileFindings.listed.findIndex(each => each.severity !== 'damage')
-      if (minorIndex >= 0) fileFindings.listed[minorIndex] = finding
+      const minorIndex = fileFindings.printableFindings.findIndex(each => each.severity !== 'damage')
+      if (minorIndex >= 0) fileFindings.printableFindings[minorIndex] = finding
     }
   }
 
@@ -118,11 +123,11 @@ export class VerifyOutput {
   }
 
   #print(file: CheckedFile, fileFindings: FileFindings | null): void {
-    const isSound = fileFindings === null || fileFindings.damage === 0
+    const isSound = fileFindings === null || fileFindings.corruptionCount === 0
     if (!isSound) this.#totals.damaged++
     if (!isSound) this.#corruptFilesInPartition++
     if (fileFindings !== null && fileFindings.warnings > 0) this.#totals.warnings++
-    const findings = fileFindings?.listed ?? []
+    const findings = fileFindings?.printableFindings ?? []
     const omitted = (fileFindings?.total ?? 0) - findings.length
     if (this.#options.json) {
       const jsonFindings = findings.map(({ severity, code, position, message, nextOffset }) => {

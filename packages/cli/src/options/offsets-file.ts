@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import { decodeText } from '@streambus/base'
 import type { PartitionOffset } from '@streambus/client'
-import { declaredSeparator, dropEmptyEnd, separatorsFor, splitRow } from '../csv.ts'
+import { declaredSeparator, separatorsFor, splitRow, trimEmptyColumns } from '../csv.ts'
 import { parseInteger, UsageError } from '../usage-error.ts'
 
 /** Enough for over a million partitions. */
@@ -104,7 +104,7 @@ export function formatOffset({ topic, partition, offset }: PartitionOffset): str
 /** Splits a row into trimmed columns. */
 function splitColumns(line: string, separator: string): string[] | null {
   const columns = splitRow(line, separator)
-  return columns && dropEmptyEnd(columns, COLUMNS_MIN).map(column => column.trim())
+  return columns && trimEmptyColumns(columns, COLUMNS_MIN).map(column => column.trim())
 }
 
 /** Reorders the columns by the header row, if it names all required ones. */

@@ -110,7 +110,7 @@ export function bold(sink: Sink, text: string): string {
 }
 
 /** `name: value` lines with aligned values. */
-export function printFacts(sink: Sink, fields: readonly (readonly [name: string, value: string | number])[]): void {
+export function printFields(sink: Sink, fields: readonly (readonly [name: string, value: string | number])[]): void {
   const width = Math.max(...fields.map(([name]) => name.length)) + 1
   for (const [name, value] of fields) {
     const [firstLine = '', ...continuationLines] = wrapText(

@@ -1,5 +1,5 @@
 // Turns the rows of a CSV file into records: a value, or a key and a value.
-import { declaredSeparator, dropEmptyEnd, separatorsFor, splitRow } from '../csv.ts'
+import { declaredSeparator, separatorsFor, splitRow, trimEmptyColumns } from '../csv.ts'
 import { InputError } from '../errors.ts'
 
 const COLUMNS_MAX = 2
@@ -59,7 +59,7 @@ export class CsvRecords {
   }
 
   #handleRow(row: readonly string[], line: number): void {
-    const columns = dropEmptyEnd(row, this.#columnCount || Math.min(row.length, COLUMNS_MAX))
+    const columns = trimEmptyColumns(row, this.#columnCount || Math.min(row.length, COLUMNS_MAX))
     const isFirst = this.#columnCount === 0
     if (isFirst) this.#columnCount = columns.length
     if (columns.length > COLUMNS_MAX || columns.length !== this.#columnCount) {

@@ -24,7 +24,7 @@ export function warningPrinter(stderr: { line(text: string): void }): (text: str
 }
 
 /** Decodes consumed records with their schemas. A record without a schema is left unchanged. */
-export class ReadSchemas {
+export class SchemaRecordDecoder {
   readonly #registry: SchemaRegistry
   readonly #options: CodecOptions
   /** Codecs by schema id. Null if the id has no usable schema. */

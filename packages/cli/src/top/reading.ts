@@ -14,7 +14,7 @@ import { type ClusterReading, type ClusterSample, clusterReadingOf } from './clu
  * `cluster`, `groups` and `missingBrokers` cover the whole cluster; the other fields describe the scraped broker. Null
  * values are unknown. Rates are per second.
  */
-export interface Reading {
+export interface TopSnapshot {
   readonly cluster: ClusterReading | null
   readonly missingBrokers: readonly number[]
   /** False if the admin API is unavailable, so that `groups` has only the groups that this broker coordinates. */
@@ -30,8 +30,8 @@ export interface Reading {
     /** Share of the time in which the event loop was busy, 0 … 1. */
     readonly loopBusy: number | null
   }
-  readonly produce: Flow
-  readonly consume: Flow
+  readonly produce: TrafficStats
+  readonly consume: TrafficStats
   readonly requests: readonly RequestRate[]
   readonly errorsPerSecond: number | null
   readonly disk: {
@@ -45,7 +45,7 @@ export interface Reading {
   readonly groups: readonly GroupReading[]
 }
 
-export interface Flow {
+export interface TrafficStats {
   readonly messages: number | null
   readonly bytes: number | null
   readonly p50Seconds: number | null
@@ -77,7 +77,7 @@ export interface GroupReading {
 export function readingOf(
   interval: ScrapeInterval,
   samples?: { before: ClusterSample; after: ClusterSample }
-): Reading {
+): TopSnapshot {
   const { after } = interval
   const cluster = samples === undefined ? null : clusterReadingOf(samples.before, samples.after)
   const groupListing = samples?.after.groups ?? null
@@ -124,7 +124,7 @@ function freeShareOf({ after }: ScrapeInterval): number | null {
   return validRatios.length === 0 ? null : Math.min(...validRatios)
 }
 
-function trafficStatsOf(interval: ScrapeInterval, pastTense: string, verb: string): Flow {
+function trafficStatsOf(interval: ScrapeInterval, pastTense: string, verb: string): TrafficStats {
   return {
     messages: rate(interval, `streambus_messages_${pastTense}_total`),
     bytes: rate(interval, `streambus_bytes_${pastTense}_total`),
@@ -141,7 +141,7 @@ function requestsOf(interval: ScrapeInterval): RequestRate[] {
   return rates.filter(({ perSecond }) => perSecond > 0).sort((a, b) => b.perSecond - a.perSecond)
 }
 
-function topicsOf(interval: ScrapeInterval): Reading['topics'] {
+function topicsOf(interval: ScrapeInterval): TopSnapshot['topics'] {
   const name = 'streambus_topic_bytes_in_total'
   const metricValue = (metric: string, topic: string): number =>
     rate(interval, metric, labels => labels['topic'] === topic) ?? 0

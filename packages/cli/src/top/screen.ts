@@ -10,7 +10,7 @@ import {
 import { statusOf, statusText } from '@streambus/admin/lag'
 import { type Column, renderTable } from '../output/table.ts'
 import type { BrokerReading } from './cluster.ts'
-import type { Flow, GroupReading, Reading } from './reading.ts'
+import type { GroupReading, TopSnapshot, TrafficStats } from './reading.ts'
 
 /** The maximum number of rows in each list. */
 const ROWS_MAX = 8
@@ -26,7 +26,7 @@ export interface ScreenSize {
 }
 
 /** Renders the values as terminal lines, starting with `title`. */
-export function screenOf(reading: Reading, title: string, size: ScreenSize = {}): string[] {
+export function screenOf(reading: TopSnapshot, title: string, size: ScreenSize = {}): string[] {
   const { columns = Number.POSITIVE_INFINITY, rows = Number.POSITIVE_INFINITY, internal = false } = size
   const topics = reading.topics.filter(({ isInternal }) => internal || !isInternal)
   const head = headerLines(reading, title)
@@ -70,7 +70,7 @@ function distributeLines(heights: readonly number[], availableLines: number): nu
   return lineCounts
 }
 
-function headerLines(reading: Reading, title: string): string[] {
+function headerLines(reading: TopSnapshot, title: string): string[] {
   const { broker, disk, errorsPerSecond, produce, consume, cluster, missingBrokers, hasAllGroups } = reading
   const brokers = cluster?.brokers ?? []
   const clusterLines =
@@ -125,7 +125,7 @@ const BROKER_COLUMNS: readonly Column<BrokerRow>[] = [
   { title: 'DISK', value: row => bytes(row.usedBytes), align: 'right' }
 ]
 
-const TRAFFIC_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
+const TRAFFIC_COLUMNS: readonly Column<TrafficStats & { readonly name: string }>[] = [
   { title: '', value: row => row.name },
   { title: 'MESSAGES/S', value: row => perSecond(row.messages), align: 'right' },
   { title: 'BYTES/S', value: row => bytes(row.bytes), align: 'right' },
@@ -133,12 +133,12 @@ const TRAFFIC_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
   { title: 'P99', value: row => formatLatency(row.p99Seconds), align: 'right' }
 ]
 
-const REQUEST_COLUMNS: readonly Column<Reading['requests'][number]>[] = [
+const REQUEST_COLUMNS: readonly Column<TopSnapshot['requests'][number]>[] = [
   { title: 'REQUEST', value: row => row.api, canTruncate: true },
   { title: 'PER SECOND', value: row => perSecond(row.perSecond), align: 'right' }
 ]
 
-const TOPIC_COLUMNS: readonly Column<Reading['topics'][number]>[] = [
+const TOPIC_COLUMNS: readonly Column<TopSnapshot['topics'][number]>[] = [
   { title: 'TOPIC', value: row => row.topic, canTruncate: true },
   { title: 'IN/S', value: row => bytes(row.bytesIn), align: 'right' },
   { title: 'OUT/S', value: row => bytes(row.bytesOut), align: 'right' }

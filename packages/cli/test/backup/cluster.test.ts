@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { freePort, startBroker, startCluster, tempDir } from '@streambus/testkit'
 import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { run } from '../fake-io.ts'
-import { cli, expectWhole, Transfers } from './transfers.ts'
+import { cli, expectAtomic, Transfers } from './transfers.ts'
 
 const CONFIG = {
   'offsets.topic.num.partitions': 3,
@@ -104,7 +104,7 @@ test('five brokers with mixed replication factors and a failover are restored on
     begin(`start a restored cluster of ${directories.length}`)
     const bootstrap = await startOn(directories)
     begin('check the transactions')
-    for (const each of before) await expectWhole(bootstrap, { ...each, ...topics })
+    for (const each of before) await expectAtomic(bootstrap, { ...each, ...topics })
     begin('check the settings')
     expect(await settingsIn(bootstrap)).toEqual(settings)
     const described = await cli(['topic', 'describe', 'credit', '--json', '-b', bootstrap])

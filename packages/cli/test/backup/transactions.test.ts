@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { cli, expectWhole, Transfers } from './transfers.ts'
+import { cli, expectAtomic, Transfers } from './transfers.ts'
 
 const CONFIG = { 'offsets.topic.num.partitions': 2, 'transaction.state.log.num.partitions': 2 }
 
@@ -40,7 +40,7 @@ test('a backup under load has whole transactions, and their producers continue a
   for (const { name, before } of backups) {
     await cli(['restore', `${root}/${name}`, '--log-dirs', `${root}/${name}-restored`])
     const restored = await brokerIn(`${root}/${name}-restored`)
-    for (const each of before) await expectWhole(restored.bootstrap, { ...each, ...topics })
+    for (const each of before) await expectAtomic(restored.bootstrap, { ...each, ...topics })
   }
 })
 

@@ -74,7 +74,7 @@ function numbersIn(bootstrap: string, topic: string, id: string): Promise<number
 }
 
 /** Each transaction is in all topics and the group's offset, or in none; and the same id can write more. */
-export async function expectWhole(
+export async function expectAtomic(
   bootstrap: string,
   of: { id: string; acknowledged: readonly number[]; plain: readonly string[]; compacted: string }
 ): Promise<void> {

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { assignmentOf, GroupRig } from '../group/group-rig.ts'
+import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
 const TERMINAL = { terminal: { rows: 24, columns: 80 } }
 
-let rig: GroupRig
+let rig: GroupFixture
 beforeAll(async () => {
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
   await rig.topic('orders', [10])
   await rig.join('busy', { assignment: assignmentOf({ orders: [0] }) })
 })

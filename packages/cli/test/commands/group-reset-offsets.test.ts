@@ -2,13 +2,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { assignmentOf, GroupRig } from '../group/group-rig.ts'
+import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
-let rig: GroupRig
+let rig: GroupFixture
 let directory: TempDir
 beforeAll(async () => {
   directory = tempDir('reset')
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
   await rig.topic('orders', [10, 20, 30])
   await rig.topic('clicks', [5])
 })

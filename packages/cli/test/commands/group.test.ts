@@ -2,11 +2,11 @@ import net from 'node:net'
 import { beginTransaction, ManualClock } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { run } from '../fake-io.ts'
-import { assignmentOf, GroupRig } from '../group/group-rig.ts'
+import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
-let rig: GroupRig
+let rig: GroupFixture
 beforeAll(async () => {
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
   await rig.topic('orders', [10, 20, 30])
   await rig.topic('clicks', [5])
   await rig.commit('idle', 'orders', { 0: 9, 1: 4 })
@@ -159,7 +159,7 @@ describe('group lag', () => {
   })
 
   it('ignores the admin port of another cluster', async () => {
-    const other = await GroupRig.start()
+    const other = await GroupFixture.start()
     try {
       const env = { STREAMBUS_ADMIN: other.broker.adminUrl }
       const { stdout } = await rig.cli(['group', 'lag', 'busy', '--json'], { env })
@@ -246,7 +246,7 @@ describe('group lag --watch', () => {
 
 describe('a broker without groups', () => {
   it('reports that it has none', async () => {
-    const fresh = await GroupRig.start()
+    const fresh = await GroupFixture.start()
     try {
       expect(await fresh.json('group', 'list')).toEqual([])
       expect(await fresh.json('group', 'lag')).toEqual([])

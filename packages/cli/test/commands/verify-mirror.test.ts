@@ -1,15 +1,15 @@
 import { commitOffsets, createClient, fetchCommitted, TransactionalProducer } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { assignmentOf, GroupRig } from '../group/group-rig.ts'
+import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
-let source: GroupRig
-let target: GroupRig
+let source: GroupFixture
+let target: GroupFixture
 let from: ClusterClient
 let to: ClusterClient
 beforeAll(async () => {
-  source = await GroupRig.start()
-  target = await GroupRig.start()
+  source = await GroupFixture.start()
+  target = await GroupFixture.start()
   from = createClient({ bootstrap: source.broker.bootstrap, clientId: 'test' })
   to = createClient({ bootstrap: target.broker.bootstrap, clientId: 'test' })
 })

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Outcome } from '../fake-io.ts'
-import { GroupRig } from '../group/group-rig.ts'
+import { GroupFixture } from '../group/group-rig.ts'
 
-let rig: GroupRig
+let rig: GroupFixture
 beforeAll(async () => {
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
 })
 afterAll(() => rig.stop())
 

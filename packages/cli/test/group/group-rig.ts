@@ -9,7 +9,7 @@ import { type Outcome, type RunOptions, run } from '../fake-io.ts'
 const SESSION_TIMEOUT_MS = 30_000
 
 /** An in-memory broker, with helpers to run commands and to create groups through raw requests. */
-export class GroupRig {
+export class GroupFixture {
   readonly broker: TestBroker
   readonly #cluster: ClusterClient
 
@@ -18,9 +18,9 @@ export class GroupRig {
     this.#cluster = cluster
   }
 
-  static async start(): Promise<GroupRig> {
+  static async start(): Promise<GroupFixture> {
     const broker = await startBroker({ memory: true, config: { 'group.initial.rebalance.delay.ms': '0' } })
-    return new GroupRig(broker, createClient({ bootstrap: broker.bootstrap, clientId: 'tester' }))
+    return new GroupFixture(broker, createClient({ bootstrap: broker.bootstrap, clientId: 'tester' }))
   }
 
   async stop(): Promise<void> {

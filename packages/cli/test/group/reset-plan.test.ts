@@ -2,13 +2,13 @@ import { planReset } from '@streambus/admin'
 import { createClient } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { GroupRig } from './group-rig.ts'
+import { GroupFixture } from './group-rig.ts'
 
-let rig: GroupRig
+let rig: GroupFixture
 let cluster: ClusterClient
 
 beforeAll(async () => {
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
   await rig.topic('clicks', [5])
   cluster = createClient({ bootstrap: rig.broker.bootstrap, clientId: 'tester' })
 })

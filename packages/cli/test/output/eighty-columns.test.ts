@@ -1,15 +1,15 @@
 import { stripVTControlCharacters } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { run } from '../fake-io.ts'
-import { assignmentOf, GroupRig } from '../group/group-rig.ts'
+import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
 const LONG = 'a-name-that-somebody-needs-to-have-because-of-a-naming-convention'
 const TERMINAL = { rows: 50, columns: 80 }
 
-let rig: GroupRig
+let rig: GroupFixture
 let env: Record<string, string>
 beforeAll(async () => {
-  rig = await GroupRig.start()
+  rig = await GroupFixture.start()
   await rig.topic(LONG, [3, 5])
   await rig.commit(LONG, LONG, { 0: 1 })
   await rig.join(LONG, { assignment: assignmentOf({ [LONG]: [0, 1] }), instanceId: 'instance-of-a-stateful-set-0' })

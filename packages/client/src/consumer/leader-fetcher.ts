@@ -23,7 +23,7 @@ export interface Fetched {
   readonly next: number
 }
 
-export interface Result {
+export interface LeaderFetchResult {
   readonly fetched: readonly Fetched[]
   /** The first partition error; the other partitions' batches are valid. */
   readonly failure: Error | null
@@ -53,7 +53,7 @@ export class LeaderFetcher {
   }
 
   /** The next result, possibly empty; null at the end. Throws BrokerError and WireError. */
-  async next(): Promise<Result | null> {
+  async next(): Promise<LeaderFetchResult | null> {
     const pendingFetch = this.#prefetch ?? this.#fetch()
     if (pendingFetch === null) return null
     const response = this.#handleResponse(await pendingFetch)
@@ -87,7 +87,7 @@ export class LeaderFetcher {
     })
   }
 
-  #handleResponse(response: FetchResponse): Result {
+  #handleResponse(response: FetchResponse): LeaderFetchResult {
     if (response.errorCode !== 0) throw new BrokerError(errorByCode(response.errorCode), `topic ${this.#options.topic}`)
     const fetched: Fetched[] = []
     let failure: Error | null = null

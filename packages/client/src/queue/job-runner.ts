@@ -35,7 +35,7 @@ const NO_BYTES = Buffer.alloc(0)
 
 export class JobRunner<Data> {
   readonly #options: JobRunnerOptions<Data>
-  readonly #prefetch: Prefetch
+  readonly #prefetch: PrefetchEstimator
   /** Prefetched deliveries and the times of their arrival, oldest first. */
   readonly #waitingDeliveries = new Map<Delivery, number>()
   readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
@@ -50,7 +50,7 @@ export class JobRunner<Data> {
 
   constructor(options: JobRunnerOptions<Data>) {
     this.#options = options
-    this.#prefetch = new Prefetch(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
+    this.#prefetch = new PrefetchEstimator(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
     this.#timer = options.clock.after(STALL_MS, () => this.#checkStall())
   }
 
@@ -75,7 +75,7 @@ export class JobRunner<Data> {
     if (canStartNow) void this.#runJobLoop()
   }
 
-  lose(delivery: Delivery, error: Error): void {
+  onLockLost(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
     if (this.#waitingDeliveries.has(delivery)) return this.#releaseUnstarted(delivery)
     const job = this.#runningJobs.get(delivery)
@@ -177,7 +177,7 @@ export class JobRunner<Data> {
 }
 
 /** Estimates how many jobs a worker will start soon, and may therefore acquire in advance. */
-export class Prefetch {
+export class PrefetchEstimator {
   readonly #concurrency: number
   readonly #max: number
   #finishedCount = 0

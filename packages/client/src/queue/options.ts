@@ -6,36 +6,39 @@ import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
 
 /** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
 export function checkNames(apiName: string, options: unknown, validNames: readonly string[]): void {
-  if (typeof options !== 'object' || options === null) throw invalid(`the options of ${apiName}`, options, 'an object')
+  if (typeof options !== 'object' || options === null)
+    throw invalidOption(`the options of ${apiName}`, options, 'an object')
   for (const name in options) {
     if (!validNames.includes(name))
       throw new TypeError(`${apiName} has no option ${name}; it has ${validNames.join(', ')}`)
   }
 }
 
-export function invalid(name: string, value: unknown, expected: string): TypeError {
+export function invalidOption(name: string, value: unknown, expected: string): TypeError {
   return new TypeError(`${name} is ${inspect(value)}; expected ${expected}`)
 }
 
 export function millisecondsOf(name: string, duration: Duration, maxMs: number): number {
   const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
-  if (typeof ms !== 'number' || !(ms >= 0)) throw invalid(name, duration, "milliseconds, or a duration such as '30s'")
+  if (typeof ms !== 'number' || !(ms >= 0))
+    throw invalidOption(name, duration, "milliseconds, or a duration such as '30s'")
   if (ms > maxMs) throw new RangeError(`${name} is ${inspect(duration)}; the maximum is ${maxMs} ms`)
   return Math.ceil(ms)
 }
 
 export function integerOf(name: string, value: number, min: number): number {
-  if (!Number.isInteger(value) || value < min || value >= 2 ** 31) throw invalid(name, value, `an integer ≥ ${min}`)
+  if (!Number.isInteger(value) || value < min || value >= 2 ** 31)
+    throw invalidOption(name, value, `an integer ≥ ${min}`)
   return value
 }
 
 export function booleanOf(name: string, value: boolean): boolean {
-  if (typeof value !== 'boolean') throw invalid(name, value, 'true or false')
+  if (typeof value !== 'boolean') throw invalidOption(name, value, 'true or false')
   return value
 }
 
 export function textOf(name: string, value: string): string {
-  if (typeof value !== 'string') throw invalid(name, value, 'a string')
+  if (typeof value !== 'string') throw invalidOption(name, value, 'a string')
   return value
 }
 
@@ -44,7 +47,7 @@ export function headersOf(headers: AddOptions['headers']): { key: string; value:
   if (headers === undefined || headers === null) return []
   const isMap = types.isMap(headers)
   if (!isMap && Object.prototype.toString.call(headers) !== '[object Object]') {
-    throw invalid('headers', headers, 'an object or a Map')
+    throw invalidOption('headers', headers, 'an object or a Map')
   }
   const entries: [string, string][] = isMap ? [...headers] : Object.entries(headers)
   return entries
@@ -58,7 +61,7 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true })
 const JSON_CODEC: Codec<unknown> = {
   encode(data) {
     const text = JSON.stringify(data) as string | undefined
-    if (text === undefined) throw invalid("the job's data", data, 'a value that JSON can represent')
+    if (text === undefined) throw invalidOption("the job's data", data, 'a value that JSON can represent')
     return text
   },
   decode: bytes => JSON.parse(UTF8.decode(bytes)) as unknown
@@ -66,7 +69,7 @@ const JSON_CODEC: Codec<unknown> = {
 
 const BYTES_CODEC: Codec<unknown> = {
   encode(data) {
-    if (!(data instanceof Uint8Array)) throw invalid("the job's data", data, 'a Uint8Array or Buffer')
+    if (!(data instanceof Uint8Array)) throw invalidOption("the job's data", data, 'a Uint8Array or Buffer')
     return data
   },
   decode: bytes => bytes
@@ -76,5 +79,5 @@ export function codecOf<Data>(codec: QueueOptions<Data>['codec']): Codec<Data> {
   if (codec === undefined || codec === 'json') return JSON_CODEC as Codec<Data>
   if (codec === 'bytes') return BYTES_CODEC as Codec<Data>
   if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec
-  throw invalid('codec', codec, "'json', 'bytes' or { encode, decode }")
+  throw invalidOption('codec', codec, "'json', 'bytes' or { encode, decode }")
 }

@@ -16,7 +16,7 @@ import {
 import { isFatal } from '../share/share-member.ts'
 import { QueueError } from './errors.ts'
 import { messageOf } from './explain.ts'
-import { checkNames, invalid, textOf } from './options.ts'
+import { checkNames, invalidOption, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
 export const CLOCK: Required<Omit<Clock, 'skips'>> = { ...nodeClock, nextTurn: inNextTurn }
@@ -99,7 +99,7 @@ function tlsOf(tls: ConnectionOptions['tls']): ClientTls | null {
 
 function checkedSasl(sasl: SaslOptions): SaslOptions {
   checkNames('sasl', sasl, ['mechanism', 'username', 'password', 'token'])
-  if (!MECHANISMS.includes(sasl.mechanism)) throw invalid('sasl.mechanism', sasl.mechanism, MECHANISMS.join(', '))
+  if (!MECHANISMS.includes(sasl.mechanism)) throw invalidOption('sasl.mechanism', sasl.mechanism, MECHANISMS.join(', '))
   // These messages leave out the values, which are secrets.
   if (sasl.mechanism === 'OAUTHBEARER') {
     if (!['string', 'function'].includes(typeof sasl.token)) throw new TypeError('OAUTHBEARER requires sasl.token')

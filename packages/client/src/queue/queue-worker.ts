@@ -10,7 +10,7 @@ import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
 import { JobRunner } from './job-runner.ts'
-import { checkNames, integerOf, invalid, millisecondsOf } from './options.ts'
+import { checkNames, integerOf, invalidOption, millisecondsOf } from './options.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
@@ -54,7 +54,7 @@ export class QueueWorker<Data> implements Worker {
 
   /** Starts at once. Throws TypeError. */
   constructor(context: WorkerContext<Data>, handler: Handler<Data>, options: WorkerOptions<Data>) {
-    if (typeof handler !== 'function') throw invalid('the handler', handler, 'a function')
+    if (typeof handler !== 'function') throw invalidOption('the handler', handler, 'a function')
     checkNames('work', options, OPTION_NAMES)
     const { topic, codec, onError } = context
     const reportFailure = (job: Job<Data>, cause: unknown): void => {
@@ -72,8 +72,8 @@ export class QueueWorker<Data> implements Worker {
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
       prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
-      onCompleted: onCompleted === undefined ? () => {} : guarded(onCompleted, onError),
-      onFailed: guarded(onFailed, onError),
+      onCompleted: onCompleted === undefined ? () => {} : withErrorReporting(onCompleted, onError),
+      onFailed: withErrorReporting(onFailed, onError),
       onError
     })
     this.#start().catch(error => this.#fail(error))
@@ -109,7 +109,7 @@ export class QueueWorker<Data> implements Worker {
         reportIfEarly(delivery)
         this.#runner.push(delivery)
       },
-      onLockLost: (delivery, error) => this.#runner.lose(delivery, error),
+      onLockLost: (delivery, error) => this.#runner.onLockLost(delivery, error),
       onAssignment: () => this.#joinResult.resolve(),
       onRetry: outageReporter(onError),
       onFatal: error => this.#fail(error)
@@ -147,11 +147,11 @@ export function closeTimeoutOf(options: CloseOptions): number {
 }
 
 /** Wraps a callback so that its exceptions and rejections are reported instead of stopping the worker. */
-export function guarded<Args extends unknown[]>(
+export function withErrorReporting<Args extends unknown[]>(
   callback: (...args: Args) => unknown,
   onError: (error: Error) => void
 ): (...args: Args) => void {
-  if (typeof callback !== 'function') throw invalid('a callback', callback, 'a function')
+  if (typeof callback !== 'function') throw invalidOption('a callback', callback, 'a function')
   const report = (error: unknown): void => onError(toQueueError(error))
   return (...args) => {
     try {

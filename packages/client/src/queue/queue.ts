@@ -4,16 +4,16 @@ import { QueueError } from './errors.ts'
 import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
-import { checkNames, codecOf, integerOf, invalid } from './options.ts'
+import { checkNames, codecOf, integerOf, invalidOption } from './options.ts'
 import { QueueClient } from './queue-client.ts'
 import { QueueSetup } from './queue-setup.ts'
 import {
   CLOSE_MARGIN_MS,
   CloseDeadline,
   closeTimeoutOf,
-  guarded,
   QueueWorker,
-  type WorkerContext
+  type WorkerContext,
+  withErrorReporting
 } from './queue-worker.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
@@ -50,14 +50,14 @@ export class Queue<Data = unknown> {
   /** `name` is the topic. Throws TypeError or RangeError for an invalid option. */
   constructor(name: string, options: QueueOptions<Data> = {}) {
     if (typeof name !== 'string' || !TOPIC_NAME.test(name)) {
-      throw invalid("the queue's name", name, 'up to 249 letters, digits, ".", "_" and "-"')
+      throw invalidOption("the queue's name", name, 'up to 249 letters, digits, ".", "_" and "-"')
     }
     checkNames('Queue', options, OPTION_NAMES)
     const { group: groupId = name, partitions, replicationFactor } = options
-    if (typeof groupId !== 'string' || groupId === '') throw invalid('group', groupId, 'a group id')
+    if (typeof groupId !== 'string' || groupId === '') throw invalidOption('group', groupId, 'a group id')
     if (partitions !== undefined) integerOf('partitions', partitions, 1)
     if (replicationFactor !== undefined) integerOf('replicationFactor', replicationFactor, 1)
-    const onError = guarded(options.onError ?? printError, printError)
+    const onError = withErrorReporting(options.onError ?? printError, printError)
     const client = new QueueClient(options)
     const topic = { name, partitions, replicationFactor }
     const setup = new QueueSetup({ client, topic, groupId, settings: groupSettings(name, options), onWarning: onError })

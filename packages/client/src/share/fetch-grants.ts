@@ -1,6 +1,6 @@
 // Divides a share consumer's free capacity among the partition leaders, so that no leader is starved.
 
-export interface Source {
+export interface FetchSource {
   /** Whether the session can send a fetch now. */
   readonly canFetch: boolean
   /** Whether the session's last fetch returned records. A new session counts as busy. */
@@ -10,10 +10,10 @@ export interface Source {
   /** When the session's last fetch was sent. */
   readonly fetchedMs: number
   /** The total MaxRecords of the session's fetches in flight. */
-  readonly reserved: number
+  readonly reservedRecords: number
 }
 
-export interface Grant {
+export interface FetchLimits {
   readonly maxRecords: number
   readonly maxWaitMs: number
 }
@@ -28,13 +28,13 @@ const ROTATION_MS = 100
  * fetch in flight reserves its MaxRecords, so no fetch long-polls while any leader is busy and needs that capacity.
  * `freeCapacity` is the capacity minus the records that the caller holds.
  */
-export function grantFetches<S extends Source>(
+export function grantFetches<S extends FetchSource>(
   sources: readonly S[],
   freeCapacity: number,
   nowMs: number
-): Map<S, Grant> {
-  const grants = new Map<S, Grant>()
-  let unreservedCapacity = sources.reduce((capacity, { reserved }) => capacity - reserved, freeCapacity)
+): Map<S, FetchLimits> {
+  const grants = new Map<S, FetchLimits>()
+  let unreservedCapacity = sources.reduce((capacity, { reservedRecords }) => capacity - reservedRecords, freeCapacity)
   const isAnyBusy = sources.some(({ isBusy }) => isBusy)
   const candidates = sources
     .filter(({ canFetch, isBusy, fetchedMs }) => canFetch && (!isAnyBusy || isBusy || nowMs - fetchedMs >= ROTATION_MS))

@@ -149,7 +149,7 @@ export class PartitionLocks {
   }
 
   /** Removes the acknowledgements for one request from the queue, sorted by offset. */
-  take(kind: 'renewals' | 'outcomes'): Ack[] {
+  dequeueAcks(kind: 'renewals' | 'outcomes'): Ack[] {
     const isRenewal = kind === 'renewals'
     const queuedAcks = (isRenewal ? this.#renewals : this.#outcomes).filter(
       ({ lock }) => lock === null || (lock.lost === null && !(isRenewal && lock.settle !== null))

@@ -86,7 +86,7 @@ export class ShareConsumer {
   stopFetching(): Promise<void> {
     if (this.#state === 'running') this.#state = 'draining'
     this.#dispatch()
-    return this.#waitUntil(() => [...this.#sessions.values()].every(session => session.reserved === 0))
+    return this.#waitUntil(() => [...this.#sessions.values()].every(session => session.reservedRecords === 0))
   }
 
   /**
@@ -309,7 +309,7 @@ export class ShareConsumer {
     this.#tickTimer = cluster.clock.after(TICK_MS, () => this.#tick())
     for (const locks of this.#partitions.values()) locks.tick(nowMs)
     for (const session of this.#sessions.values()) {
-      const connection = session.overdue(nowMs)
+      const connection = session.overdueConnection(nowMs)
       if (connection === null) continue
       cluster.avoid(connection.address)
       this.#refreshAfter(TICK_MS)
@@ -336,11 +336,11 @@ export class ShareConsumer {
     const sessions = [...this.#sessions.values()].filter(session => session.isOpen)
     for (const session of sessions) session.flush('renewals')
     const freeCapacity = this.#state === 'running' ? this.#options.capacity() - this.#unacknowledgedCount : 0
-    const sources = sessions.filter(session => session.hasAssigned || session.reserved > 0)
+    const sources = sessions.filter(session => session.hasAssigned || session.reservedRecords > 0)
     for (const [session, grant] of grantFetches(sources, freeCapacity, this.#nowMs())) session.fetch(grant)
     for (const session of sessions) {
       session.flush('outcomes')
-      if (session.reserved > freeCapacity) session.interrupt()
+      if (session.reservedRecords > freeCapacity) session.interrupt()
     }
     this.#wakeWaiters()
   }

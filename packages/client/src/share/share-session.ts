@@ -11,7 +11,7 @@ import {
 } from '@streambus/protocol'
 import { BrokerError, type Connection } from '@streambus/wire-client'
 import { check } from '../check.ts'
-import type { Grant, Source } from './fetch-grants.ts'
+import type { FetchLimits, FetchSource } from './fetch-grants.ts'
 import { type Ack, acknowledgementBatches, type Delivery, type Lock, type PartitionLocks } from './partition-locks.ts'
 import type { ShareContext } from './share-member.ts'
 
@@ -37,7 +37,7 @@ export interface ShareSessionOptions extends ShareContext {
 
 interface Request {
   readonly acks: ReadonlyMap<PartitionLocks, readonly Ack[]>
-  readonly grant: Grant | null
+  readonly grant: FetchLimits | null
   readonly sentMs: number
 }
 
@@ -61,12 +61,12 @@ const RECORD_LIMIT = 1
 const CLOSE_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
 
-export class ShareSession implements Source {
+export class ShareSession implements FetchSource {
   /** The partitions that this leader serves: those assigned, and those in which the member still holds locks. */
   readonly partitions = new Map<number, PartitionLocks>()
   isBusy = true
   fetchedMs = Number.NEGATIVE_INFINITY
-  reserved = 0
+  reservedRecords = 0
   readonly #options: ShareSessionOptions
   /** The partitions that the broker has in the session. */
   readonly #sessionPartitions = new Set<number>()
@@ -98,13 +98,13 @@ export class ShareSession implements Source {
 
   get canFetch(): boolean {
     const { isAssigned } = this.#options
-    if (!this.#canSend || (this.reserved > 0 && !this.hasOutcomes)) return false
+    if (!this.#canSend || (this.reservedRecords > 0 && !this.hasOutcomes)) return false
     // Acknowledging an unassigned partition in a ShareFetch would add that partition to the session.
     return !this.#somePartition(locks => locks.hasUnverified || (locks.hasOutcomes && !isAssigned(locks.partition)))
   }
 
   /** The leader's connection, if a response from it is overdue. */
-  overdue(nowMs: number): Connection | null {
+  overdueConnection(nowMs: number): Connection | null {
     const [oldest] = this.#requests
     return oldest !== undefined && nowMs - oldest.sentMs > OVERDUE_MS ? this.#connection : null
   }
@@ -115,7 +115,7 @@ export class ShareSession implements Source {
   }
 
   /** Fetches, with the queued acknowledgements. */
-  fetch(grant: Grant): void {
+  fetch(grant: FetchLimits): void {
     const { topicId, isAssigned } = this.#options
     const request = this.#beginRequest('outcomes', grant)
     const forgottenIndexes = [...this.#sessionPartitions].filter(
@@ -126,7 +126,7 @@ export class ShareSession implements Source {
       locks => request.acks.has(locks) || (isAssigned(locks.partition) && !this.#sessionPartitions.has(locks.partition))
     )
     for (const { partition } of requestPartitions) this.#sessionPartitions.add(partition)
-    this.reserved += grant.maxRecords
+    this.reservedRecords += grant.maxRecords
     this.fetchedMs = request.sentMs
     const forgottenTopicsData = forgottenIndexes.length === 0 ? [] : [{ topicId, partitions: forgottenIndexes }]
     this.#sendFetch(grant, { topics: this.#topics(requestPartitions, request), forgottenTopicsData })
@@ -165,7 +165,7 @@ export class ShareSession implements Source {
     this.#connection?.destroy()
     for (const request of this.#requests.splice(0)) for (const [locks, acks] of request.acks) locks.retry(acks)
     for (const locks of this.partitions.values()) this.detach(locks)
-    this.reserved = 0
+    this.reservedRecords = 0
   }
 
   get #canSend(): boolean {
@@ -200,7 +200,7 @@ export class ShareSession implements Source {
   }
 
   #sendFetch(
-    { maxRecords, maxWaitMs }: Grant,
+    { maxRecords, maxWaitMs }: FetchLimits,
     partitions: Pick<ShareFetchRequest, 'topics' | 'forgottenTopicsData'>
   ): Promise<ShareFetchResponse> {
     const limits = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, maxRecords, batchSize: maxRecords }
@@ -208,10 +208,10 @@ export class ShareSession implements Source {
     return (this.#connection as Connection).send(shareFetchApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
   }
 
-  #beginRequest(kind: 'renewals' | 'outcomes', grant: Grant | null): Request {
+  #beginRequest(kind: 'renewals' | 'outcomes', grant: FetchLimits | null): Request {
     const acks = new Map<PartitionLocks, readonly Ack[]>()
     for (const locks of this.partitions.values()) {
-      const partitionAcks = locks.take(kind)
+      const partitionAcks = locks.dequeueAcks(kind)
       if (partitionAcks.length > 0) acks.set(locks, partitionAcks)
     }
     const request = { acks, grant, sentMs: this.#options.cluster.clock.monotonicMs() }
@@ -244,10 +244,10 @@ export class ShareSession implements Source {
       .catch(error => this.#fail(error))
   }
 
-  #onFetchResponse(request: Request, grant: Grant, response: ShareFetchResponse): void {
+  #onFetchResponse(request: Request, grant: FetchLimits, response: ShareFetchResponse): void {
     if (!this.isOpen) return
     check(this.#name, response)
-    this.reserved -= grant.maxRecords
+    this.reservedRecords -= grant.maxRecords
     const partitions = response.responses.flatMap(topic => topic.partitions)
     const results = partitions.map(({ partitionIndex, acknowledgeErrorCode, acknowledgeErrorMessage }) => {
       return { partitionIndex, errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage }

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { JobRunner, Prefetch } from '../../src/queue/job-runner.ts'
+import { JobRunner, PrefetchEstimator } from '../../src/queue/job-runner.ts'
 import { codecOf } from '../../src/queue/options.ts'
 import { range } from './fixtures.ts'
 
@@ -9,7 +9,7 @@ test.each([
   [20, 10],
   [1000, 0]
 ])('four slots with jobs of %d ms prefetch %d', (durationMs, expected) => {
-  const prefetch = new Prefetch(4, 256)
+  const prefetch = new PrefetchEstimator(4, 256)
   expect(prefetch.count).toBe(0)
   for (const _ of range(300)) prefetch.record(durationMs)
   expect(prefetch.count).toBe(expected)

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { grantFetches, type Source } from '../../src/share/fetch-grants.ts'
+import { type FetchSource, grantFetches } from '../../src/share/fetch-grants.ts'
 
-const IDLE: Source = { canFetch: true, isBusy: false, hasOutcomes: false, fetchedMs: 0, reserved: 0 }
+const IDLE: FetchSource = { canFetch: true, isBusy: false, hasOutcomes: false, fetchedMs: 0, reservedRecords: 0 }
 
 test('grants and reservations never exceed the capacity', () => {
   const source = fc.record({
@@ -10,12 +10,12 @@ test('grants and reservations never exceed the capacity', () => {
     isBusy: fc.boolean(),
     hasOutcomes: fc.boolean(),
     fetchedMs: fc.nat(300),
-    reserved: fc.nat(3)
+    reservedRecords: fc.nat(3)
   })
   fc.assert(
     fc.property(fc.array(source, { maxLength: 6 }), fc.integer({ min: -2, max: 20 }), (sources, unheld) => {
       const grants = [...grantFetches(sources, unheld, 300)]
-      const free = sources.reduce((left, { reserved }) => left - reserved, unheld)
+      const free = sources.reduce((left, { reservedRecords }) => left - reservedRecords, unheld)
       expect(grants.reduce((sum, [, { maxRecords }]) => sum + maxRecords, 0)).toBeLessThanOrEqual(Math.max(0, free))
       for (const [{ canFetch }, { maxRecords }] of grants) expect(canFetch && maxRecords > 0).toBe(true)
     })

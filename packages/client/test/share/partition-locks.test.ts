@@ -21,13 +21,13 @@ function setUp() {
 test('one invalid offset does not cost the other acknowledgements of its request', async () => {
   const { locks, acquire } = setUp()
   const results = [1, 0].map(offset => locks.acknowledge(acquire(offset), 'accept'))
-  const both = locks.take('outcomes')
+  const both = locks.dequeueAcks('outcomes')
   expect(acknowledgementBatches(both)).toEqual([
     { firstOffset: 0, lastOffset: 1, acknowledgeTypes: [AcknowledgeType.accept] }
   ])
   locks.fail(both, invalid())
-  locks.fail(locks.take('outcomes'), invalid())
-  locks.confirm(locks.take('outcomes'), 0, 0)
+  locks.fail(locks.dequeueAcks('outcomes'), invalid())
+  locks.confirm(locks.dequeueAcks('outcomes'), 0, 0)
   expect(await Promise.all(results)).toMatchObject([{ isConfirmed: true }, { isConfirmed: false }])
   expect(locks.isEmpty).toBe(true)
 })
@@ -35,7 +35,7 @@ test('one invalid offset does not cost the other acknowledgements of its request
 test('an offset that the broker has not acquired, as after an offset reset, is a lost lock and not fatal', async () => {
   const { locks, acquire } = setUp()
   const result = locks.acknowledge(acquire(7), 'accept')
-  expect(locks.fail(locks.take('outcomes'), new BrokerError(Errors.INVALID_REQUEST, 'p'))).toBe(true)
+  expect(locks.fail(locks.dequeueAcks('outcomes'), new BrokerError(Errors.INVALID_REQUEST, 'p'))).toBe(true)
   expect(await result).toMatchObject({ isConfirmed: false })
 })
 
@@ -45,7 +45,7 @@ test('a renewed lock outlasts its duration, and one that cannot be renewed is gi
   locks.tick(9999)
   expect(locks.hasRenewals).toBe(false)
   locks.tick(10_000)
-  locks.confirm(locks.take('renewals'), 10_000, 30_000)
+  locks.confirm(locks.dequeueAcks('renewals'), 10_000, 30_000)
   locks.tick(39_999)
   expect(lost).toEqual([])
   locks.tick(40_000)
@@ -58,7 +58,7 @@ test.each(['share.renew.acknowledge.enable is false', 'Renewing acquisition lock
     const { locks, lost, acquire } = setUp()
     acquire(0)
     locks.tick(10_000)
-    locks.fail(locks.take('renewals'), invalid(detail))
+    locks.fail(locks.dequeueAcks('renewals'), invalid(detail))
     locks.tick(29_999)
     expect([lost, locks.hasRenewals]).toEqual([[], false])
     locks.tick(30_000)
@@ -69,10 +69,10 @@ test.each(['share.renew.acknowledge.enable is false', 'Renewing acquisition lock
 test("an old delivery's acknowledgement is never sent for a new delivery", async () => {
   const { locks, acquire } = setUp()
   const result = locks.acknowledge(acquire(0), 'release')
-  const inFlight = locks.take('outcomes')
+  const inFlight = locks.dequeueAcks('outcomes')
   acquire(0)
   locks.retry(inFlight)
-  expect(locks.take('outcomes')).toEqual([])
+  expect(locks.dequeueAcks('outcomes')).toEqual([])
   expect(await result).toMatchObject({ isConfirmed: false })
 })
 
@@ -81,12 +81,12 @@ test('locks of an earlier session block fetching until a renewal has verified th
   acquire(0)
   locks.verifyAll()
   expect(locks.hasUnverified).toBe(true)
-  locks.confirm(locks.take('renewals'), 0, 0)
+  locks.confirm(locks.dequeueAcks('renewals'), 0, 0)
   expect(locks.hasUnverified).toBe(false)
 })
 
 test('an unstarted record is released if the broker cannot take it back', () => {
   const { locks, acquire } = setUp()
   void locks.acknowledge(acquire(0), 'unstarted')
-  expect(locks.take('outcomes')).toMatchObject([{ type: AcknowledgeType.release }])
+  expect(locks.dequeueAcks('outcomes')).toMatchObject([{ type: AcknowledgeType.release }])
 })

@@ -119,7 +119,7 @@ function useSteps(task: Task, fields: () => Fields): Steps {
       try {
         const { message } = await requestJson<Applied>('admin/apply', { body })
         show({ name: 'applied', preview, message })
-        if (task.next !== undefined) navigate(task.next(change))
+        if (task.nextUrl !== undefined) navigate(task.nextUrl(change))
       } catch (error) {
         show({ name: 'editing' }, changeErrorOf(error))
       }

@@ -15,7 +15,7 @@ export interface Task {
   /** Returns the password, which is sent with the apply request but not the preview. May throw FormProblem. */
   readonly password?: (fields: Fields) => string
   /** The URL of the page to open after the change is applied. */
-  readonly next?: (change: AdminChange) => string
+  readonly nextUrl?: (change: AdminChange) => string
 }
 
 /** Input that cannot be parsed. The message is shown to the user. */

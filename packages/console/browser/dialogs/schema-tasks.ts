@@ -33,7 +33,7 @@ export function registerSchema(base: SchemaVersionFacts | null): Task {
       schema: fields.raw('schema').replaceAll('\r\n', '\n'),
       references: fields.pairs('references').map(referenceOf)
     }),
-    next: change => pageUrl('schemas', (change as ChangeOf<'register-schema'>).subject)
+    nextUrl: change => pageUrl('schemas', (change as ChangeOf<'register-schema'>).subject)
   }
 }
 
@@ -65,7 +65,7 @@ export function deleteSchema({ name: subject, numbers, fresh }: SubjectPage): Ta
     isDestructive: true,
     form: html`<${Select} label="Version" name="version" options=${options} initial=${String(fresh.version)} />`,
     change: fields => ({ kind: 'delete-schema', subject, version: fields.number('version') }),
-    next: change =>
+    nextUrl: change =>
       (change as ChangeOf<'delete-schema'>).version === null || numbers.length === 1
         ? pageUrl('schemas')
         : pageUrl('schemas', subject)

@@ -29,7 +29,7 @@ export function createTopic(): Task {
       replicationFactor: fields.number('replicas'),
       configs: fields.pairs('configs')
     }),
-    next: change => pageUrl('topics', (change as ChangeOf<'create-topic'>).topic, 'partitions')
+    nextUrl: change => pageUrl('topics', (change as ChangeOf<'create-topic'>).topic, 'partitions')
   }
 }
 
@@ -83,6 +83,6 @@ export function deleteTopic(topic: string): Task {
     action: 'Delete topic',
     isDestructive: true,
     change: () => ({ kind: 'delete-topic', topic }),
-    next: () => pageUrl('topics')
+    nextUrl: () => pageUrl('topics')
   }
 }

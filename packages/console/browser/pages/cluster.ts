@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
 import { usePolled } from '../broker.ts'
-import { Fact, MissingBrokers, Pending } from '../components.ts'
+import { LabeledValue, MissingBrokers, Pending } from '../components.ts'
 import { Reassignments } from '../dialogs/reassignments.ts'
 import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
@@ -80,10 +80,10 @@ function Partitions({ page }: { readonly page: Page }): VNode {
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
   const countFact = (name: string, count: number, isExact = !isPartial): VNode => {
     const value = isExact ? formatInteger(count) : count === 0 ? 'unknown' : `≥ ${formatInteger(count)}`
-    return html`<${Fact} name=${name} value=${value} isBad=${count > 0} />`
+    return html`<${LabeledValue} name=${name} value=${value} isBad=${count > 0} />`
   }
   return html`<dl class="facts">
-    <${Fact} name="Total" value=${formatInteger(counts.partitions)} />
+    <${LabeledValue} name="Total" value=${formatInteger(counts.partitions)} />
     ${countFact('Offline', offline, true)}
     ${countFact('Under-replicated', replicas.underReplicated)}
     ${countFact('Under min ISR', replicas.underMinIsr)}
@@ -96,10 +96,10 @@ function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
   const lagSuffix = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
   return html`
     <dl class="facts">
-      <${Fact} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
-      <${Fact} name="This broker" value=${`${state} in term ${formatInteger(term)}`} />
-      <${Fact} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${lagSuffix}`} />
-      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${formatInteger(entries)} entries`} />
+      <${LabeledValue} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
+      <${LabeledValue} name="This broker" value=${`${state} in term ${formatInteger(term)}`} />
+      <${LabeledValue} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${lagSuffix}`} />
+      <${LabeledValue} name="Metadata log" value=${`${bytes(sizeBytes)} in ${formatInteger(entries)} entries`} />
     </dl>
     ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}
   `

@@ -9,7 +9,7 @@ import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
 import { pageUrl, recordUrl, route, updateQuery } from '../route.ts'
 import { queryOf, RecordFilter } from './record-filter.ts'
-import { STARTS } from './redrive.ts'
+import { START_POSITIONS } from './redrive.ts'
 
 const FILTERS = ['group', 'source', 'until', 'unverified']
 const UNFINISHED_HINT = 'Preview again to continue. For a very large source topic, use streambus redrive.'
@@ -67,7 +67,7 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
       before. Every group of a source topic receives a redriven job.
     </p>
     <fieldset disabled=${run?.isRunning === true}>
-      <${RecordFilter} partitions=${partitions} starts=${STARTS} />
+      <${RecordFilter} partitions=${partitions} starts=${START_POSITIONS} />
       <form class="tools second" onSubmit=${onSubmit}>
         ${input('group', 'Share group')} ${input('source', 'Source topic')}
         <${EndOffsetInput} until=${query.get('until')} />

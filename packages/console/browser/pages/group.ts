@@ -8,7 +8,7 @@ import type { Points } from '../../src/ring.ts'
 import { usePolled } from '../broker.ts'
 import { MissingBrokers } from '../components.ts'
 import { counted, duration, formatCompact, formatInteger, formatTime, orUnknown } from '../format.ts'
-import { Graph, NotStored, TimeRange } from '../graph.ts'
+import { Graph, ShortHistoryNotice, TimeRange } from '../graph.ts'
 import { html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
 import { Sparkline, spanOf } from '../sparkline.ts'
@@ -172,7 +172,7 @@ export function LagGraphs({ id }: { readonly id: string }): VNode {
       <${TimeRange} hours=${hours} onChange=${setHours} />
     </div>
     ${problem === null ? null : html`<p class="note">${problem.message}</p>`}
-    <${NotStored} hours=${hours} isStored=${data?.isStored} />
+    <${ShortHistoryNotice} hours=${hours} isStored=${data?.isStored} />
     ${data === null ? null : graphsOf(data)}
   </section>`
 }

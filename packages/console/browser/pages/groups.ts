@@ -8,7 +8,7 @@ import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
 import { duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, route } from '../route.ts'
-import { type Span, Sparkline, spanOf } from '../sparkline.ts'
+import { Sparkline, spanOf, type TimeSpan } from '../sparkline.ts'
 
 const POLL_MS = 3_000
 
@@ -63,7 +63,7 @@ export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode
   </table>`
 }
 
-function Row({ group, span }: { readonly group: GroupRow; readonly span: Span }): VNode {
+function Row({ group, span }: { readonly group: GroupRow; readonly span: TimeSpan }): VNode {
   const { id, lag, members, day } = group
   const lagSamples = day.values.filter(value => value !== null)
   const peakLagMs = lagSamples.length === 0 ? null : Math.max(...lagSamples) * 1000

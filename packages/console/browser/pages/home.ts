@@ -10,7 +10,7 @@ import type { Points } from '../../src/ring.ts'
 import { unavailableReason, usePolled } from '../broker.ts'
 import { MissingBrokers, Pending } from '../components.ts'
 import { bytes, counted, duration, formatCompact, formatInteger } from '../format.ts'
-import { Graph, NotStored, TimeRange } from '../graph.ts'
+import { Graph, ShortHistoryNotice, TimeRange } from '../graph.ts'
 import { type Children, html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
 import { GroupTable, timeLagText } from './groups.ts'
@@ -36,7 +36,7 @@ export function HomePage(): VNode {
         <${TimeRange} hours=${hours} onChange=${setHours} />
       </div>
       ${home.hasMetrics ? null : html`<p class="note">Traffic is not measured, because <code>metrics.enabled</code> is false.</p>`}
-      <${NotStored} hours=${hours} isStored=${graphs?.isStored} />
+      <${ShortHistoryNotice} hours=${hours} isStored=${graphs?.isStored} />
       <div class="tiles">
         <${Tiles} home=${home} rates=${rates} graphs=${graphs} />
       </div>
@@ -123,7 +123,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
   const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
   const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
-  const usedBytes = home.disks.reduce((sum, each) => sum + each.used, 0)
+  const usage = home.disks.reduce((sum, each) => sum + each.used, 0)
   const fullInText = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
   const freeText =
     disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${fullInText}; `
@@ -150,7 +150,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       format=${seconds}
     />`,
     html`<${Tile}
-      title="Disk" value=${atLeast + bytes(usedBytes)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
+      title="Disk" value=${atLeast + bytes(usage)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
       lines=${[{ label: 'used', color: '--in', points: series('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`

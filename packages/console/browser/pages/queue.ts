@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
 import { subcommand } from '../command.ts'
-import { Command, Fact, MissingBrokers } from '../components.ts'
+import { Command, LabeledValue, MissingBrokers } from '../components.ts'
 import { formatInteger, orUnknown, readableConfigValue } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
@@ -38,14 +38,14 @@ export function QueuePage({ id }: { readonly id: string }): VNode {
 }
 
 function Count({ name, count, isBad }: { name: string; count: number | undefined; isBad?: boolean }): VNode {
-  return html`<${Fact} name=${name} value=${orUnknown(count ?? null)} isBad=${isBad === true && (count ?? 0) > 0} />`
+  return html`<${LabeledValue} name=${name} value=${orUnknown(count ?? null)} isBad=${isBad === true && (count ?? 0) > 0} />`
 }
 
 function Jobs(queue: Page): VNode {
   const { jobs } = queue
   return html`<dl class="facts">
-    <${Fact} name="Backlog" value=${backlogText(queue)} />
-    <${Fact} name="Oldest job" value=${ageText(queue)} />
+    <${LabeledValue} name="Backlog" value=${backlogText(queue)} />
+    <${LabeledValue} name="Oldest job" value=${ageText(queue)} />
     <${Count} name="Ready" count=${jobs?.ready} />
     <${Count} name="In flight" count=${jobs?.inFlight} />
     <${Count} name="Delayed" count=${jobs?.delayed} />

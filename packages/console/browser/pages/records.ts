@@ -45,7 +45,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
     <${ErrorNotice} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
-      stream.rest !== null && !stream.isRunning && pageQuery.get('from') !== 'live'
+      stream.nextCursor !== null && !stream.isRunning && pageQuery.get('from') !== 'live'
         ? html`<p class="more"><button type="button" onClick=${stream.resume}>Continue</button></p>`
         : null
     }
@@ -54,7 +54,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
 }
 
 function Status({ stream }: { readonly stream: StreamHandle }): VNode {
-  const { records, done, total, skipped, isRunning, rest, stop } = stream
+  const { records, done, total, skipped, isRunning, nextCursor, stop } = stream
   const isLive = route.value.query.get('from') === 'live'
   const fraction = total === 0 ? 1 : done / total
   const countText = counted(records.length, 'record')
@@ -67,7 +67,7 @@ function Status({ stream }: { readonly stream: StreamHandle }): VNode {
     ${
       isLive
         ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${countText}${suffix}</span>`
-        : html`<span>${countText}${rest === null ? '' : scannedText}</span>`
+        : html`<span>${countText}${nextCursor === null ? '' : scannedText}</span>`
     }
     ${isRunning && !isLive ? html`<progress value=${fraction} aria-label="Scanned" />` : null}
     ${isRunning ? html`<button type="button" onClick=${stop}>Stop</button>` : null}
@@ -94,10 +94,11 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
 
 function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: StreamHandle }): VNode | null {
   const [expandedId, setExpandedId] = useState(route.value.query.get('open') ?? '')
-  const { records, isRunning, rest, problem } = stream
+  const { records, isRunning, nextCursor, problem } = stream
   if (records.length === 0) {
     if (problem !== null) return null
-    const emptyText = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
+    const emptyText =
+      nextCursor === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
     return html`<p class="empty">${isRunning ? 'Nothing so far…' : emptyText}</p>`
   }
   return html`<table class="records">

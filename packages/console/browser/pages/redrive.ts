@@ -11,7 +11,7 @@ import { recordUrl, route } from '../route.ts'
 import { sourceTopicOf } from '../written-record.ts'
 import { queryOf, RecordFilter } from './record-filter.ts'
 
-export const STARTS = [
+export const START_POSITIONS = [
   ['', 'All records'],
   ['time', 'From a time'],
   ['offset', 'From an offset']
@@ -31,7 +31,7 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
     const runState = { abort: new AbortController(), isStopping: false }
     activeRun.current = runState
     const { signal } = runState.abort
-    return { signal, isStopping: () => runState.isStopping, show: next => void (signal.aborted || setRun(next)) }
+    return { signal, isStopping: () => runState.isStopping, onProgress: next => void (signal.aborted || setRun(next)) }
   }
   useEffect(() => {
     const storedRun = savedRun(topic)
@@ -63,7 +63,7 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
   const isLocked = run !== null && isUnfinished(run)
   return html`
     <p>Copies committed records to a topic, unchanged except for a header with their origin.</p>
-    <fieldset disabled=${isLocked}><${RecordFilter} partitions=${partitions} starts=${STARTS} /></fieldset>
+    <fieldset disabled=${isLocked}><${RecordFilter} partitions=${partitions} starts=${START_POSITIONS} /></fieldset>
     <form class="tools second" onSubmit=${onSubmit}>
       <label>
         to <input name="to" aria-label="Topic" required disabled=${isLocked} value=${to} onInput=${set(setTo)} />

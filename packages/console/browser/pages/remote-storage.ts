@@ -1,7 +1,7 @@
 // The Cluster page's section on the object store: the last backup, the upload lag and each broker's requests.
 import type { VNode } from 'preact'
 import type { RemoteBrokerFacts, RemoteFacts, UploadLag } from '../../src/broker-facts.ts'
-import { Fact } from '../components.ts'
+import { LabeledValue } from '../components.ts'
 import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 
@@ -21,10 +21,10 @@ export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
     <h2>Object store</h2>
     ${url === null ? null : html`<p><code>${url}</code></p>`}
     <dl class="facts">
-      <${Fact} name="Last restorable cut" value=${backupAgeText(backup)} isBad=${backup.isOverdue} />
-      <${Fact} name="Upload lag" value=${lagText(uploadLag)} />
-      <${Fact} name="Tiered data" value=${`${bytes(sizeBytes)} in ${counted(segments, 'segment')}`} />
-      ${originSegments === 0 ? null : html`<${Fact} name="Left to copy" value=${counted(originSegments, 'segment')} />`}
+      <${LabeledValue} name="Last restorable cut" value=${backupAgeText(backup)} isBad=${backup.isOverdue} />
+      <${LabeledValue} name="Upload lag" value=${lagText(uploadLag)} />
+      <${LabeledValue} name="Tiered data" value=${`${bytes(sizeBytes)} in ${counted(segments, 'segment')}`} />
+      ${originSegments === 0 ? null : html`<${LabeledValue} name="Left to copy" value=${counted(originSegments, 'segment')} />`}
     </dl>
     <table>
       <thead>

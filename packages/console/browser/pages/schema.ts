@@ -77,10 +77,10 @@ function SchemaDiff({ page: { numbers, old, fresh } }: { readonly page: SubjectP
     </thead>
     <tbody>
       ${rows.map((row, index) => {
-        const isSame = old === null || row.old === row.fresh
+        const isSame = old === null || row.oldLine === row.newLine
         return html`<tr key=${index}>
-          ${old === null ? null : html`<td class=${isSame || row.old === null ? '' : 'gone'}>${row.old}</td>`}
-          <td class=${isSame || row.fresh === null ? '' : 'new'}>${row.fresh}</td>
+          ${old === null ? null : html`<td class=${isSame || row.oldLine === null ? '' : 'gone'}>${row.oldLine}</td>`}
+          <td class=${isSame || row.newLine === null ? '' : 'new'}>${row.newLine}</td>
         </tr>`
       })}
     </tbody>

@@ -8,7 +8,7 @@ import { rangesOf, sizeOf } from '../records/redrive-ranges.ts'
 import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { type DeadLetterStore, type TopicIdentity, visitNext } from './dead-letter-store.ts'
 import type { DeadLetterReport, LetterCount, LetterOutcome } from './report.ts'
-import { type Letter, readLetter, SourcePartition } from './source-partition.ts'
+import { type DeadLetter, readLetter, SourcePartition } from './source-partition.ts'
 
 const REPORT_MS = 250
 /** The maximum dead letters in memory per step. Each step first reads the new records of its source partitions. */
@@ -52,7 +52,7 @@ export async function* redriveDeadLetters(
   const producerId = request.isDryRun ? null : await store.newProducerId()
   if (producerId === null && !request.isDryRun)
     throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
-  const run = new Run(request, store, { ranges, producerId })
+  const run = new DeadLetterRun(request, store, { ranges, producerId })
   const yieldIfDue = timeSlicer(host)
   let reportedMs = host.monotonicMs()
   try {
@@ -91,7 +91,7 @@ interface Plan {
   readonly producerId: number | null
 }
 
-class Run {
+class DeadLetterRun {
   readonly #request: DeadLetterRedrive
   readonly #store: DeadLetterStore
   readonly #plan: Plan
@@ -122,7 +122,7 @@ class Run {
           letters,
           ({ origin }) => `${origin.topic}-${origin.partition}`
         )) {
-          const source = this.#sources.get(key) ?? (await this.#open(key, sourceLetters[0] as Letter))
+          const source = this.#sources.get(key) ?? (await this.#open(key, sourceLetters[0] as DeadLetter))
           if (typeof source !== 'string') yield* source.redrive(sourceLetters)
           else for (const letter of sourceLetters) this.#count(letter.origin.topic, letter, 'failed', source)
         }
@@ -135,11 +135,11 @@ class Run {
     }
   }
 
-  async #read([partition, fromOffset, untilOffset]: Range): Promise<{ letters: Letter[]; nextOffset: number }> {
+  async #read([partition, fromOffset, untilOffset]: Range): Promise<{ letters: DeadLetter[]; nextOffset: number }> {
     const { query, group, sourceTopic } = this.#request
     const { topic, find, place } = query
     const matches = matcher(find, place)
-    const letters: Letter[] = []
+    const letters: DeadLetter[] = []
     let bytes = 0
     const onRecord = (record: RecordView): boolean => {
       if (!matches(record)) return true
@@ -156,7 +156,7 @@ class Run {
   }
 
   /** Opens a dead letter's source partition, or returns an error message. */
-  async #open(key: string, { origin: { topic, partition } }: Letter): Promise<SourcePartition | string> {
+  async #open(key: string, { origin: { topic, partition } }: DeadLetter): Promise<SourcePartition | string> {
     const identity = this.#topics.get(topic) ?? (await this.#describe(topic))
     if (typeof identity === 'string') return identity
     if (partition >= identity.partitionCount)
@@ -165,7 +165,7 @@ class Run {
       store: this.#store,
       producerId: this.#plan.producerId,
       includesUnverified: this.#request.includesUnverified,
-      settle: this.#count.bind(this, topic)
+      onOutcome: this.#count.bind(this, topic)
     }
     const source = new SourcePartition(options, { topic, topicId: identity.id, partition })
     this.#sources.set(key, source)

@@ -7,7 +7,7 @@ import {
   readDeadLetterOrigin,
   withoutDeadLetterHeaders
 } from '@streambus/protocol/records'
-import { bytesOf, type Copy, CopyWriter, detached } from '../records/copy-writer.ts'
+import { bytesOf, CopyWriter, cloneRecord, type RecordCopy } from '../records/copy-writer.ts'
 import type { RecordPosition } from '../records/record-json.ts'
 import type { NewRecord, PartitionOffsets } from '../records/record-store.ts'
 import { throwIfUnavailable } from '../records/redrive-target.ts'
@@ -18,20 +18,20 @@ import type { LetterOutcome } from './report.ts'
 const TOPIC_NAME = /^[\w.-]{1,249}$/
 const TOPIC_ID = /^[\w-]{1,36}$/
 
-export interface Letter extends RecordPosition {
+export interface DeadLetter extends RecordPosition {
   readonly origin: DeadLetterOrigin
   /** The dead letter's copy of the job. Null without errors.deadletterqueue.copy.record.enable. */
   readonly job: NewRecord | null
 }
 
 /** Parses a dead letter. Returns null if its headers do not name a job in another topic. */
-export function readLetter(record: RecordView, topic: string, partition: number): Letter | null {
+export function readLetter(record: RecordView, topic: string, partition: number): DeadLetter | null {
   const { offset, key, value, headers } = record
   const origin = readDeadLetterOrigin(headers)
   if (origin === null || origin.topic === topic || !TOPIC_NAME.test(origin.topic)) return null
   if (origin.topicId !== null && !TOPIC_ID.test(origin.topicId)) return null
   const isCopy = key !== null || value !== null || withoutDeadLetterHeaders(headers).length > 0
-  return { partition, offset, origin, job: isCopy ? detached(record) : null }
+  return { partition, offset, origin, job: isCopy ? cloneRecord(record) : null }
 }
 
 /** Drops the delay header, since the job has already waited. `original` replaces any earlier origin header. */
@@ -53,17 +53,17 @@ export interface SourceOptions {
   /** Null in a dry run. */
   readonly producerId: number | null
   readonly includesUnverified: boolean
-  readonly settle: (letter: Letter, outcome: LetterOutcome, reason: string | null) => void
+  readonly onOutcome: (letter: DeadLetter, outcome: LetterOutcome, reason: string | null) => void
 }
 
-type Job = Copy & { readonly letter: Letter }
+type Job = RecordCopy & { readonly letter: DeadLetter }
 
 export class SourcePartition {
   readonly #options: SourceOptions
   readonly #name: SourceName
   readonly #redrivenJobs: RedrivenJobs
   readonly #writer: CopyWriter | null
-  readonly #pendingLetters = new Set<Letter>()
+  readonly #pendingLetters = new Set<DeadLetter>()
   /** The first error. No job is sent after it, so that the next run can send the rest in order. */
   #failure: string | null = null
 
@@ -81,7 +81,7 @@ export class SourcePartition {
   }
 
   /** Reports an outcome for every dead letter. Yields between reads. */
-  async *redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
+  async *redrive(letters: readonly DeadLetter[]): AsyncGenerator<void, void> {
     for (const letter of letters) this.#pendingLetters.add(letter)
     try {
       if (this.#failure === null) yield* this.#redrive(letters.toSorted((a, b) => a.origin.offset - b.origin.offset))
@@ -91,7 +91,7 @@ export class SourcePartition {
     for (const letter of this.#pendingLetters) this.#report(letter, 'failed', this.#failure)
   }
 
-  async *#redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
+  async *#redrive(letters: readonly DeadLetter[]): AsyncGenerator<void, void> {
     const { store } = this.#options
     const { topic, partition } = this.#name
     const results = await store.offsets(topic, [partition])
@@ -122,13 +122,13 @@ export class SourcePartition {
   }
 
   /** Whether the log has everything from the job's offset on. */
-  #isRetained({ origin }: Letter, log: PartitionOffsets): boolean {
+  #isRetained({ origin }: DeadLetter, log: PartitionOffsets): boolean {
     const isInLog = origin.offset >= log.logStartOffset && origin.offset < log.highWatermark
     return isInLog && !this.#redrivenJobs.isRecreated(origin)
   }
 
   /** Whether the job must be sent. If not, reports the dead letter's outcome. */
-  #shouldSend(letter: Letter, log: PartitionOffsets): boolean {
+  #shouldSend(letter: DeadLetter, log: PartitionOffsets): boolean {
     const { origin, job } = letter
     if (this.#redrivenJobs.has(this.#redrivenJobs.idOf(origin))) this.#report(letter, 'redriven', null)
     else if (this.#isRetained(letter, log)) return true
@@ -153,14 +153,14 @@ export class SourcePartition {
       find: '',
       kind: 'committed',
       onRecord(record) {
-        if (offsets.has(record.offset)) records.set(record.offset, detached(record))
+        if (offsets.has(record.offset)) records.set(record.offset, cloneRecord(record))
         return true
       }
     })
     return { records, until }
   }
 
-  #jobOf(letter: Letter, original: NewRecord): Job {
+  #jobOf(letter: DeadLetter, original: NewRecord): Job {
     const record = redrivenJob(original, this.#redrivenJobs.originOf(this.#redrivenJobs.idOf(letter.origin)))
     const { partition, offset } = letter
     return { letter, partition, offset, target: this.#name.partition, record, bytes: bytesOf(record) }
@@ -194,8 +194,8 @@ export class SourcePartition {
     }
   }
 
-  #report(letter: Letter, outcome: LetterOutcome, reason: string | null): void {
+  #report(letter: DeadLetter, outcome: LetterOutcome, reason: string | null): void {
     this.#pendingLetters.delete(letter)
-    this.#options.settle(letter, outcome, reason)
+    this.#options.onOutcome(letter, outcome, reason)
   }
 }

@@ -6,7 +6,7 @@ import type { Checkpoint } from './redrive-cursor.ts'
 /** A batch ends once it has this size. */
 const BATCH_BYTES = 128 * 1024
 
-export interface Copy extends RecordPosition {
+export interface RecordCopy extends RecordPosition {
   readonly target: number
   readonly record: NewRecord
   readonly bytes: number
@@ -16,7 +16,7 @@ export interface WriteFailure {
   readonly kind: 'invalid' | 'failed' | 'unconfirmed' | 'out-of-sequence'
   readonly reason: string
   /** The records of the failed batch. If `kind` is `invalid`, there is exactly one. */
-  readonly copies: readonly [Copy, ...Copy[]]
+  readonly copies: readonly [RecordCopy, ...RecordCopy[]]
 }
 
 export class CopyWriter {
@@ -26,7 +26,7 @@ export class CopyWriter {
   /** The next sequence by partition, which is also the number of records written there. */
   protected readonly sequences: Map<number, number>
   /** Records that this instance has written. */
-  written = 0
+  writtenCount = 0
 
   constructor(
     store: Pick<RecordStore, 'append'>,
@@ -40,7 +40,7 @@ export class CopyWriter {
   }
 
   /** Writes the partitions concurrently, and each one in order up to its first failure. */
-  async write(copies: readonly Copy[]): Promise<WriteFailure[]> {
+  async write(copies: readonly RecordCopy[]): Promise<WriteFailure[]> {
     const groups = [...Map.groupBy(copies, copy => copy.target).values()]
     // Waits for all writes, because the count must include every one of them before an error is reported.
     const results = await Promise.allSettled(groups.map(group => this.#writeBatches(batchesOf(group))))
@@ -59,7 +59,7 @@ export class CopyWriter {
       const result = await this.#append({ topic: this.#topic, partition, records, producer })
       if (result.kind === 'written') {
         this.sequences.set(partition, baseSequence + copies.length)
-        this.written += copies.length
+        this.writtenCount += copies.length
         continue
       }
       if (result.kind !== 'invalid' || copies.length === 1) return { ...result, copies }
@@ -85,7 +85,7 @@ export function bytesOf({ key, value, headers }: NewRecord): number {
 }
 
 /** Copies the bytes of a record, which are otherwise views into its batch. */
-export function detached({ key, value, headers }: NewRecord): NewRecord {
+export function cloneRecord({ key, value, headers }: NewRecord): NewRecord {
   const copyBytes = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
   return {
     key: copyBytes(key),
@@ -94,8 +94,8 @@ export function detached({ key, value, headers }: NewRecord): NewRecord {
   }
 }
 
-function batchesOf(copies: readonly Copy[]): WriteFailure['copies'][] {
-  const batches: [Copy, ...Copy[]][] = []
+function batchesOf(copies: readonly RecordCopy[]): WriteFailure['copies'][] {
+  const batches: [RecordCopy, ...RecordCopy[]][] = []
   let bytes = 0
   for (const copy of copies) {
     const lastBatch = batches.at(-1)

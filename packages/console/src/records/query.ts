@@ -13,7 +13,7 @@ export type Position =
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'time'; readonly timeMs: number }
 
-export type Start =
+export type ScanStart =
   | Position
   /** Newest first. `before` has the offsets by partition at which an earlier response stopped. */
   | { readonly kind: 'newest'; readonly before: ReadonlyMap<number, number> }
@@ -24,7 +24,7 @@ export interface RecordQuery {
   readonly topic: string
   /** Null selects all partitions. */
   readonly partition: number | null
-  readonly start: Start
+  readonly start: ScanStart
   /** The case-sensitive search text. Empty matches every record. */
   readonly find: string
   readonly place: SearchField
@@ -68,7 +68,7 @@ export function positionText(position: Position): string {
 }
 
 /** Parses 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
-function startOf(text: string): Start | string {
+function startOf(text: string): ScanStart | string {
   const [first = '', defaultText = 'end'] = text.split(';')
   const [kind = '', value = ''] = first.split(':')
   if (kind === '' || kind === 'newest') return { kind: 'newest', before: offsetsOf(value) }
@@ -97,15 +97,15 @@ function parseInteger(text: string): number | undefined {
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined
 }
 
-export type Match = (record: RecordView) => boolean
+export type RecordPredicate = (record: RecordView) => boolean
 
 /** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
-export function matcher(find: string, searchField: SearchField): Match {
+export function matcher(find: string, searchField: SearchField): RecordPredicate {
   if (find === '') return () => true
   const searchBytes = Buffer.from(find)
-  const inKey: Match = ({ key }) => key?.includes(searchBytes) === true
-  const inValue: Match = ({ value }) => value?.includes(searchBytes) === true
-  const inHeaders: Match = ({ headers }) =>
+  const inKey: RecordPredicate = ({ key }) => key?.includes(searchBytes) === true
+  const inValue: RecordPredicate = ({ value }) => value?.includes(searchBytes) === true
+  const inHeaders: RecordPredicate = ({ headers }) =>
     headers.some(({ key, value }) => key.includes(find) || value?.includes(searchBytes) === true)
   if (searchField === 'key') return inKey
   if (searchField === 'value') return inValue

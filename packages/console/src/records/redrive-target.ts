@@ -2,7 +2,7 @@
 // each copy names its origin. So the producer's last record in a target partition shows its progress there.
 import { ORIGIN_HEADER } from '@streambus/protocol/records'
 import { visitBatches } from './batches.ts'
-import { type Copy, CopyWriter } from './copy-writer.ts'
+import { CopyWriter, type RecordCopy } from './copy-writer.ts'
 import type { RecordPosition } from './record-json.ts'
 import type { ProducerPosition, RecordStore } from './record-store.ts'
 import { type Checkpoint, isAfter } from './redrive-cursor.ts'
@@ -42,7 +42,7 @@ export class RedriveTarget extends CopyWriter {
     }
   }
 
-  has(copy: Copy): boolean {
+  has(copy: RecordCopy): boolean {
     const progress = this.#partitionsAhead.get(copy.target)
     return progress !== undefined && !isAfter(copy, progress.last)
   }

@@ -2,7 +2,7 @@
 import { ORIGIN_HEADER, partitionForKey, type RecordView } from '@streambus/protocol/records'
 import { timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
-import { bytesOf, type Copy, detached, type WriteFailure } from './copy-writer.ts'
+import { bytesOf, cloneRecord, type RecordCopy, type WriteFailure } from './copy-writer.ts'
 import { matcher, partitionsOf, type RecordQuery } from './query.ts'
 import type { RecordPosition, RedriveProgress } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
@@ -87,7 +87,7 @@ class RedriveRun {
   }
 
   get written(): number {
-    return this.#writtenEarlier + this.#target.written
+    return this.#writtenEarlier + this.#target.writtenCount
   }
 
   async *lines(): AsyncGenerator<RedriveProgress, void> {
@@ -131,7 +131,7 @@ class RedriveRun {
   }
 
   /** Reads once from the source, and returns copies of the records that the target does not have yet. */
-  async #read([partition, next, end]: Range): Promise<{ readonly copies: Copy[]; readonly nextOffset: number }> {
+  async #read([partition, next, end]: Range): Promise<{ readonly copies: RecordCopy[]; readonly nextOffset: number }> {
     const { topic, find, place } = this.#request.query
     const throwUnreadable = (reason: string): never => {
       throw new Error(unavailableText(topic, [{ partition, reason }]))
@@ -140,7 +140,7 @@ class RedriveRun {
     requireSameTopics(this.#request, this.#checkpoint, this.#store)
     if (typeof read === 'string') return throwUnreadable(read)
     const matches = matcher(find, place)
-    const copies: Copy[] = []
+    const copies: RecordCopy[] = []
     let bytes = 0
     const onRecord = (record: RecordView): boolean => {
       if (!matches(record) || isSkipped(this.#checkpoint, { partition, offset: record.offset })) return true
@@ -165,7 +165,7 @@ class RedriveRun {
   }
 
   /** Resolves to false after a sequence conflict with another request. The caller then rereads from the checkpoint. */
-  async #write(copies: readonly Copy[]): Promise<boolean> {
+  async #write(copies: readonly RecordCopy[]): Promise<boolean> {
     const host = this.#host
     // Pause before the write, so that a series of short requests also keeps the rate limit.
     await host.pause(
@@ -285,10 +285,10 @@ function isSkipped({ skipped }: Checkpoint, position: RecordPosition): boolean {
 }
 
 /** The key selects the target partition, as in a producer. A record without a key keeps its partition number. */
-function copyOf(record: RecordView, source: { topic: string; partition: number }, targetCount: number): Copy {
+function copyOf(record: RecordView, source: { topic: string; partition: number }, targetCount: number): RecordCopy {
   const { topic, partition } = source
   const { offset } = record
-  const { key, value, headers } = detached(record)
+  const { key, value, headers } = cloneRecord(record)
   const origin = { key: ORIGIN_HEADER, value: Buffer.from(`${topic}-${partition}@${offset}`) }
   const copy = { key, value, headers: [...headers, origin] }
   const target = key === null ? partition % targetCount : partitionForKey(key, targetCount)

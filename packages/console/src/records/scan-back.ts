@@ -1,6 +1,6 @@
 // Scans from the newest records backwards, merging the partitions by timestamp.
 import type { ScanResult } from './record-json.ts'
-import { READS_MAX, type RecordMapper, type Scanner, type Span } from './scanner.ts'
+import { READS_MAX, type RecordMapper, type Scanner, type UnreadRange } from './scanner.ts'
 
 /** Offsets of a partition that one round of a search covers. */
 const SEARCH_WINDOW_OFFSETS = 50_000
@@ -23,7 +23,7 @@ interface PartitionProgress {
 }
 
 /** The offset range that one round of the scan reads from a partition. */
-interface Window<T> extends Span {
+interface Window<T> extends UnreadRange {
   readonly progress: PartitionProgress
   /** The matching records, in offset order. */
   readonly candidates: Candidate<T>[]
@@ -47,7 +47,7 @@ export async function* scanBack<T>(
     scanner.report({ records, skipped: 0, ...scanProgress(states, cursorOffsets) })
   const hasOlderRecords = ({ partition, upper, from }: PartitionProgress): boolean =>
     upper > from && scanner.isAvailable(partition)
-  const isUnread = ({ partition, next, end }: Span): boolean => next < end && scanner.isAvailable(partition)
+  const isUnread = ({ partition, next, end }: UnreadRange): boolean => next < end && scanner.isAvailable(partition)
   const perPartition = Math.min(limit, Math.max(1, Math.floor(CANDIDATES_MAX / Math.max(1, states.length))))
   let remainingCount = limit
   do {

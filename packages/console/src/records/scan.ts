@@ -4,7 +4,7 @@ import { type Position, partitionsOf, positionText, type RecordQuery } from './q
 import type { ScanResult } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { scanBack } from './scan-back.ts'
-import { offsetAt, READS_MAX, type RecordMapper, Scanner, type Span, timeOf } from './scanner.ts'
+import { offsetAt, READS_MAX, type RecordMapper, Scanner, timeOf, type UnreadRange } from './scanner.ts'
 
 const LIVE_POLL_MS = 200
 /** One unresponsive leader delays the other partitions by this much at most; the next poll retries it. */
@@ -18,7 +18,7 @@ export interface ScanSources extends TimeSliceHost {
   readonly wallMs: () => number
 }
 
-interface PartitionProgress extends Span {
+interface PartitionProgress extends UnreadRange {
   readonly first: number
 }
 

@@ -2,7 +2,7 @@
 import type { RecordView } from '@streambus/protocol/records'
 import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
-import { type Match, matcher, type Position, type RecordQuery } from './query.ts'
+import { matcher, type Position, type RecordPredicate, type RecordQuery } from './query.ts'
 import type { PartitionProblem, ScanResult, TransactionStatus } from './record-json.ts'
 import type { PartitionOffsets, RecordStore } from './record-store.ts'
 
@@ -17,7 +17,7 @@ const REPORT_MS = 250
 const UNDECODABLE_MAX = 20
 
 /** The part of a partition that is still to be read. */
-export interface Span {
+export interface UnreadRange {
   readonly partition: number
   next: number
   end: number
@@ -27,7 +27,7 @@ export class Scanner {
   readonly query: RecordQuery
   readonly #store: RecordStore
   readonly #host: TimeSliceHost
-  readonly #matches: Match
+  readonly #matches: RecordPredicate
   readonly #yieldIfDue: ReturnType<typeof timeSlicer>
   readonly #unavailableReasons = new Map<number, string>()
   #undecodable: PartitionProblem[] = []
@@ -82,7 +82,7 @@ export class Scanner {
   }
 
   /** Reads once from each span and advances it. When `onMatch` returns false, the other spans stay where they are. */
-  async read<S extends Span>(
+  async read<S extends UnreadRange>(
     spans: readonly S[],
     onMatch: (span: S, record: RecordView, status: TransactionStatus | null) => boolean,
     timeoutMs?: number

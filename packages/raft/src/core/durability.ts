@@ -20,7 +20,7 @@ export interface Write {
 
 interface PendingWrite {
   readonly sequence: number
-  readonly votes: number
+  readonly voteChanges: number
   lastIndex: number
 }
 
@@ -63,7 +63,7 @@ export class Durability {
   }
 
   /** Returns the next write, or null if there is nothing to write. */
-  take(log: RaftLog, vote: VoteState): Write | null {
+  nextWrite(log: RaftLog, vote: VoteState): Write | null {
     const isVoteNew = this.#voteChanges.written < this.#voteChanges.made
     if (!isVoteNew && this.#restartSnapshot === null && this.#writtenIndex === log.lastIndex) return null
     const entries = log.slice(this.#writtenIndex + 1, log.lastIndex + 1)
@@ -71,7 +71,7 @@ export class Durability {
     this.#voteChanges.written = this.#voteChanges.made
     this.#restartSnapshot = null
     this.#writtenIndex = log.lastIndex
-    this.#pending.push({ sequence: write.sequence, votes: this.#voteChanges.made, lastIndex: log.lastIndex })
+    this.#pending.push({ sequence: write.sequence, voteChanges: this.#voteChanges.made, lastIndex: log.lastIndex })
     return write
   }
 
@@ -79,9 +79,9 @@ export class Durability {
   persisted(sequence: number): void {
     assert(sequence <= this.#sequence, 'only what was handed out can be durable')
     while (this.#pending[0] !== undefined && this.#pending[0].sequence <= sequence) {
-      const { lastIndex, votes } = this.#pending.shift() as PendingWrite
+      const { lastIndex, voteChanges } = this.#pending.shift() as PendingWrite
       this.durableIndex = Math.max(this.durableIndex, lastIndex)
-      this.#voteChanges.durable = votes
+      this.#voteChanges.durable = voteChanges
     }
   }
 }

@@ -113,7 +113,7 @@ export class Election {
   }
 
   /** Resends the vote or pre-vote request to `id`, because it may have been lost with the old connection. */
-  reconnected(id: NodeId): void {
+  onReconnect(id: NodeId): void {
     if (!isVoter(this.#state.log.membership, id)) return
     if (this.role === 'pre-candidate') this.#requestPreVote(id)
     else if (this.role === 'candidate') this.#requestVote(id)

@@ -70,7 +70,7 @@ export class Follower {
   }
 
   /** Called after the log was replaced by an installed snapshot. */
-  restarted(snapshot: SnapshotInfo): void {
+  onSnapshotInstalled(snapshot: SnapshotInfo): void {
     this.#matchedIndex = Math.max(this.#matchedIndex, snapshot.index)
     this.#isResponseDue = true
   }

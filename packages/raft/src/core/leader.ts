@@ -112,7 +112,7 @@ export class Leader {
   }
 
   /** Probes follower `id` again, because messages may have been lost with the old connection. */
-  reconnected(id: NodeId): void {
+  onReconnect(id: NodeId): void {
     const follower = this.#followers.get(id)
     if (follower !== undefined && follower.state !== 'snapshot') follower.probe()
   }

@@ -82,7 +82,7 @@ export class RaftLog {
     assert(entry.term >= this.last.term, 'terms never fall')
     this.#entries.push(entry)
     this.#bytes += entryBytes(entry)
-    this.#members.appended(entry)
+    this.#members.recordEntry(entry)
   }
 
   /** Removes the entry at `index` and all later entries. */

@@ -85,7 +85,7 @@ export class MembershipHistory {
     return this.#memberships.at(-1) as { index: number; membership: Membership }
   }
 
-  appended(entry: Entry): void {
+  recordEntry(entry: Entry): void {
     if (entry.kind === 'membership') this.#memberships.push({ index: entry.index, membership: entry.membership })
   }
 

@@ -198,8 +198,8 @@ export class Raft {
 
   /** Reports a new connection to `id`. Messages sent to it earlier may have been lost. */
   peerConnected(id: NodeId): void {
-    if (this.#leader === null) this.#election.reconnected(id)
-    else this.#leader.reconnected(id)
+    if (this.#leader === null) this.#election.onReconnect(id)
+    else this.#leader.onReconnect(id)
   }
 
   /**
@@ -286,7 +286,7 @@ export class Raft {
     this.#state.snapshot = snapshot
     this.#state.commitTo(snapshot.index)
     this.#appliedIndex = snapshot.index
-    this.#follower.restarted(snapshot)
+    this.#follower.onSnapshotInstalled(snapshot)
     return true
   }
 
@@ -295,7 +295,7 @@ export class Raft {
     if (this.#leader === null) this.#follower.acknowledge()
     else this.#advance(this.#leader)
     const { log, durability, vote, commitIndex } = this.#state
-    const write = durability.take(log, vote)
+    const write = durability.nextWrite(log, vote)
     const messages = this.#state.takeMessages()
     const committed = log.slice(this.#appliedIndex + 1, Math.min(commitIndex, durability.durableIndex) + 1)
     this.#appliedIndex += committed.length

@@ -72,7 +72,7 @@ export class Driver<Result> {
     this.#snapshotFetch = new SnapshotFetch({
       storage: options.storage,
       send: (to, body) => options.send({ from: options.id, to, body }),
-      installed: (snapshot, pieces) => this.#onSnapshotInstalled(snapshot, pieces)
+      onInstalled: (snapshot, pieces) => this.#onSnapshotInstalled(snapshot, pieces)
     })
     this.work()
   }
@@ -155,8 +155,8 @@ export class Driver<Result> {
     this.#notifyChanges()
     for (const entry of committed) this.#apply(entry)
     for (const read of reads) this.#pendingRequests.handleReadState(read)
-    if (committed.length + reads.length > 0) this.#pendingRequests.applied(this.raft.appliedIndex)
-    if (wantedSnapshot !== null) this.#snapshotFetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
+    if (committed.length + reads.length > 0) this.#pendingRequests.completeReadsUpTo(this.raft.appliedIndex)
+    if (wantedSnapshot !== null) this.#snapshotFetch.handleOffer(wantedSnapshot.from, wantedSnapshot.snapshot)
     if (committed.length > 0) this.#snapshotIfDue()
   }
 

@@ -48,7 +48,7 @@ export class PendingRequests<Result> {
     else this.#confirmedReads.push({ index, done })
   }
 
-  applied(index: number): void {
+  completeReadsUpTo(index: number): void {
     const count = this.#confirmedReads.findIndex(read => read.index > index)
     for (const { done } of this.#confirmedReads.splice(0, count < 0 ? this.#confirmedReads.length : count)) {
       done({ isDone: true, result: null })

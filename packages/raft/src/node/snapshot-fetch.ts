@@ -16,7 +16,7 @@ export interface SnapshotFetchOptions {
   readonly storage: RaftStorage
   send(to: NodeId, body: TransferMessage['body']): void
   /** Called when the snapshot is durable on this node. */
-  installed(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void
+  onInstalled(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void
 }
 
 export class SnapshotFetch {
@@ -28,7 +28,7 @@ export class SnapshotFetch {
   }
 
   /** Starts or retries a fetch. The leader repeats its offer with each heartbeat, so retries need no timer. */
-  offered(from: NodeId, snapshot: SnapshotInfo): void {
+  handleOffer(from: NodeId, snapshot: SnapshotInfo): void {
     const fetch = this.#fetch
     if (fetch === null || !isSamePosition(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
@@ -58,7 +58,7 @@ export class SnapshotFetch {
     storage.completeReceived(fetch.snapshot, pieceCount, pieces => {
       this.#fetch = null
       // A corrupt snapshot is fetched again when the leader sends its next `SnapshotOffer`.
-      if (pieces !== null) this.#options.installed(fetch.snapshot, pieces)
+      if (pieces !== null) this.#options.onInstalled(fetch.snapshot, pieces)
     })
   }
 

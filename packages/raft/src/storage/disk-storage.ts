@@ -222,9 +222,9 @@ export class DiskStorage implements RaftStorage {
   }
 
   receivePiece(snapshot: Position, piece: number, bytes: Uint8Array): void {
-    this.#snapshots.expect(snapshot, piece)
+    this.#snapshots.markReceived(snapshot, piece)
     this.#enqueue(
-      () => this.#snapshots.receive(snapshot, piece, bytes),
+      () => this.#snapshots.writePiece(snapshot, piece, bytes),
       () => {}
     )
   }
@@ -361,7 +361,7 @@ interface VoteRecovery {
 function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: VoteRecovery): void {
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)
-  if (isLost && !recovered.isAlone) throw isUnreadable ? found : voteFile.unreadable()
+  if (isLost && !recovered.isAlone) throw isUnreadable ? found : voteFile.unreadableError()
   const isChanged =
     found === null || isUnreadable ? isUnreadable || !recovered.isAlone : hasVoteChanged(found, recovered)
   if (isChanged) voteFile.write(recovered)

@@ -105,11 +105,11 @@ export class SnapshotStore {
   }
 
   /** Counts a chunk as received before it is written, because the next chunk may arrive before that write begins. */
-  expect({ index, term }: Position, pieceIndex: number): void {
+  markReceived({ index, term }: Position, pieceIndex: number): void {
     this.#incomingSnapshot = { snapshot: { index, term }, count: pieceIndex + 1 }
   }
 
-  receive(snapshot: Position, pieceIndex: number, bytes: Uint8Array): Promise<void> {
+  writePiece(snapshot: Position, pieceIndex: number, bytes: Uint8Array): Promise<void> {
     return this.#put(pieceKey(snapshot, pieceIndex), bytes)
   }
 

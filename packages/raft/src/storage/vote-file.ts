@@ -45,7 +45,7 @@ export class VoteFile {
     if (!this.exists) return null
     const text = readWhole(this.#disk, this.#path).toString()
     const json = text.slice(0, text.indexOf('\n') + 1)
-    if (json === '' || withChecksumLine(json) !== text) throw this.unreadable()
+    if (json === '' || withChecksumLine(json) !== text) throw this.unreadableError()
     return JSON.parse(json) as StoredVote
   }
 
@@ -59,7 +59,7 @@ export class VoteFile {
     }
   }
 
-  unreadable(): VoteUnreadable {
+  unreadableError(): VoteUnreadable {
     return new VoteUnreadable(this.#path)
   }
 

@@ -52,7 +52,7 @@ export class MessageCodec {
     } catch (error) {
       throw new BadMessage(`a message is not msgpack: ${(error as Error).message}`)
     }
-    const fields = new Fields(values)
+    const fields = new FieldReader(values)
     const kind = MESSAGE_KINDS[fields.count()]
     if (kind === undefined) throw new BadMessage('a message is of an unknown kind')
     const from = fields.text()
@@ -97,7 +97,7 @@ function fieldsOf(body: AnyBody): unknown[] {
   }
 }
 
-function readBody(kind: AnyBody['kind'], fields: Fields): AnyBody {
+function readBody(kind: AnyBody['kind'], fields: FieldReader): AnyBody {
   switch (kind) {
     case 'pre-vote':
       return { kind, last: fields.position() }
@@ -139,10 +139,10 @@ function readBody(kind: AnyBody['kind'], fields: Fields): AnyBody {
 }
 
 /** Decodes AppendEntries. Entry indexes are not sent, because they are consecutive after `previous`. */
-function readAppend(fields: Fields): AnyBody {
+function readAppend(fields: FieldReader): AnyBody {
   const previous = fields.position()
   const commitIndex = fields.count()
-  const entries = fields.list().map((entry, i) => readEntry(new Fields(entry), previous.index + 1 + i))
+  const entries = fields.list().map((entry, i) => readEntry(new FieldReader(entry), previous.index + 1 + i))
   return { kind: 'append', previous, commitIndex, entries }
 }
 
@@ -160,7 +160,7 @@ function entryFields(entry: Entry): unknown[] {
   return entry.kind === 'leader' ? [entry.term] : [entry.term, ...membershipFields(entry.membership)]
 }
 
-function readEntry(fields: Fields, index: number): Entry {
+function readEntry(fields: FieldReader, index: number): Entry {
   const term = fields.count()
   const kind = (['leader', 'command', 'membership'] as const)[fields.left]
   if (kind === 'leader') return { kind, index, term }
@@ -169,23 +169,23 @@ function readEntry(fields: Fields, index: number): Entry {
   throw new BadMessage('an entry is of an unknown kind')
 }
 
-function readSnapshot(fields: Fields): SnapshotInfo {
+function readSnapshot(fields: FieldReader): SnapshotInfo {
   return { ...fields.position(), membership: readMembership(fields) }
 }
 
-function readMembership(fields: Fields): Membership {
+function readMembership(fields: FieldReader): Membership {
   return { voters: readMembers(fields), learners: readMembers(fields) }
 }
 
-function readMembers(fields: Fields): Member[] {
+function readMembers(fields: FieldReader): Member[] {
   return fields.list().map(member => {
-    const memberFields = new Fields(member)
+    const memberFields = new FieldReader(member)
     return { id: memberFields.text(), address: memberFields.text() }
   })
 }
 
 /** Reads the fields of a message in order, and validates the type of each. */
-class Fields {
+class FieldReader {
   readonly #values: readonly unknown[]
   #fieldIndex = 0
 

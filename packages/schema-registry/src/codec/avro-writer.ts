@@ -22,7 +22,7 @@ import {
 import { decimalOf, decimalText, fromTwosComplement, scaledInteger, twosComplement } from '../schema/decimal.ts'
 import { digitsOf, isArray, isObject, type Json, member, parseJson, writeJson } from '../schema/json-text.ts'
 import { parseTime } from '../schema/time-text.ts'
-import { checkWellFormed, floatingNumber, invalid, wholeNumber } from './json-input.ts'
+import { checkWellFormed, floatingNumber, throwInvalidValue, wholeNumber } from './json-input.ts'
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
 
@@ -56,10 +56,10 @@ export class AvroWriter {
   #writeValue(type: AvroType, value: Json): void {
     switch (type.kind) {
       case 'null':
-        return value === null ? undefined : invalid(type.kind, value)
+        return value === null ? undefined : throwInvalidValue(type.kind, value)
       case 'boolean':
         return void this.#chunks.push(
-          Uint8Array.of(typeof value === 'boolean' ? Number(value) : invalid(type.kind, value))
+          Uint8Array.of(typeof value === 'boolean' ? Number(value) : throwInvalidValue(type.kind, value))
         )
       case 'int':
       case 'long':
@@ -72,7 +72,7 @@ export class AvroWriter {
         )
       case 'string':
         return this.#writeLengthPrefixed(
-          Buffer.from(typeof value === 'string' ? checkWellFormed(value) : invalid(type.kind, value))
+          Buffer.from(typeof value === 'string' ? checkWellFormed(value) : throwInvalidValue(type.kind, value))
         )
       case 'bytes':
         return this.#writeLengthPrefixed(this.#toBytes(type, value))
@@ -84,12 +84,15 @@ export class AvroWriter {
       }
       case 'enum': {
         const index = type.symbols.indexOf(value as string)
-        return this.#writeLong(index >= 0 ? index : invalid(branchName(type), value))
+        return this.#writeLong(index >= 0 ? index : throwInvalidValue(branchName(type), value))
       }
       case 'array':
-        return this.#writeBlock(type.items, isArray(value) ? [...value.entries()] : invalid(type.kind, value))
+        return this.#writeBlock(type.items, isArray(value) ? [...value.entries()] : throwInvalidValue(type.kind, value))
       case 'map':
-        return this.#writeBlock(type.values, isObject(value) ? Object.entries(value) : invalid(type.kind, value))
+        return this.#writeBlock(
+          type.values,
+          isObject(value) ? Object.entries(value) : throwInvalidValue(type.kind, value)
+        )
       case 'record':
         return this.#writeRecord(type, value)
       case 'union':
@@ -98,7 +101,7 @@ export class AvroWriter {
   }
 
   #writeRecord(type: AvroRecord, value: Json): void {
-    if (!isObject(value)) return invalid(branchName(type), value)
+    if (!isObject(value)) return throwInvalidValue(branchName(type), value)
     const names = new Set(type.fields.map(({ name }) => name))
     const unknownField = this.#isDefault ? undefined : Object.keys(value).find(name => !names.has(name))
     if (unknownField !== undefined) throw new Error(`${branchName(type)} has no field ${unknownField}`)
@@ -169,7 +172,7 @@ export class AvroWriter {
     if (logicalType?.kind === 'decimal' && (!isText || looksLikeNumber(value))) {
       return decimalBytes(value, logicalType, type.kind === 'fixed' ? type.size : undefined)
     }
-    if (!isText) return invalid(branchName(type), value)
+    if (!isText) return throwInvalidValue(branchName(type), value)
     if (logicalType?.kind === 'uuid' && UUID.test(value)) return Buffer.from(value.replaceAll('-', ''), 'hex')
     const bytes = Buffer.from(value, 'latin1')
     if (bytes.toString('latin1') !== value)

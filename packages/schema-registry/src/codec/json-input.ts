@@ -33,7 +33,7 @@ interface NumberType {
 
 const NON_FINITE_NAMES: readonly Json[] = ['NaN', 'Infinity', '-Infinity']
 
-export function invalid(name: string, value: Json): never {
+export function throwInvalidValue(name: string, value: Json): never {
   throw new Error(`invalid "${name}": ${writeJson(value).slice(0, 200)}`)
 }
 
@@ -45,15 +45,15 @@ export function wholeNumber(
   const decimal = decimalOf(digitsOf(value) ?? '')
   const number = decimal === null ? null : scaledInteger(decimal, 0)
   const fits = number !== null && (isUnsigned ? BigInt.asUintN(bits, number) : BigInt.asIntN(bits, number)) === number
-  return fits ? number : invalid(name, value)
+  return fits ? number : throwInvalidValue(name, value)
 }
 
 export function floatingNumber(value: Json, { name, bits }: NumberType, warn: (text: string) => void): number {
   if (NON_FINITE_NAMES.includes(value)) return Number(value)
   const digits = digitsOf(value) ?? ''
-  const inputDecimal = decimalOf(digits) ?? invalid(name, value)
+  const inputDecimal = decimalOf(digits) ?? throwInvalidValue(name, value)
   const storedValue = bits === 32 ? Math.fround(Number(digits)) : Number(digits)
-  if (!Number.isFinite(storedValue)) return invalid(name, value)
+  if (!Number.isFinite(storedValue)) return throwInvalidValue(name, value)
   const displayValue = bits === 32 ? shortestFloat(storedValue) : storedValue
   // JSON serializers print floats with varying precision, so accept any correct rounding of the stored value.
   const significantDigits = Math.min(String(inputDecimal.units).replace('-', '').length, 100)

@@ -15,8 +15,8 @@ import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
 import { decimalOf, scaledInteger, twosComplement } from '../schema/decimal.ts'
 import { digitsOf, isArray, isObject, type Json, type JsonObject, parseJson } from '../schema/json-text.ts'
 import { parseTime } from '../schema/time-text.ts'
-import { checkWellFormed, floatingNumber, invalid, wholeNumber } from './json-input.ts'
-import { ANY, keysOf, packedType, STRING_ENCODED_TYPES } from './protobuf-output.ts'
+import { checkWellFormed, floatingNumber, throwInvalidValue, wholeNumber } from './json-input.ts'
+import { ANY_TYPE_NAME, keysOf, packedType, STRING_ENCODED_TYPES } from './protobuf-output.ts'
 import { namesOf } from './protobuf-registry.ts'
 
 const WRAPPER_TYPES = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes)Value$/
@@ -44,11 +44,12 @@ export class MessageReader {
   #readMessage(type: DescMessage, value: Json): ReflectMessage {
     if (DYNAMIC_TYPES.test(type.typeName)) return this.#readDynamic(type, value)
     if (isObject(value))
-      return this.#readObject(type, type.typeName === ANY && '@type' in value ? this.#packAny(value) : value)
+      return this.#readObject(type, type.typeName === ANY_TYPE_NAME && '@type' in value ? this.#packAny(value) : value)
     if (WRAPPER_TYPES.test(type.typeName)) return this.#readObject(type, { value })
     const fields = typeof value === 'string' || digitsOf(value) !== null ? logicalFields(type.typeName, value) : null
     if (fields !== null) return this.#readObject(type, fields)
-    if (!STRING_ENCODED_TYPES.test(type.typeName) || typeof value !== 'string') return invalid(type.name, value)
+    if (!STRING_ENCODED_TYPES.test(type.typeName) || typeof value !== 'string')
+      return throwInvalidValue(type.name, value)
     // Validate the format here, because @bufbuild/protobuf ignores any text after the first `s`.
     if (type.name === 'Duration' && !DURATION.test(value)) {
       throw new Error(`invalid Duration: ${JSON.stringify(value)}; write it as 90.5s, with at most 9 decimal places`)
@@ -61,7 +62,7 @@ export class MessageReader {
     if (isObject(value) && isMessageForm(type.name, value)) return this.#readObject(type, value)
     const fields = valueFields(value)
     const messageFields = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
-    return isObject(messageFields) ? this.#readObject(type, messageFields) : invalid(type.name, value)
+    return isObject(messageFields) ? this.#readObject(type, messageFields) : throwInvalidValue(type.name, value)
   }
 
   #packAny({ '@type': typeUrl = null, ...fields }: JsonObject): JsonObject {
@@ -72,7 +73,7 @@ export class MessageReader {
       )
     }
     const isWrapped =
-      [STRING_ENCODED_TYPES, DYNAMIC_TYPES].some(names => names.test(type.typeName)) || type.typeName === ANY
+      [STRING_ENCODED_TYPES, DYNAMIC_TYPES].some(names => names.test(type.typeName)) || type.typeName === ANY_TYPE_NAME
     const content = isWrapped && Object.keys(fields).join() === 'value' ? (fields['value'] ?? null) : fields
     return { typeUrl, value: Buffer.from(this.encode(type, content)).toString('base64') }
   }
@@ -102,10 +103,10 @@ export class MessageReader {
     const [name] = namesOf(field)
     if (field.fieldKind === 'list') {
       const list = message.get(field)
-      for (const item of isArray(value) ? value : invalid(name, value)) list.add(this.#item(field, item))
+      for (const item of isArray(value) ? value : throwInvalidValue(name, value)) list.add(this.#item(field, item))
     } else if (field.fieldKind === 'map') {
       const map = message.get(field)
-      for (const [text, item] of isObject(value) ? Object.entries(value) : invalid(name, value)) {
+      for (const [text, item] of isObject(value) ? Object.entries(value) : throwInvalidValue(name, value)) {
         const isFlag = field.mapKey === ScalarType.BOOL && (text === 'true' || text === 'false')
         const key = this.#scalar(name, field.mapKey, isFlag ? text === 'true' : text)
         if (map.has(key)) throw new Error(`${name} has the key ${text} twice`)
@@ -122,15 +123,15 @@ export class MessageReader {
     if (enumValue !== undefined) return enumValue.number
     return field.enum.open && typeof value === 'number'
       ? this.#scalar(name, ScalarType.INT32, value)
-      : invalid(name, value)
+      : throwInvalidValue(name, value)
   }
 
   #scalar(name: string, type: ScalarType, value: Json): unknown {
     const isText = typeof value === 'string'
-    if (type === ScalarType.STRING) return isText ? checkWellFormed(value) : invalid(name, value)
-    if (type === ScalarType.BOOL) return typeof value === 'boolean' ? value : invalid(name, value)
+    if (type === ScalarType.STRING) return isText ? checkWellFormed(value) : throwInvalidValue(name, value)
+    if (type === ScalarType.BOOL) return typeof value === 'boolean' ? value : throwInvalidValue(name, value)
     if (type === ScalarType.BYTES)
-      return isText && BASE64.test(value) ? Buffer.from(value, 'base64') : invalid(name, value)
+      return isText && BASE64.test(value) ? Buffer.from(value, 'base64') : throwInvalidValue(name, value)
     const number = isText && NUMERAL.test(value) ? parseJson(value) : value
     if (type === ScalarType.FLOAT || type === ScalarType.DOUBLE) {
       return floatingNumber(number, { name, bits: type === ScalarType.FLOAT ? 32 : 64 }, text =>

@@ -14,7 +14,7 @@ import type { CodecOptions } from './codec.ts'
 import { unknownFieldsWarning, warnOfLosses } from './protobuf-losses.ts'
 import { namesOf } from './protobuf-registry.ts'
 
-export const ANY = 'google.protobuf.Any'
+export const ANY_TYPE_NAME = 'google.protobuf.Any'
 /** ProtoJSON writes these types as a string. */
 export const STRING_ENCODED_TYPES = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 
@@ -67,10 +67,10 @@ export class MessagePrinter {
     const unknownFieldNumbers = new Set(message.getUnknown()?.map(({ no }) => no))
     // Unknown fields include the values that a closed enum does not list.
     if (unknownFieldNumbers.size > 0) this.#warn(unknownFieldsWarning(unknownFieldNumbers, typeName))
-    if (typeName === ANY && this.#options.hasLogicalTypes === true) {
+    if (typeName === ANY_TYPE_NAME && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
       const type = packedType(this.#registry, typeUrl)
-      if (type !== undefined && type.typeName !== ANY) {
+      if (type !== undefined && type.typeName !== ANY_TYPE_NAME) {
         return [`"@type":${JSON.stringify(typeUrl)}`, ...this.#members(this.#decode(type, value))]
       }
     }

@@ -51,7 +51,7 @@ export class Lookup {
   }
 
   /** Finds the live version with exactly this text. It does not parse, so it also finds invalid imported schemas. */
-  verbatim(
+  findByExactText(
     request: SchemaRequest,
     subject: string,
     { isNormalized }: Pick<LookupOptions, 'isNormalized'>
@@ -70,7 +70,7 @@ export class Lookup {
 
   /** The version of a subject that has this schema; the latest, if several do. */
   find(request: SchemaRequest, subject: string, options: LookupOptions): SchemaVersion | null {
-    const exactMatch = this.verbatim(request, subject, options)
+    const exactMatch = this.findByExactText(request, subject, options)
     if (exactMatch !== null || this.isOversizedAndNew(request, subject)) return exactMatch
     const candidate = this.candidate(request, subject, options.isNormalized)
     // Try the request as sent, and then with the metadata and rules that a registration would inherit.

@@ -49,7 +49,7 @@ export class Registration {
           inheritContract(this.#state, subject, inheritText(this.#state, subject, clientRequest)),
           next
         )
-    const exactMatch = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
+    const exactMatch = this.#ifIdAndVersionMatch(this.#lookup.findByExactText(request, subject, options), request)
     if (exactMatch !== null) return { records: [], result: resultForExisting(exactMatch) }
     const candidate = this.candidate(request, subject, options.isNormalized)
     const existingVersion = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)

@@ -22,7 +22,7 @@ class View {
   readonly incarnation: string
   readonly state = new RegistryState()
   nextOffset = 0
-  reading: Promise<void> | null = null
+  pendingRead: Promise<void> | null = null
 
   constructor(incarnation: string) {
     this.incarnation = incarnation
@@ -59,10 +59,10 @@ export class Registry {
       if (this.#view.incarnation !== incarnation) this.#view = new View(incarnation)
       const view = this.#view
       if (view.nextOffset >= endOffset) return view
-      view.reading ??= this.#read(view).finally(() => {
-        view.reading = null
+      view.pendingRead ??= this.#read(view).finally(() => {
+        view.pendingRead = null
       })
-      await view.reading
+      await view.pendingRead
     }
   }
 

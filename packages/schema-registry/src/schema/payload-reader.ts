@@ -85,7 +85,7 @@ export class PayloadReader {
   }
 
   /** Runs `step` with the field appended to the error path. */
-  within(name: string | number, step: () => void): void {
+  withPath(name: string | number, step: () => void): void {
     if (this.path.length >= DEPTH_MAX) this.fail(`nested more than ${DEPTH_MAX} levels deep`)
     if (++this.#valueCount > VALUES_BASE + VALUES_PER_BYTE * this.#end)
       this.fail('too many values for the size of the payload')

@@ -7,7 +7,7 @@ import {
   branchName,
   fullName
 } from '../schema/avro/types.ts'
-import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
+import { comment, type Declarations, parenthesize, propertyName, union } from './declarations.ts'
 
 /** The categories by which avsc distinguishes union branches. A kind that is not listed is its own category. */
 const UNION_BUCKETS: Partial<Record<AvroType['kind'], string>> = {
@@ -35,7 +35,7 @@ export function avroTypeScript(type: AvroType, declarations: Declarations): stri
     case 'fixed':
       return 'Uint8Array'
     case 'array':
-      return `${operand(avroTypeScript(type.items, declarations))}[]`
+      return `${parenthesize(avroTypeScript(type.items, declarations))}[]`
     case 'map':
       return `Record<string, ${avroTypeScript(type.values, declarations)}>`
     case 'union':

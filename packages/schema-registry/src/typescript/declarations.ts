@@ -23,7 +23,7 @@ export class Declarations {
   }
 
   /** Generates an anonymous type with `write`. A recursive reference to `owner` becomes `unknown`. */
-  within(owner: object, write: () => string): string {
+  inlineType(owner: object, write: () => string): string {
     if (this.#inProgressTypes.has(owner)) return 'unknown'
     this.#inProgressTypes.add(owner)
     const text = write()
@@ -66,6 +66,6 @@ export function union(types: readonly string[]): string {
 }
 
 /** Adds parentheses where operator precedence requires them. */
-export function operand(type: string): string {
+export function parenthesize(type: string): string {
   return /[|&]/.test(type.replaceAll(/"(\\.|[^"\\])*"|\{[^]*\}|<[^]*>/g, '')) ? `(${type})` : type
 }

@@ -1,7 +1,7 @@
 // A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
 import type { CombinedNode, ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../schema/json/node.ts'
 import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
-import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
+import { comment, type Declarations, parenthesize, propertyName, union } from './declarations.ts'
 
 export function jsonTypeScript(node: JsonNode, preferredName: string, declarations: Declarations): string {
   const typeOfPart = (part: JsonNode): string => jsonTypeScript(part, preferredName, declarations)
@@ -20,23 +20,23 @@ export function jsonTypeScript(node: JsonNode, preferredName: string, declaratio
     case 'values':
       return union(node.values.map(literal))
     case 'combined':
-      return declarations.within(node, () => combinedType(node, typeOfPart))
+      return declarations.inlineType(node, () => combinedType(node, typeOfPart))
     case 'object':
       return objectType(node, preferredName, declarations)
     case 'array':
-      return declarations.within(node, () => arrayType(node, preferredName, declarations))
+      return declarations.inlineType(node, () => arrayType(node, preferredName, declarations))
   }
 }
 
-function combinedType({ how, parts: lazyParts }: CombinedNode, typeOfPart: (part: JsonNode) => string): string {
+function combinedType({ combinator, parts: lazyParts }: CombinedNode, typeOfPart: (part: JsonNode) => string): string {
   const parts = lazyParts.map(part => part())
-  if (how !== 'allOf') return union(parts.map(typeOfPart))
+  if (combinator !== 'allOf') return union(parts.map(typeOfPart))
   // Prefer an `enum` or `const`, because its literal types are more precise than the other subschemas' types.
   const values = parts.find(({ kind }) => kind === 'values')
   const types = new Set((values === undefined ? parts : [values]).map(typeOfPart))
   types.delete('unknown')
   const [firstType = 'unknown', ...otherTypes] = types
-  return otherTypes.length === 0 ? firstType : [...types].map(operand).join(' & ')
+  return otherTypes.length === 0 ? firstType : [...types].map(parenthesize).join(' & ')
 }
 
 function literal(value: Json): string {
@@ -45,7 +45,7 @@ function literal(value: Json): string {
 
 function objectType(node: JsonObjectNode, preferredName: string, declarations: Declarations): string {
   const rest = (): string | null => restType(node.additional, `${preferredName} value`, declarations)
-  if (node.properties.size === 0) return declarations.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
+  if (node.properties.size === 0) return declarations.inlineType(node, () => `Record<string, ${rest() ?? 'never'}>`)
   const title = stringMember(node.keywords, 'title') ?? preferredName
   return declarations.declare(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
@@ -67,11 +67,11 @@ function descriptionOf({ keywords }: JsonObjectNode, property: string): string |
 
 function arrayType(node: JsonArrayNode, preferredName: string, declarations: Declarations): string {
   const item = (schema: JsonNode): string => jsonTypeScript(schema, `${preferredName} item`, declarations)
-  if (node.all !== null) return `${operand(item(node.all()))}[]`
+  if (node.itemSchema !== null) return `${parenthesize(item(node.itemSchema()))}[]`
   const rest = restType(node.additional, `${preferredName} item`, declarations)
-  if (node.first.length === 0) return rest === null ? '[]' : `${operand(rest)}[]`
-  const tupleItems = node.first.map(schema => `${operand(item(schema()))}?`)
-  return `[${[...tupleItems, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
+  if (node.prefixItems.length === 0) return rest === null ? '[]' : `${parenthesize(rest)}[]`
+  const tupleItems = node.prefixItems.map(schema => `${parenthesize(item(schema()))}?`)
+  return `[${[...tupleItems, ...(rest === null ? [] : [`...${parenthesize(rest)}[]`])].join(', ')}]`
 }
 
 /** The type of additional properties or items, or null if they are forbidden. */

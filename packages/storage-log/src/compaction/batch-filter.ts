@@ -50,7 +50,7 @@ export function hasHorizonPassed(
 
 /** Decides which batches and records are kept, by Kafka's rules. It must see the batches in offset order. */
 export class BatchFilter {
-  /** The records of the batch last passed to `decide`. */
+  /** The records of the batch last passed to `chooseAction`. */
   readonly record = new RecordIterator()
   /** Holds 1 for each kept record. Only the first `recordCount` elements are valid. */
   retainFlags = new Uint8Array(1024)
@@ -79,7 +79,7 @@ export class BatchFilter {
   }
 
   /** Chooses the action for the reader's current batch. Throws LogCorrupt. */
-  decide(reader: BatchReader): BatchAction {
+  chooseAction(reader: BatchReader): BatchAction {
     const { batch, bytes, at } = reader
     const { nowMs, stats, transactions } = this.#rules
     this.recordCount = readRecordCount(bytes, at)

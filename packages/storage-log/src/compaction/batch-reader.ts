@@ -74,24 +74,24 @@ export class BatchReader {
     this.position = this.#nextPosition
     const remainingBytes = this.#endPosition - this.position
     if (remainingBytes === 0) return false
-    if (remainingBytes < HEADER_BYTES) throw this.corrupt('the bytes are not a whole record batch')
+    if (remainingBytes < HEADER_BYTES) throw this.corruptionError('the bytes are not a whole record batch')
     if (this.position + HEADER_BYTES > this.#chunkStart + this.#chunkBytes) this.#fillChunk()
     this.bytes = this.#chunk
     this.at = this.position - this.#chunkStart
     this.batch.read(this.bytes, this.at)
     const { sizeBytes } = this.batch
     if (!this.batch.isPlausible || sizeBytes > remainingBytes)
-      throw this.corrupt('the bytes are not a whole record batch')
-    if (sizeBytes > this.#options.batchBytesMax) throw this.corrupt(`a batch cannot have ${sizeBytes} bytes`)
+      throw this.corruptionError('the bytes are not a whole record batch')
+    if (sizeBytes > this.#options.batchBytesMax) throw this.corruptionError(`a batch cannot have ${sizeBytes} bytes`)
     if (this.position + sizeBytes > this.#chunkStart + this.#chunkBytes) this.#loadBatch(sizeBytes)
     if (computeCrc(this.bytes, this.at, this.at + sizeBytes) !== this.batch.crc) {
-      throw this.corrupt('the CRC of the batch is wrong')
+      throw this.corruptionError('the CRC of the batch is wrong')
     }
     this.#nextPosition = this.position + sizeBytes
     return true
   }
 
-  corrupt(reason: string): LogCorrupt {
+  corruptionError(reason: string): LogCorrupt {
     return new LogCorrupt({ path: this.#file?.path ?? '', position: this.position, reason, quarantined: null })
   }
 
@@ -112,7 +112,7 @@ export class BatchReader {
   #read(target: Buffer): void {
     throttleOrStop(this.#options.hooks, target.length)
     const count = (this.#file as DiskFile).read(target, this.position)
-    if (count !== target.length) throw this.corrupt(`the file ends ${target.length - count} bytes too early`)
+    if (count !== target.length) throw this.corruptionError(`the file ends ${target.length - count} bytes too early`)
     this.bytesRead += count
   }
 }

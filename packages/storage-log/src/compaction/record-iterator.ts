@@ -35,7 +35,7 @@ export class RecordIterator {
     this.#reader = reader
     this.records = count === 0 ? Buffer.alloc(0) : recordsOf(reader)
     if (count < 0 || count * RECORD_BYTES_MIN > this.records.length) {
-      throw reader.corrupt(`the batch cannot hold ${count} records`)
+      throw reader.corruptionError(`the batch cannot hold ${count} records`)
     }
     this.rewind(count)
   }
@@ -51,23 +51,23 @@ export class RecordIterator {
     if (this.#remainingRecords === 0) return false
     this.#remainingRecords--
     const cursor = this.#cursor
-    this.start = cursor.at
+    this.start = cursor.position
     const length = cursor.varint()
-    this.end = cursor.at + length
-    cursor.at++ // Skip the attributes byte.
+    this.end = cursor.position + length
+    cursor.position++ // Skip the attributes byte.
     this.timestampDelta = cursor.varint()
-    this.offsetDeltaAt = cursor.at
+    this.offsetDeltaAt = cursor.position
     this.offsetDelta = cursor.varint()
     this.keyBytes = cursor.varint()
-    this.keyAt = cursor.at
-    if (this.keyBytes > 0) cursor.at += this.keyBytes
+    this.keyAt = cursor.position
+    if (this.keyBytes > 0) cursor.position += this.keyBytes
     this.valueBytes = cursor.varint()
     const isInBounds =
-      length >= 0 && this.end <= this.records.length && cursor.at + Math.max(this.valueBytes, 0) <= this.end
+      length >= 0 && this.end <= this.records.length && cursor.position + Math.max(this.valueBytes, 0) <= this.end
     if (!isInBounds || this.keyBytes < -1 || this.valueBytes < -1) {
-      throw (this.#reader as BatchReader).corrupt('the fields of a record do not lie within it')
+      throw (this.#reader as BatchReader).corruptionError('the fields of a record do not lie within it')
     }
-    cursor.at = this.end
+    cursor.position = this.end
     return true
   }
 }
@@ -75,14 +75,14 @@ export class RecordIterator {
 function recordsOf(reader: BatchReader): Buffer {
   const { bytes, at, batch } = reader
   const codec = readCodec(bytes, at)
-  if (codec === undefined) throw reader.corrupt('its compression codec is unknown')
+  if (codec === undefined) throw reader.corruptionError('its compression codec is unknown')
   const storedBytes = bytes.subarray(at + HEADER_BYTES, at + batch.sizeBytes)
   if (codec === 'none') return storedBytes
   try {
     return decompress(codec, storedBytes, DECOMPRESSED_BYTES_MAX)
   } catch (error) {
     if (error instanceof CorruptCompressedData || error instanceof DecompressedTooLarge)
-      throw reader.corrupt(error.message)
+      throw reader.corruptionError(error.message)
     throw error
   }
 }

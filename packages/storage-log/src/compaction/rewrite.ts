@@ -93,7 +93,7 @@ function copySegments(group: readonly SegmentMetadata[], output: CleanedSegment,
 /** Returns true if the batch was copied unchanged. */
 function copyBatch(output: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
   const { bytes, at, batch } = reader
-  const action = filter.decide(reader)
+  const action = filter.chooseAction(reader)
   if (action === 'drop') return false
   if (action === 'copy') {
     output.append(bytes, at, at + batch.sizeBytes, batch)

@@ -74,7 +74,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
     const corrupt = baseOffsets === null ? null : missingSegment(baseOffsets, names)
     if (corrupt !== null) return { steps: [], corrupt }
     const logName = name.replace(SWAP_SUFFIX, '.log')
-    if (baseOffsets !== null) finish(baseOffsets, names, steps)
+    if (baseOffsets !== null) planCompletion(baseOffsets, names, steps)
     else if (names.has(logName) && names.has(logName + CLEANED_SUFFIX)) planUndo(name, names, steps)
     else {
       return { steps: [], corrupt: { name, reason: 'the compaction swap manifest is corrupt' } }
@@ -85,7 +85,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
 }
 
 /** Adds the remaining steps of a committed swap to `steps`, and updates `names` to match. */
-export function finish(replaced: readonly number[], names: Set<string>, steps: SwapStep[]): void {
+export function planCompletion(replaced: readonly number[], names: Set<string>, steps: SwapStep[]): void {
   const base = replaced[0] as number
   for (const kind of SEGMENT_KINDS) {
     const to = logFileName(base, kind)

@@ -4,9 +4,9 @@ import { LogCorrupt } from '../errors.ts'
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import {
   CLEANED_SUFFIX,
-  finish,
   isManifestName,
   manifestName,
+  planCompletion,
   planSwapRecovery,
   printManifest,
   type SwapStep
@@ -62,7 +62,7 @@ export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes 
     ...replaced.flatMap(offset => SEGMENT_KINDS.map(kind => logFileName(offset, kind)))
   ]
   const candidateNames = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
-  finish(replaced, new Set(candidateNames.filter(name => disk.exists(`${directory}/${name}`))), steps)
+  planCompletion(replaced, new Set(candidateNames.filter(name => disk.exists(`${directory}/${name}`))), steps)
   executeSteps(disk, directory, steps)
   return true
 }

@@ -36,9 +36,9 @@ export interface JournaledLog {
 
 export class JournalFile {
   /** The logs that have entries in this file and whose segments may not be fsynced yet. */
-  readonly unflushed = new Set<JournaledLog>()
+  readonly unflushedLogs = new Set<JournaledLog>()
   /** The names of the logs that have entries in this file but have not been opened since startup. */
-  readonly unopened: Set<string>
+  readonly unopenedLogs: Set<string>
   readonly #disk: Disk
   readonly #directory: string
   readonly #name: string
@@ -61,7 +61,7 @@ export class JournalFile {
     this.#end = recoveredFile
     this.#allocatedBytes = recoveredFile.endBytes
     this.#logNames = new Set(recoveredFile.names)
-    this.unopened = new Set(recoveredFile.names)
+    this.unopenedLogs = new Set(recoveredFile.names)
     this.#isReplaced = recoveredFile.endBytes > 0
   }
 
@@ -71,7 +71,7 @@ export class JournalFile {
    */
   flushLogs(): void {
     if (this.#flushingCount > 0) return
-    const logs = [...this.unflushed].values()
+    const logs = [...this.unflushedLogs].values()
     for (let i = 0; i < CONCURRENT_FSYNCS_MAX; i++) this.#flushNext(logs)
   }
 
@@ -79,19 +79,19 @@ export class JournalFile {
     for (let next = logs.next(); next.done !== true; next = logs.next()) {
       const log = next.value
       // Skip a log that was closed meanwhile, because its file may be deleted.
-      if (!this.unflushed.has(log)) continue
+      if (!this.unflushedLogs.has(log)) continue
       const done = (error: DiskError | null): void => {
         // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.
         if (error !== null) return
         this.#flushingCount--
-        this.unflushed.delete(log)
+        this.unflushedLogs.delete(log)
         this.#flushNext(logs)
       }
       if (log.flushSegment(done)) {
         this.#flushingCount++
         return
       }
-      this.unflushed.delete(log)
+      this.unflushedLogs.delete(log)
     }
   }
 
@@ -121,9 +121,9 @@ export class JournalFile {
   invalidate(names: readonly string[]): void {
     for (const name of names) {
       this.#logNames.delete(name)
-      this.unopened.delete(name)
+      this.unopenedLogs.delete(name)
     }
-    for (const log of this.unflushed) if (names.includes(log.name)) this.unflushed.delete(log)
+    for (const log of this.unflushedLogs) if (names.includes(log.name)) this.unflushedLogs.delete(log)
   }
 
   /** Starts a new generation, which overwrites the file from its beginning. */
@@ -149,7 +149,7 @@ export class JournalFile {
     this.#end = { generation, endBytes: frameEnd, lastCrc: crc }
     for (const log of logs) {
       this.#logNames.add(log.name)
-      this.unflushed.add(log)
+      this.unflushedLogs.add(log)
     }
   }
 

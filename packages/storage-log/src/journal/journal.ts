@@ -56,8 +56,8 @@ export class Journal {
 
   /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
   join(log: JournaledLog): boolean {
-    const files = [this.#current, this.#other].filter(file => file.unopened.delete(log.name))
-    for (const file of files) file.unflushed.add(log)
+    const files = [this.#current, this.#other].filter(file => file.unopenedLogs.delete(log.name))
+    for (const file of files) file.unflushedLogs.add(log)
     return files.length > 0
   }
 
@@ -67,8 +67,9 @@ export class Journal {
    */
   enqueue(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
-    const isNew = !this.#current.unflushed.has(log)
-    const journaledLogCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#queuedLogs.length
+    const isNew = !this.#current.unflushedLogs.has(log)
+    const journaledLogCount =
+      this.#current.unflushedLogs.size + this.#other.unflushedLogs.size + this.#queuedLogs.length
     if (isNew && journaledLogCount >= this.#logsMax) {
       this.rotate()
       return false
@@ -83,8 +84,8 @@ export class Journal {
   /** Unregisters a closed log, and cancels its queued flush. */
   leave(log: JournaledLog): void {
     this.#queuedLogs = this.#queuedLogs.filter(queuedLog => queuedLog !== log)
-    this.#current.unflushed.delete(log)
-    this.#other.unflushed.delete(log)
+    this.#current.unflushedLogs.delete(log)
+    this.#other.unflushedLogs.delete(log)
   }
 
   /** Whether crash recovery would replay any entry of the log with this directory name. */
@@ -119,7 +120,7 @@ export class Journal {
    * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
    */
   async flushLogs(): Promise<void> {
-    const logs = new Set([...this.#current.unflushed, ...this.#other.unflushed])
+    const logs = new Set([...this.#current.unflushedLogs, ...this.#other.unflushedLogs])
     const flushes = Array.from(
       logs,
       log => new Promise<void>(resolve => log.flushSegment(() => resolve()) || resolve())
@@ -143,7 +144,7 @@ export class Journal {
     this.#isRotationDue = false
     this.#other.flushLogs()
     // Keep the other file until this file's old entries are overwritten, because it may hold their invalidations.
-    if (!this.#current.isReplaced || this.#other.unflushed.size > 0 || !this.#flushUnopened(this.#other)) return
+    if (!this.#current.isReplaced || this.#other.unflushedLogs.size > 0 || !this.#flushUnopened(this.#other)) return
     const previousFile = this.#current
     this.#current = this.#other
     this.#other = previousFile
@@ -152,11 +153,11 @@ export class Journal {
   }
 
   /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
-  #flushUnopened({ unopened }: JournalFile): boolean {
+  #flushUnopened({ unopenedLogs }: JournalFile): boolean {
     try {
-      for (const name of unopened) {
+      for (const name of unopenedLogs) {
         syncLastSegment(this.#disk, `${this.#directory}/${name}`)
-        unopened.delete(name)
+        unopenedLogs.delete(name)
       }
       return true
     } catch (error) {

@@ -52,8 +52,8 @@ class CountCache {
     return runs
   }
 
-  use(run: CountedRun): void {
-    run.used = ++this.#useCount
+  markUsed(run: CountedRun): void {
+    run.lastUse = ++this.#useCount
   }
 
   /** The aborted transactions in a range below the last stable offset. They are cached for the next call. */
@@ -71,7 +71,7 @@ class CountCache {
     this.#abortedCache = null
   }
 
-  undecidedFor({ untilOffset, lastStableOffset }: CountSearch): Map<number, number> {
+  unstableCountsFor({ untilOffset, lastStableOffset }: CountSearch): Map<number, number> {
     const hasSameBounds = untilOffset === this.#untilOffset && lastStableOffset === this.#lastStableOffset
     if (!hasSameBounds) this.#unstableCounts.clear()
     this.#untilOffset = untilOffset
@@ -133,7 +133,7 @@ class CountScan {
     const runs = this.#cache.runsOf(segment)
     const run = runs.find(candidate => candidate.has(offset)) ?? this.#beginRun(segment, runs, offset)
     if (run === null) return emptyCount
-    this.#cache.use(run)
+    this.#cache.markUsed(run)
     let end = this.#extendRun(index, runs, run)
     while (end === 'joined') end = this.#extendRun(index, runs, run)
     // The cached range may extend past this search, if an earlier caller had a higher `untilOffset`.
@@ -151,7 +151,7 @@ class CountScan {
     const run = new CountedRun(Math.min(offset, scanner.batch.baseOffset), position)
     if (runs.length >= RUNS_MAX) {
       const oldest = runs.reduce((oldestSoFar, candidate) =>
-        candidate.used < oldestSoFar.used ? candidate : oldestSoFar
+        candidate.lastUse < oldestSoFar.lastUse ? candidate : oldestSoFar
       )
       runs.splice(runs.indexOf(oldest), 1)
     }
@@ -193,7 +193,7 @@ class CountScan {
     if (offset >= run.endOffset) return run.records
     const cachedCount = run.countsByOffset.get(offset)
     if (cachedCount !== undefined) return cachedCount
-    const indexEntry = offset <= run.fromOffset ? null : run.markBefore(offset)
+    const indexEntry = offset <= run.fromOffset ? null : run.indexEntryBefore(offset)
     if (indexEntry === null) return 0
     let { records } = indexEntry
     const countVisibleRecords = this.#visibleRecordCounter(offset)
@@ -203,14 +203,14 @@ class CountScan {
       const count = countVisibleRecords(batch)
       records += count - Math.min(count, Math.max(0, batch.lastOffset + 1 - offset))
     }
-    run.remember(offset, records)
+    run.cacheCount(offset, records)
     return records
   }
 
   /** Counts the records above the last stable offset, starting at byte `position` of the segment with index `first`. */
   #countUnstable(first: number, position: number, fromOffset: number): number {
     const { untilOffset } = this.#search
-    const cachedCounts = this.#cache.undecidedFor(this.#search)
+    const cachedCounts = this.#cache.unstableCountsFor(this.#search)
     const cachedCount = cachedCounts.get(fromOffset)
     if (cachedCount !== undefined) return cachedCount
     const countVisibleRecords = createRecordCounter(
@@ -276,7 +276,7 @@ class CountedRun {
   /** Last offset of the next batch, if its transaction was open when it was examined; else −1. */
   undecidedOffset = -1
   /** A sequence number of the last use, for LRU eviction. */
-  used = 0
+  lastUse = 0
   /** Caches the number of records before each requested offset. */
   readonly countsByOffset = new Map<number, number>()
   #sparseIndex: IndexEntry[] = []
@@ -318,7 +318,7 @@ class CountedRun {
   }
 
   /** The last sparse index entry at or before `offset`, or null if the first batch starts after it. */
-  markBefore(offset: number): IndexEntry | null {
+  indexEntryBefore(offset: number): IndexEntry | null {
     let low = 0
     let high = this.#sparseIndex.length
     while (low < high) {
@@ -329,7 +329,7 @@ class CountedRun {
     return this.#sparseIndex[low - 1] ?? null
   }
 
-  remember(offset: number, records: number): void {
+  cacheCount(offset: number, records: number): void {
     if (this.countsByOffset.size >= CACHED_OFFSETS_MAX) this.countsByOffset.clear()
     this.countsByOffset.set(offset, records)
   }

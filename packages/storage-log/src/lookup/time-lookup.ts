@@ -144,13 +144,13 @@ export function firstRecordSince(
   const cursor = new VarintCursor(records)
   for (let remainingRecords = readRecordCount(bytes, 0); remainingRecords > 0 && !cursor.isAtEnd; remainingRecords--) {
     const length = cursor.varint()
-    const end = cursor.at + length
-    cursor.at++ // attributes
+    const end = cursor.position + length
+    cursor.position++ // attributes
     const createTime = baseTimestamp + cursor.varint()
     const recordTimestamp = batch.isLogAppendTime ? batch.maxTimestamp : createTime
     const offset = batch.baseOffset + cursor.varint()
     if (offset >= fromOffset && recordTimestamp >= timestamp) return { offset, timestamp: recordTimestamp }
-    cursor.at = end
+    cursor.position = end
   }
   return null
 }

@@ -97,15 +97,15 @@ export interface EndMarker {
 export function readMarker(bytes: Buffer, position: number): EndMarker | null {
   const cursor = new VarintCursor(bytes, position)
   cursor.varint() // record length
-  cursor.at++ // attributes
+  cursor.position++ // attributes
   cursor.varint() // timestamp delta
   cursor.varint() // offset delta
   const keyBytes = cursor.varint()
-  const keyAt = cursor.at
+  const keyAt = cursor.position
   if (keyBytes < 4 || keyAt + keyBytes > bytes.length) return null
   const type = bytes.readInt16BE(keyAt + 2)
-  cursor.at += keyBytes
+  cursor.position += keyBytes
   const valueBytes = cursor.varint()
-  if (type > 1 || type < 0 || valueBytes < 6 || cursor.at + valueBytes > bytes.length) return null
-  return { isAbort: type === 0, coordinatorEpoch: bytes.readInt32BE(cursor.at + 2) }
+  if (type > 1 || type < 0 || valueBytes < 6 || cursor.position + valueBytes > bytes.length) return null
+  return { isAbort: type === 0, coordinatorEpoch: bytes.readInt32BE(cursor.position + 2) }
 }

@@ -68,16 +68,16 @@ export const RECORD_BYTES_MIN = 7
 
 /** Reads consecutive zigzag varints from records that were validated on append. Past the end, it returns 0. */
 export class VarintCursor {
-  at = 0
+  position = 0
   readonly #bytes: Buffer
 
   constructor(bytes: Buffer, position = 0) {
     this.#bytes = bytes
-    this.at = position
+    this.position = position
   }
 
   get isAtEnd(): boolean {
-    return this.at >= this.#bytes.length
+    return this.position >= this.#bytes.length
   }
 
   /** Reads the next varint. It uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
@@ -85,7 +85,7 @@ export class VarintCursor {
     let zigzagValue = 0
     let scale = 1
     for (let count = 0; count < 10; count++) {
-      const byte = this.#bytes[this.at++] ?? 0
+      const byte = this.#bytes[this.position++] ?? 0
       zigzagValue += (byte & 0x7f) * scale
       if (byte < 0x80) break
       scale *= 128

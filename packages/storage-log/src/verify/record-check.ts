@@ -39,7 +39,7 @@ export class RecordCheck {
     let lastDelta = -1
     for (; this.index < bounds.count && this.problem === null; this.index++)
       lastDelta = this.#checkRecord(bounds, lastDelta)
-    const remainingBytes = records.length - this.#cursor.at
+    const remainingBytes = records.length - this.#cursor.position
     if (this.problem === null && remainingBytes !== 0)
       this.#fail(`${remainingBytes} bytes follow the last of ${bounds.count} records`)
   }
@@ -47,18 +47,19 @@ export class RecordCheck {
   #checkRecord(bounds: RecordBounds, lastDelta: number): number {
     const cursor = this.#cursor
     const length = this.#readVarint(this.#bytes.length)
-    const end = cursor.at + length
+    const end = cursor.position + length
     if (this.problem !== null) return lastDelta
     if (length < 0 || end > this.#bytes.length) return this.#fail(`its length ${length} exceeds the batch`)
-    if (this.#bytes[cursor.at] !== 0) return this.#fail(`its attributes are ${this.#bytes[cursor.at]}, not 0`)
-    cursor.at++
+    if (this.#bytes[cursor.position] !== 0)
+      return this.#fail(`its attributes are ${this.#bytes[cursor.position]}, not 0`)
+    cursor.position++
     const timestamp = bounds.baseTimestamp + this.#readVarint(end, VARLONG_BYTES_MAX)
     const delta = this.#readVarint(end)
     this.#skipField(end, 'key')
     this.#skipField(end, 'value')
     this.#checkHeaders(end)
     if (this.problem !== null) return lastDelta
-    if (cursor.at !== end) return this.#fail('its fields do not match its declared length')
+    if (cursor.position !== end) return this.#fail('its fields do not match its declared length')
     if (delta <= lastDelta || delta > bounds.lastOffsetDelta) {
       return this.#fail(`its offset delta ${delta} is outside ${lastDelta + 1} … ${bounds.lastOffsetDelta}`)
     }
@@ -70,7 +71,7 @@ export class RecordCheck {
 
   #checkHeaders(end: number): void {
     const count = this.#readVarint(end)
-    if (this.problem === null && (count < 0 || count * 2 > end - this.#cursor.at)) {
+    if (this.problem === null && (count < 0 || count * 2 > end - this.#cursor.position)) {
       this.#fail(`it cannot hold ${count} headers`)
     }
     for (let header = 0; header < count && this.problem === null; header++) {
@@ -84,18 +85,18 @@ export class RecordCheck {
     if (this.problem !== null) return
     const length = this.#readVarint(end)
     if (this.problem !== null) return
-    if (length < minLength || this.#cursor.at + length > end)
+    if (length < minLength || this.#cursor.position + length > end)
       this.#fail(`the length ${length} of its ${fieldName} is wrong`)
-    else if (length > 0) this.#cursor.at += length
+    else if (length > 0) this.#cursor.position += length
   }
 
   #readVarint(end: number, bytesMax = VARINT_BYTES_MAX): number {
     if (this.problem !== null) return 0
-    const from = this.#cursor.at
+    const from = this.#cursor.position
     const value = this.#cursor.varint()
-    const isTerminated = ((this.#bytes[this.#cursor.at - 1] ?? 0x80) & 0x80) === 0
-    if (this.#cursor.at > end) this.#fail('a number reaches beyond its end')
-    else if (!isTerminated || this.#cursor.at - from > bytesMax) this.#fail('a number has too many bytes')
+    const isTerminated = ((this.#bytes[this.#cursor.position - 1] ?? 0x80) & 0x80) === 0
+    if (this.#cursor.position > end) this.#fail('a number reaches beyond its end')
+    else if (!isTerminated || this.#cursor.position - from > bytesMax) this.#fail('a number has too many bytes')
     return value
   }
 

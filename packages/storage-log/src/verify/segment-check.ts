@@ -27,7 +27,7 @@ export interface LogScanState {
   /**
    * The previous segment's end offset and size in its index footer, and its actual size. Null without a valid footer.
    */
-  sealed: { readonly endOffset: number; readonly logBytes: number; readonly fileBytes: number } | null
+  previousFooter: { readonly endOffset: number; readonly logBytes: number; readonly fileBytes: number } | null
   /** Whether the preceding bytes were corrupt, so that an offset gap needs no finding of its own. */
   isAfterCorruption: boolean
   batches: number
@@ -148,7 +148,7 @@ class SegmentCheck {
     const { endOffset } = this.#scan
     const isUnsynced = lastOffset >= this.#unsyncedFrom
     if (!this.#mayHaveTornTail || this.#scan.isAfterCorruption || !isUnsynced) return null
-    const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
+    const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasOffsetGaps
     if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
     const isEpochOlder = this.#batchCount > 0 && leaderEpoch < this.#scan.leaderEpoch
     return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}` : null
@@ -204,14 +204,15 @@ class SegmentCheck {
    * shortened or missing file.
    */
   #boundarySeverity(from: number): Severity {
-    const { sealed } = this.#scan
+    const { previousFooter } = this.#scan
     const { baseOffset, cleanedBelow } = this.#job
     if (this.#job.options.noGaps === true) return 'damage'
-    if (sealed?.endOffset === baseOffset) return sealed.logBytes === sealed.fileBytes ? 'info' : 'damage'
-    if (sealed?.endOffset === from) return 'damage'
+    if (previousFooter?.endOffset === baseOffset)
+      return previousFooter.logBytes === previousFooter.fileBytes ? 'info' : 'damage'
+    if (previousFooter?.endOffset === from) return 'damage'
     if (from < cleanedBelow) return 'info'
     // Earlier gaps without a cleaner checkpoint suggest a Kafka follower that replicated a compacted log.
-    return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasHoles ? 'warning' : 'damage'
+    return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasOffsetGaps ? 'warning' : 'damage'
   }
 
   #gapSeverity(from: number): Severity {
@@ -222,7 +223,7 @@ class SegmentCheck {
   #processBatch(position: number, bytes: Buffer | null): void {
     const { replay, epochs, snapshots } = this.#job
     const batch = this.#batch
-    snapshots?.reach(batch.baseOffset, replay)
+    snapshots?.checkUpTo(batch.baseOffset, replay)
     epochs?.batch(batch)
     this.#indexes.batch(batch, position)
     if (bytes === null) {
@@ -251,7 +252,7 @@ class SegmentCheck {
     }
     if (isCompacted || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.markInexact()
     const aborted: AbortedTransaction | null = replay.apply(batch, bytes)
-    if (aborted !== null) this.#indexes.aborted(aborted, replay.isExact && !replay.hasHoles)
+    if (aborted !== null) this.#indexes.checkAborted(aborted, replay.isExact && !replay.hasOffsetGaps)
   }
 
   /** Reports that the bytes at `position` are not a batch. Returns the position of the next valid batch. */
@@ -378,9 +379,9 @@ class SegmentCheck {
   #end(): void {
     const { replay, report } = this.#job
     const { endOffset } = this.#scan
-    const isExact = replay.isExact && !replay.hasHoles
+    const isExact = replay.isExact && !replay.hasOffsetGaps
     this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batchCount > 0 })
-    this.#scan.sealed = this.#readFooter()
+    this.#scan.previousFooter = this.#readFooter()
     this.#scan.batches += this.#batchCount
     this.#scan.records += this.#recordCount
     this.#scan.bytes += this.#fileBytes
@@ -388,7 +389,7 @@ class SegmentCheck {
     report.file({ path: this.#file.path, kind: 'log', bytes: this.#fileBytes, counts })
   }
 
-  #readFooter(): LogScanState['sealed'] {
+  #readFooter(): LogScanState['previousFooter'] {
     const { disk, directory, baseOffset } = this.#job
     const path = `${directory}/${logFileName(baseOffset, 'txnindex')}`
     if (!disk.exists(path)) return null

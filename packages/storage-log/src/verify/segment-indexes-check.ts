@@ -63,8 +63,8 @@ export class SegmentIndexesCheck {
     this.#timeIndexCheck?.batch(batch, position)
   }
 
-  aborted(transaction: AbortedTransaction, isExact: boolean): void {
-    this.#txnIndexCheck?.aborted(transaction, isExact)
+  checkAborted(transaction: AbortedTransaction, isExact: boolean): void {
+    this.#txnIndexCheck?.checkAborted(transaction, isExact)
     if (this.#txnIndexCheck === null && isExact && this.#isFlushed) {
       const message = `missing; a transaction was aborted at offset ${transaction.lastOffset}, which Apache Kafka would miss`
       reporterFor(this.#job.report, this.#path('txnindex'))('warning', 'missing-index', -1, message)

@@ -46,7 +46,7 @@ export class SnapshotsCheck {
   }
 
   /** Checks the snapshots up to `offset`. All batches below it must have been replayed. */
-  reach(offset: number, replay: ProducerReplay | null): void {
+  checkUpTo(offset: number, replay: ProducerReplay | null): void {
     for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
       const snapshotOffset = this.#offsets[this.#nextIndex] as number
       if (snapshotOffset > offset) return
@@ -83,7 +83,7 @@ export class SnapshotsCheck {
     decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
     if (replay.isExact) return replay.compare(state, addFinding)
     addFinding('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
-    replay.adopt(state, snapshotOffset)
+    replay.resumeFromSnapshot(state, snapshotOffset)
   }
 
   #read(path: string, addFinding: AddFinding): Buffer | null {
@@ -110,7 +110,7 @@ export class ProducerReplay {
   knownFrom: number
   isExact: boolean
   /** Whether batches are missing, as after compaction, which may have removed aborted transactions. */
-  hasHoles = false
+  hasOffsetGaps = false
 
   constructor(options: { baseOffset: number; producersMax: number }) {
     this.#producersMax = options.producersMax
@@ -133,11 +133,11 @@ export class ProducerReplay {
   /** Marks the state as inexact, because batches are missing. */
   markInexact(): void {
     this.isExact = false
-    this.hasHoles = true
+    this.hasOffsetGaps = true
   }
 
   /** Continues the replay from a snapshot's state. */
-  adopt(state: ProducerState, offset: number): void {
+  resumeFromSnapshot(state: ProducerState, offset: number): void {
     this.#state = state
     this.knownFrom = offset
     this.isExact = true

@@ -75,7 +75,7 @@ export class TransactionIndexCheck {
   /**
    * Checks the index for an aborted transaction that the replay found. `isExact` means that the replay missed no batch.
    */
-  aborted(transaction: AbortedTransaction, isExact: boolean): void {
+  checkAborted(transaction: AbortedTransaction, isExact: boolean): void {
     while (!this.reader.isAtEnd && this.#markerOffset < transaction.lastOffset) this.#skipUnmatchedEntry(isExact)
     if (this.reader.isAtEnd || this.#markerOffset > transaction.lastOffset) {
       const isCoveredByFooter = this.#footer === null || transaction.lastOffset < this.#footer.endOffset

@@ -52,7 +52,7 @@ class PartitionCheck {
   readonly #scan: LogScanState = {
     endOffset: -1,
     leaderEpoch: -1,
-    sealed: null,
+    previousFooter: null,
     isAfterCorruption: false,
     batches: 0,
     records: 0,
@@ -152,13 +152,13 @@ class PartitionCheck {
     const { producersMax = PRODUCERS_MAX } = this.#options
     const replay = new ProducerReplay({ baseOffset: this.#segments[0] ?? 0, producersMax })
     // A replay cannot begin at a snapshot below the first segment, because the batches between them are deleted.
-    snapshots.reach((this.#segments[0] ?? 0) - 1, null)
+    snapshots.checkUpTo((this.#segments[0] ?? 0) - 1, null)
     for (const [i, baseOffset] of this.#segments.entries()) {
       // A snapshot at the segment's base offset has the transactions that are open there.
-      if (i === 0 || this.#scan.endOffset === baseOffset) snapshots.reach(baseOffset, replay)
+      if (i === 0 || this.#scan.endOffset === baseOffset) snapshots.checkUpTo(baseOffset, replay)
       await this.#checkSegment(i, { epochs, snapshots, replay })
     }
-    snapshots.reach(Math.max(0, this.#scan.endOffset), replay)
+    snapshots.checkUpTo(Math.max(0, this.#scan.endOffset), replay)
   }
 
   async #checkSegment(i: number, checks: Pick<SegmentJob, 'epochs' | 'snapshots' | 'replay'>): Promise<void> {

@@ -5,7 +5,7 @@ import { type Config, startConfig } from '@streambus/broker/config'
 import { openChannel } from '../rig/channel.ts'
 import { type AgentCommands, createAgent } from './agent.ts'
 import type { AgentHost } from './context.ts'
-import { memoryStorage, onDisk } from './memory-storage.ts'
+import { brokerOptionsForDisk, memoryStorage } from './memory-storage.ts'
 
 /** The test process, as a spawned broker sees it. */
 export interface ChildHost extends AgentHost {
@@ -43,7 +43,8 @@ export async function runChild(isMemory: boolean): Promise<number> {
     },
     createBroker(defaults) {
       const { logChecker: _, ...threadlessOptions } = defaults
-      const options = disk === undefined ? defaults : { ...threadlessOptions, ...onDisk(disk, defaults.clock) }
+      const options =
+        disk === undefined ? defaults : { ...threadlessOptions, ...brokerOptionsForDisk(disk, defaults.clock) }
       const agent = createAgent(options, host, state)
       Object.assign(commands, agent.commands)
       return agent.broker

@@ -35,7 +35,7 @@ export function memoryStorage(logDirs: readonly string[]): Disk {
 }
 
 /** Broker options for `disk`. Compaction runs inline, because worker threads can only access the real disk. */
-export function onDisk(disk: Disk, clock: Clock): Pick<BrokerOptions, 'disk' | 'compaction'> {
+export function brokerOptionsForDisk(disk: Disk, clock: Clock): Pick<BrokerOptions, 'disk' | 'compaction'> {
   return { disk, compaction: inlineRunner(disk, clock) }
 }
 

@@ -39,7 +39,7 @@ export class SkippedTime {
     for (const skip of skips) if (skip.atMs > (this.#skips.at(-1)?.atMs ?? -1)) this.#skips.push(skip)
   }
 
-  forget(): void {
+  clear(): void {
     if (this.#skips.length === 0) return
     this.#skips.length = 0
     this.save()
@@ -75,7 +75,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime) {
     /** Adds time skips, ignoring those that this broker already has. */
     addTimeSkips: async (skips: readonly TimeSkip[]) => time.add(skips),
     saveTimeSkips: async () => time.save(),
-    forgetTimeSkips: async () => time.forget(),
+    forgetTimeSkips: async () => time.clear(),
     /** For each partition that this broker leads, the offset that its high watermark will reach without new writes. */
     async leaderEndOffsets(): Promise<EndOffsets> {
       const { partitions } = parts()

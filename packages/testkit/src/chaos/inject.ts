@@ -42,7 +42,7 @@ export class Injector {
   }
 
   /** Resolves when no cluster change is in progress. Pending changes end once the brokers have stopped. */
-  async settled(): Promise<void> {
+  async waitForChanges(): Promise<void> {
     await Promise.all(this.#changes)
   }
 

@@ -3,7 +3,7 @@ import { nodeClock } from '@streambus/base/node'
 import type { Controls } from '../controls.ts'
 import { Injector } from './inject.ts'
 import type { ChaosFault } from './schedule.ts'
-import type { Outcome } from './search.ts'
+import type { RunOutcome } from './search.ts'
 
 /** A broker or cluster of the testkit. */
 export interface ChaosTarget extends Controls {
@@ -40,7 +40,7 @@ class RunTimeout extends Error {
  * Throws only if the brokers fail to start or stop, or if `signal` is aborted.
  * @internal
  */
-export async function runOnce<Target extends ChaosTarget>(plan: RunPlan<Target>): Promise<Outcome> {
+export async function runOnce<Target extends ChaosTarget>(plan: RunPlan<Target>): Promise<RunOutcome> {
   plan.signal?.throwIfAborted()
   const target = await plan.start()
   const interrupted = Promise.withResolvers<never>()
@@ -52,7 +52,7 @@ export async function runOnce<Target extends ChaosTarget>(plan: RunPlan<Target>)
     return outcome
   } finally {
     await target.stop()
-    await injector.settled()
+    await injector.waitForChanges()
   }
 }
 
@@ -60,7 +60,7 @@ async function runOn<Target extends ChaosTarget>(
   target: Target,
   plan: RunPlan<Target>,
   { injector, interrupted }: { readonly injector: Injector; readonly interrupted: PromiseWithResolvers<never> }
-): Promise<Outcome> {
+): Promise<RunOutcome> {
   const { seed, timeoutMs } = plan
   const runController = new AbortController()
   const cleanups: (() => unknown)[] = []

@@ -4,24 +4,24 @@ import { ChaosError } from './report.ts'
 import { type ChaosFault, scheduleOf } from './schedule.ts'
 import { shrink } from './shrink.ts'
 
-export interface Outcome {
+export interface RunOutcome {
   /** The injected faults, in order. */
   readonly injected: readonly ChaosFault[]
   readonly failure: { readonly error: unknown; readonly isTimeout: boolean } | null
 }
 
-export interface Search {
+export interface SearchPlan {
   readonly seed: number
   readonly runs: number
   readonly shrinkMs: number
   /** A fixed schedule, which replaces the generated schedules and is not shrunk. */
   readonly schedule: readonly ChaosFault[] | undefined
   readonly clock: Clock
-  run(seed: number, schedule: readonly ChaosFault[]): Promise<Outcome>
+  run(seed: number, schedule: readonly ChaosFault[]): Promise<RunOutcome>
 }
 
 /** Returns the faults of all runs if they pass, and throws a ChaosError otherwise. */
-export async function search(plan: Search): Promise<ChaosFault[]> {
+export async function search(plan: SearchPlan): Promise<ChaosFault[]> {
   const injectedFaults: ChaosFault[] = []
   for (let index = 0; index < plan.runs; index++) {
     const seed = (plan.seed + index) >>> 0
@@ -33,8 +33,11 @@ export async function search(plan: Search): Promise<ChaosFault[]> {
 }
 
 async function shrinkAndReport(
-  { run, clock, shrinkMs, schedule }: Search,
-  failedRun: { readonly seed: number; readonly failure: NonNullable<Outcome['failure']> } & Pick<Outcome, 'injected'>
+  { run, clock, shrinkMs, schedule }: SearchPlan,
+  failedRun: { readonly seed: number; readonly failure: NonNullable<RunOutcome['failure']> } & Pick<
+    RunOutcome,
+    'injected'
+  >
 ): Promise<ChaosError> {
   const { seed, injected, failure } = failedRun
   const report = { seed, injected: injected.length, faults: injected, isReproduced: false, cause: failure.error }
@@ -43,7 +46,7 @@ async function shrinkAndReport(
   const baseline = (await run(seed, [])).failure
   if (baseline !== null) return new ChaosError({ ...report, faults: [], shrinking: 'complete', cause: baseline.error })
   let isReproduced = false
-  const attempt = async (faults: readonly ChaosFault[]): Promise<Outcome['injected'] | null> => {
+  const attempt = async (faults: readonly ChaosFault[]): Promise<RunOutcome['injected'] | null> => {
     const outcome = await run(seed, faults)
     // Two failures match if both or neither are timeouts. Their messages vary too much to be compared.
     if (outcome.failure?.isTimeout !== failure.isTimeout) return null

@@ -1,11 +1,11 @@
 // `committedOffsets()` and `waitForLag()`: the progress of a consumer group or a share group.
 import type { GroupState, PartitionLag, QueueBacklog } from '../agent/group-commands.ts'
-import { COUNT, checkArgument, checkFields, NAME, type Rule } from '../check-options.ts'
+import { COUNT, checkArgument, checkFields, NAME, type ValueRule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { currentAgent, errorAsObservation, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import { errorAsObservation, FAILOVER_MS, type Observation, poll, upToDateAgent, WAIT_TIMEOUT_MS } from './poll.ts'
 import type { CommittedOffsets, WaitForLagOptions } from './types.ts'
 
-const LAG_OPTIONS: Readonly<Record<keyof WaitForLagOptions, Rule>> = {
+const LAG_OPTIONS: Readonly<Record<keyof WaitForLagOptions, ValueRule>> = {
   max: COUNT,
   topics: [value => Array.isArray(value) && value.length > 0 && value.every(NAME[0]), 'a list of topic names'],
   timeoutMs: COUNT
@@ -15,7 +15,7 @@ const PARTITIONS_SHOWN = 20
 export async function committedOffsets(rig: Rig, group: string): Promise<CommittedOffsets> {
   checkArgument('committedOffsets: the group', group, NAME)
   const state = await poll(`expected the offsets of group ${group}`, FAILOVER_MS, async () =>
-    (await currentAgent(rig)).groupState(group).then(value => ({ value }), errorAsObservation)
+    (await upToDateAgent(rig)).groupState(group).then(value => ({ value }), errorAsObservation)
   )
   return Object.fromEntries(
     Array.from(
@@ -44,7 +44,7 @@ async function observeLag(
   max: number,
   topicFilter: readonly string[] | undefined
 ): Promise<Observation<null>> {
-  const agent = await currentAgent(rig)
+  const agent = await upToDateAgent(rig)
   const state = await agent.groupState(group)
   if (state === null) return observeQueue(await agent.queueBacklogs(group), max, topicFilter)
   const assignedTopics = state.members.flatMap(member => [...member.assigned.keys()])

@@ -71,7 +71,7 @@ export function errorAsObservation(error: Error): { readonly seen: string } {
  * Returns the agent of a broker that has all committed metadata, and so is not isolated by a network partition. Without
  * a metadata quorum it returns any agent, because partition leaders may still serve requests.
  */
-export async function currentAgent(rig: Rig): Promise<AgentCommands> {
+export async function upToDateAgent(rig: Rig): Promise<AgentCommands> {
   const confirmations = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
   return Promise.any(confirmations).catch(() => rig.anyAgent)
 }

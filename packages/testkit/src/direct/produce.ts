@@ -2,16 +2,16 @@
 import { types } from 'node:util'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { NewRecord } from '../agent/record-commands.ts'
-import { ANYTHING, COUNT, checkArgument, checkFields, isPlainObject, NAME, type Rule } from '../check-options.ts'
+import { ANYTHING, COUNT, checkArgument, checkFields, isPlainObject, NAME, type ValueRule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { currentAgent } from './poll.ts'
+import { upToDateAgent } from './poll.ts'
 import { schemaEncoder, toJson } from './schemas.ts'
 import type { ProducedRecord, Producible, RecordToProduce } from './types.ts'
 
 const isRaw = (value: unknown): value is Uint8Array | null => value === null || types.isUint8Array(value)
 const isHeader = (value: unknown): boolean => typeof value === 'string' || isRaw(value)
 
-const FIELDS: Readonly<Record<keyof RecordToProduce, Rule>> = {
+const FIELDS: Readonly<Record<keyof RecordToProduce, ValueRule>> = {
   key: ANYTHING,
   value: ANYTHING,
   headers: [
@@ -30,7 +30,7 @@ export async function produce(
 ): Promise<ProducedRecord[]> {
   checkArgument('produce: the topic', topic, NAME)
   const records = (Array.isArray(input) ? input : [input]).map(checkedRecord)
-  const agent = await currentAgent(rig)
+  const agent = await upToDateAgent(rig)
   const encodedField = (field: 'key' | 'value'): Promise<(Uint8Array | null)[]> =>
     encodeAll(agent, { topic, field }, records)
   const [keys, values] = await Promise.all([encodedField('key'), encodedField('value')])

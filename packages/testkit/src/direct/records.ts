@@ -4,13 +4,13 @@ import { inspect, types } from 'node:util'
 import type { RecordHeader } from '@streambus/protocol/records'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { TopicRecords } from '../agent/record-commands.ts'
-import { COUNT, checkArgument, checkFields, NAME, oneOf, type Rule } from '../check-options.ts'
+import { COUNT, checkArgument, checkFields, NAME, oneOf, type ValueRule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { currentAgent, errorAsObservation, FAILOVER_MS, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import { errorAsObservation, FAILOVER_MS, poll, upToDateAgent, WAIT_TIMEOUT_MS } from './poll.ts'
 import { fromJson, SchemaDecoder } from './schemas.ts'
 import type { HeaderValue, RecordsOptions, TopicRecord, WaitForRecordsOptions } from './types.ts'
 
-const OPTIONS: Readonly<Record<keyof RecordsOptions, Rule>> = {
+const OPTIONS: Readonly<Record<keyof RecordsOptions, ValueRule>> = {
   partition: COUNT,
   isolation: oneOf('read_committed', 'read_uncommitted'),
   as: oneOf('auto', 'string', 'buffer'),
@@ -30,7 +30,7 @@ export async function records<Value>(
   checkFields('records', options, OPTIONS)
   const reader = new TopicReader(rig, topic, options)
   await reader.readMore(FAILOVER_MS)
-  return reader.selected()
+  return reader.matchingRecords()
 }
 
 export async function waitForRecords<Value>(
@@ -47,7 +47,7 @@ export async function waitForRecords<Value>(
   return poll(expectation, timeoutMs, async () => {
     const failure = await reader.readMore(ATTEMPT_TIMEOUT_MS).catch(errorAsObservation)
     if (failure !== undefined) return failure
-    const selectedRecords = reader.selected()
+    const selectedRecords = reader.matchingRecords()
     return selectedRecords.length >= count
       ? { value: selectedRecords }
       : { seen: reader.describe(selectedRecords.length) }
@@ -71,7 +71,7 @@ class TopicReader<Value> {
 
   async readMore(timeoutMs: number): Promise<undefined> {
     const { partition, isolation } = this.#options
-    const agent = await currentAgent(this.#rig)
+    const agent = await upToDateAgent(this.#rig)
     const read = { topic: this.#topic, partition, isReadCommitted: isolation !== 'read_uncommitted', timeoutMs }
     const { records: page, ...position } = await agent.readRecords({ ...read, after: this.#lastRead })
     const allRecords = position.topicId === this.#lastRead?.topicId ? [...this.#records] : []
@@ -84,7 +84,7 @@ class TopicReader<Value> {
     this.#lastRead = position
   }
 
-  selected(): TopicRecord<Value>[] {
+  matchingRecords(): TopicRecord<Value>[] {
     const { where } = this.#options
     return this.#records.filter(record => {
       const isSelected = where === undefined || where(record)

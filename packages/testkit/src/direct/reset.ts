@@ -1,8 +1,8 @@
 // `reset()`: returns the test brokers to their initial state, without a restart.
-import { forgetSkippedTime } from '../advance-time.ts'
+import { clearTimeSkips } from '../advance-time.ts'
 import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
 import type { Rig } from '../rig/rig.ts'
-import { currentAgent, errorAsObservation, FAILOVER_MS, poll } from './poll.ts'
+import { errorAsObservation, FAILOVER_MS, poll, upToDateAgent } from './poll.ts'
 
 /** Allows time for a fenced or restarted broker to rejoin and to load its coordinators. */
 const RESET_TIMEOUT_MS = 30_000
@@ -18,7 +18,7 @@ const initialStates = new WeakMap<Rig, InitialState>()
 
 /** Captures the state that `reset()` restores. Call it once, after the start options have been applied. */
 export async function recordBaseline(rig: Rig, restartDownBrokers: InitialState['restartDownBrokers']): Promise<void> {
-  const agent = await currentAgent(rig)
+  const agent = await upToDateAgent(rig)
   const baseline = await agent.baseline(rig.nodes.length > 1 ? FAILOVER_MS : 0).catch((error: Error) => error)
   initialStates.set(rig, { baseline, restartDownBrokers })
 }
@@ -29,7 +29,7 @@ export async function reset(rig: Rig): Promise<void> {
   // Clear the faults first, because a broker that is partitioned from the quorum cannot restart.
   await rig.faults.clear()
   await restartDownBrokers()
-  await forgetSkippedTime(rig)
+  await clearTimeSkips(rig)
   await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
     attemptReset(rig, baseline).then(value => ({ value }), errorAsObservation)
   )

@@ -1,6 +1,6 @@
 // Tracks injected faults in the test process, so that their hit counts are exact across brokers and restarts.
 import type { AgentCommands } from '../agent/agent.ts'
-import type { FaultHost, FaultState, Rule, RuleAction } from './fault-state.ts'
+import type { FaultHost, FaultRule, FaultState, RuleAction } from './fault-state.ts'
 import type { LoggedRequest, RequestFaultHandle, RequestFilter, RequestLog } from './types.ts'
 
 /** Stands for a request that names no topic. */
@@ -56,7 +56,7 @@ export class FaultBoard {
     await updates
   }
 
-  async arm(rule: RequestFilter & RuleAction, count: number): Promise<RequestFaultHandle> {
+  async addRule(rule: RequestFilter & RuleAction, count: number): Promise<RequestFaultHandle> {
     const id = ++this.#lastRuleId
     const hitCounter = { hits: 0, count }
     this.#hitCounters.set(id, hitCounter)
@@ -104,10 +104,10 @@ export class FaultBoard {
   }
 
   /** Selects a request's faults, oldest first: at most one delay, one throttle, and one failure for each topic. */
-  #selectRules(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
-    const claimedRules: Rule[] = []
+  #selectRules(ruleIds: readonly number[], topics: readonly string[]): FaultRule[] {
+    const claimedRules: FaultRule[] = []
     const unaffectedTopics = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
-    const isApplicable = ({ kind, topic }: Rule): boolean => {
+    const isApplicable = ({ kind, topic }: FaultRule): boolean => {
       if (kind === 'delay' || kind === 'throttle') return claimedRules.every(other => other.kind !== kind)
       const isUnaffected = topic === undefined ? unaffectedTopics.size > 0 : unaffectedTopics.delete(topic)
       if (isUnaffected && (topic === undefined || kind === 'disconnect')) unaffectedTopics.clear()

@@ -7,12 +7,12 @@ export type RuleAction =
   | { readonly kind: 'dropResponse' | 'disconnect' }
 
 /** An active request fault: which requests it matches, and what it does to them. */
-export type Rule = RequestFilter & RuleAction & { readonly id: number }
+export type FaultRule = RequestFilter & RuleAction & { readonly id: number }
 
 export interface FaultState {
   /** Increases with every change. */
   version: number
-  rules: readonly Rule[]
+  rules: readonly FaultRule[]
   /** Whether every request is passed to the test process for fault selection, even if it matches no rule. */
   isIntercepted: boolean
   /** The node ids of each `fillDisk`; null means all brokers. */
@@ -27,7 +27,7 @@ export interface FaultState {
 
 export interface FaultHost {
   /** Counts a request against the rules that match it, and returns those that affect it. */
-  claimFaults(ruleIds: readonly number[], request: LoggedRequest): Promise<readonly Rule[]>
+  claimFaults(ruleIds: readonly number[], request: LoggedRequest): Promise<readonly FaultRule[]>
   /** Resolves once the state is newer than `version`. A paused or starting broker learns of changes this way. */
   nextFaults(broker: { readonly nodeId: number; readonly address: string }, version: number): Promise<FaultState>
   /** Reports a broker's first logged request. If that broker later stops, it is listed in `missingBrokers`. */

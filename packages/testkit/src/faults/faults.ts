@@ -1,7 +1,7 @@
 // Implements `faults` and `requests`: validates their arguments and activates the faults.
 import { inspect } from 'node:util'
 import { Errors } from '@streambus/protocol'
-import { namesTopics } from '../agent/faults/api-shapes.ts'
+import { hasTopicList } from '../agent/faults/api-shapes.ts'
 import { checkedInteger } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
 import { API_NAMES } from './api-names.ts'
@@ -62,7 +62,7 @@ async function addFault(
     checkName('error', fault.error, errors)
   }
   const limit = count === undefined ? Number.POSITIVE_INFINITY : checkedInteger('count', count, 1)
-  return rig.faults.arm({ ...rule, kind } as RequestFilter & RuleAction, limit)
+  return rig.faults.addRule({ ...rule, kind } as RequestFilter & RuleAction, limit)
 }
 
 function checkFields(call: string, value: unknown, knownFields: readonly string[]): void {
@@ -77,7 +77,7 @@ function checkFilter({ api, topic, clientId }: RequestFilter): void {
   if (clientId !== undefined && clientId !== '') checkedString('clientId', clientId)
   if (topic === undefined) return
   checkedString('topic', topic)
-  if (api !== undefined && !namesTopics(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
+  if (api !== undefined && !hasTopicList(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
 }
 
 function checkName(field: string, value: unknown, names: readonly string[]): void {

@@ -2,7 +2,7 @@
 import type { EventEmitter } from 'node:events'
 
 /** A child process, or `process` in the child. It needs `serialization: 'advanced'`, for buffers, maps and errors. */
-export interface Port extends EventEmitter {
+export interface IpcEndpoint extends EventEmitter {
   send?(message: object, callback: (error: Error | null) => void): boolean
 }
 
@@ -11,7 +11,7 @@ type IpcResponse = { readonly id: number; readonly result: unknown } | { readonl
 type Functions = Record<string, (...args: unknown[]) => Promise<unknown>>
 
 /** Serves `handlers`, and returns proxies for the other process's functions. Calls reject once that process exits. */
-export function openChannel<Remote extends object>(port: Port, handlers: object): Remote {
+export function openChannel<Remote extends object>(port: IpcEndpoint, handlers: object): Remote {
   const pendingCalls = new Map<number, PromiseWithResolvers<unknown>>()
   const send = (message: IpcRequest | IpcResponse): Promise<void> =>
     new Promise((resolve, reject) => port.send?.(message, error => (error === null ? resolve() : reject(error))))

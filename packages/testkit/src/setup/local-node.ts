@@ -15,7 +15,7 @@ import {
   SILENT_LOG
 } from '@streambus/broker'
 import { type Agent, type AgentCommands, createAgent } from '../agent/agent.ts'
-import { memoryStorage, onDisk } from '../agent/memory-storage.ts'
+import { brokerOptionsForDisk, memoryStorage } from '../agent/memory-storage.ts'
 import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { forwardLine } from './logger.ts'
 import { type Settings, withBoundPorts } from './settings.ts'
@@ -117,7 +117,7 @@ export class LocalNode implements BrokerNode {
     const { starter, memory, isTemporary, prng = nodePrng, clock = nodeClock } = this.#options
     const config = await loadConfig({ flags: this.#settings, flagsFrom: starter })
     if (memory) this.#disk ??= memoryStorage(config.values['log.dirs'])
-    const storage = this.#disk === undefined ? { disk: nodeDisk } : onDisk(this.#disk, clock)
+    const storage = this.#disk === undefined ? { disk: nodeDisk } : brokerOptionsForDisk(this.#disk, clock)
     const { log, control } = this.#createLog(config, clock)
     return {
       ...storage,

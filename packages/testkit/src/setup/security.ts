@@ -28,7 +28,11 @@ const GENERATED_FILE_SETTINGS =
   /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
 
 /** Sets up TLS and SASL. Files in `baseDir` are reused, so credentials stay valid for the same `dataDir`. */
-export async function secure(brokers: readonly Settings[], baseDir: string, starter: string): Promise<SecuritySetup> {
+export async function setUpSecurity(
+  brokers: readonly Settings[],
+  baseDir: string,
+  starter: string
+): Promise<SecuritySetup> {
   const conflict = brokers.flatMap(Object.keys).find(name => GENERATED_FILE_SETTINGS.test(name))
   if (conflict !== undefined) {
     throw new TypeError(`secure and the setting ${conflict} are mutually exclusive: secure generates that file`)

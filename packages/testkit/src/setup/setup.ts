@@ -29,7 +29,7 @@ export interface NodePlan<Node> {
   create(options: NodeOptions): Node
 }
 
-export interface Plan<Node> {
+export interface SetupPlan<Node> {
   readonly starter: string
   readonly nodes: readonly NodePlan<Node>[]
   /** If true, each broker gets its own subdirectory, and an `instance` label on its metrics. */
@@ -49,7 +49,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly dataDir: string
   secured: SecuritySetup | null = null
   readonly #options: SetupOptions
-  readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
+  readonly #plan: Pick<SetupPlan<never>, 'starter' | 'isCluster'>
   readonly #cleanups: (() => void)[] = []
   readonly #tempDirs: TempDir[] = []
   readonly #reportedErrors = new WeakSet<Error>()
@@ -58,7 +58,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   #removeSamples: (() => void) | null = null
   #isStopped = false
 
-  private constructor(options: SetupOptions, plan: Plan<Node>) {
+  private constructor(options: SetupOptions, plan: SetupPlan<Node>) {
     this.#options = options
     this.#plan = plan
     this.#registry = options.registry as Registry | undefined
@@ -66,7 +66,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   }
 
   /** On failure, throws and leaves nothing running. */
-  static async start<Node extends BrokerNode>(options: SetupOptions, plan: Plan<Node>): Promise<Setup<Node>> {
+  static async start<Node extends BrokerNode>(options: SetupOptions, plan: SetupPlan<Node>): Promise<Setup<Node>> {
     requireSupportedNode()
     const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
     const setup = new Setup(options, plan)
@@ -147,7 +147,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     await allSettled(downNodes.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
 
-  async #createNodes({ starter, nodes, isCluster, collect }: Plan<Node>): Promise<void> {
+  async #createNodes({ starter, nodes, isCluster, collect }: SetupPlan<Node>): Promise<void> {
     const { config = {}, memory = false, logger, secure } = this.#options
     let allSettings: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: nodeConfig = {} }, index) => ({
       ...testDefaults(host),
@@ -160,7 +160,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       allSettings = await Promise.all(allSettings.map(withFreePorts))
     if (secure === true) {
       const baseDir = memory ? this.#temporaryDirectory() : this.dataDir
-      this.secured = await (await import('./security.ts')).secure(allSettings, baseDir, starter)
+      this.secured = await (await import('./security.ts')).setUpSecurity(allSettings, baseDir, starter)
       allSettings = this.secured.settings
     }
     const nodeOptions = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
@@ -180,7 +180,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (names.length > 0) await rig.anyAgent.setUpTopics(topics)
     if (this.#plan.isCluster !== true) return
     names.push(...(spec?.topics ?? []).map(({ name }) => name))
-    await until('the topics did not reach all brokers', async () => {
+    await pollUntil('the topics did not reach all brokers', async () => {
       const readiness = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
       return readiness.includes(false) ? null : true
     })
@@ -232,7 +232,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 }
 
 /** Polls until `check` returns a value. */
-export function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
+export function pollUntil<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
   return retryWhilePending<T>(`${problem} within`, POLL_OPTIONS, async () => (await check()) ?? new Pending())
 }
 

@@ -36,7 +36,7 @@ export class Faults {
   readonly #stalls = new Set<{ path: string; waiting: (() => void)[] }>()
 
   /** Adds a fault, and returns a function that removes it. */
-  arm(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
+  add(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
     const armedFault = { operation, fault, isOnce }
     this.#armedFaults.push(armedFault)
     return () => {
@@ -44,7 +44,7 @@ export class Faults {
     }
   }
 
-  take(operation: FaultyOperation, path: string, access?: ByteRange): Fault | null {
+  takeMatching(operation: FaultyOperation, path: string, access?: ByteRange): Fault | null {
     const index = this.#armedFaults.findIndex(
       armedFault =>
         armedFault.operation === operation &&
@@ -83,7 +83,7 @@ export class Faults {
   }
 
   /** If fsyncs of `path` are stalled, defers `finish` until the stall ends and returns true. */
-  isStalled(path: string, finish: () => void): boolean {
+  deferIfStalled(path: string, finish: () => void): boolean {
     const stall = [...this.#stalls].find(candidate => path.includes(candidate.path))
     stall?.waiting.push(finish)
     return stall !== undefined

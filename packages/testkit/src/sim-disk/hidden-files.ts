@@ -5,7 +5,7 @@ export class HiddenFiles {
   #handleCounts = new Map<MemoryInode, number>()
   #paths = new Map<MemoryInode, string>()
 
-  opened(file: MemoryInode): void {
+  onOpened(file: MemoryInode): void {
     this.#handleCounts.set(file, (this.#handleCounts.get(file) ?? 0) + 1)
   }
 
@@ -22,7 +22,7 @@ export class HiddenFiles {
   }
 
   /** Returns the hidden name to unlink if this was the file's last handle, and otherwise null. */
-  closed(file: MemoryInode): string | null {
+  onClosed(file: MemoryInode): string | null {
     const count = (this.#handleCounts.get(file) ?? 1) - 1
     if (count > 0) {
       this.#handleCounts.set(file, count)
@@ -35,7 +35,7 @@ export class HiddenFiles {
   }
 
   /** Called when the process exits. Its hidden files remain as ordinary files. */
-  forget(): void {
+  clear(): void {
     this.#handleCounts = new Map()
     this.#paths = new Map()
   }

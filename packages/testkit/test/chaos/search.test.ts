@@ -2,23 +2,23 @@ import { runInThisContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { ChaosError } from '../../src/chaos/report.ts'
 import { type ChaosFault, scheduleOf } from '../../src/chaos/schedule.ts'
-import { type Outcome, type Search, search } from '../../src/chaos/search.ts'
+import { type RunOutcome, type SearchPlan, search } from '../../src/chaos/search.ts'
 import { ManualClock } from '../../src/manual-clock.ts'
 
 const FAILED = { error: new Error('a duplicate'), isTimeout: false }
 const TIMED_OUT = { error: new Error('too slow'), isTimeout: true }
 
-type Model = (faults: readonly ChaosFault[], runIndex: number) => Outcome['failure']
+type Model = (faults: readonly ChaosFault[], runIndex: number) => RunOutcome['failure']
 
 function losesResponse(faults: readonly ChaosFault[]): boolean {
   return faults.some(({ api, fault }) => api === 'Produce' && fault === 'dropResponse')
 }
 
 /** A run takes one second, and reaches the first 20 requests of each API. */
-function searchModel(model: Model, options: Partial<Search> = {}): Promise<ChaosFault[]> {
+function searchModel(model: Model, options: Partial<SearchPlan> = {}): Promise<ChaosFault[]> {
   const clock = new ManualClock()
   let runIndex = 0
-  const run: Search['run'] = async (_, schedule) => {
+  const run: SearchPlan['run'] = async (_, schedule) => {
     clock.advance(1000)
     const injected = schedule.filter(({ nth }) => nth <= 20)
     return { injected, failure: model(injected, runIndex++) }
@@ -26,7 +26,7 @@ function searchModel(model: Model, options: Partial<Search> = {}): Promise<Chaos
   return search({ seed: 1, runs: 50, shrinkMs: 1_000_000, schedule: undefined, clock, run, ...options })
 }
 
-async function failureOf(model: Model, options: Partial<Search> = {}): Promise<ChaosError> {
+async function failureOf(model: Model, options: Partial<SearchPlan> = {}): Promise<ChaosError> {
   const error = await searchModel(model, options).catch((thrown: unknown) => thrown)
   expect(error).toBeInstanceOf(ChaosError)
   return error as ChaosError
@@ -46,7 +46,7 @@ test('a failure has the seed, the cause and the one fault that matters, and both
   expect(message).toContain(`the test failed with seed ${seed}: a duplicate`)
   expect(message).toContain(`STREAMBUS_TEST_SEED=${seed}`)
   expect(message).not.toMatch(/timing|shrinkMs/)
-  const pasted = runInThisContext(`({ ${/^schedule: \[.*^\]$/ms.exec(message)?.[0]} })`) as Partial<Search>
+  const pasted = runInThisContext(`({ ${/^schedule: \[.*^\]$/ms.exec(message)?.[0]} })`) as Partial<SearchPlan>
   expect(pasted).toEqual({ schedule })
   expect((await failureOf(duplicates, { ...pasted, runs: 1 })).message).toContain('under the given schedule')
   expect((await failureOf(duplicates, { seed, runs: 1 })).schedule).toEqual(schedule)

@@ -11,7 +11,7 @@ import {
   StoreError,
   type StoreOperation
 } from '../object-store.ts'
-import { type Attempt, checkKey, isKey, type RequestOptions, Requests } from './requests.ts'
+import { type Attempt, checkKey, isKey, type RequestOptions, RequestRunner } from './requests.ts'
 import type { FileLocation } from './store-url.ts'
 
 const DEADLINE_MS = 60_000
@@ -35,14 +35,14 @@ export class FileStore implements ObjectStore {
   readonly url: string
   readonly #root: string
   readonly #clock: RequestOptions['clock']
-  readonly #requests: Requests
+  readonly #requests: RequestRunner
   #nextCleanMs = Number.NEGATIVE_INFINITY
 
   constructor({ url, directory }: FileLocation, options: RequestOptions) {
     this.url = url
     this.#root = directory
     this.#clock = options.clock
-    this.#requests = new Requests(url, options)
+    this.#requests = new RequestRunner(url, options)
   }
 
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {

@@ -30,7 +30,7 @@ export interface Attempt {
   expireIn(ms: number, error: () => StoreError): void
 }
 
-export class Requests {
+export class RequestRunner {
   readonly #url: string
   readonly #options: RequestOptions
   readonly #inFlightRejects = new Set<(error: StoreError) => void>()

@@ -1,7 +1,7 @@
 // Addresses a bucket, and sends requests to it with credentials and retries.
 import { readFile } from 'node:fs/promises'
 import { StoreError, type StoreOperation } from '../object-store.ts'
-import { type Attempt, type RequestOptions, Requests, TransientError } from './requests.ts'
+import { type Attempt, type RequestOptions, RequestRunner, TransientError } from './requests.ts'
 import { CredentialSource, type Environment } from './s3-credentials.ts'
 import { errorCodeOf, networkError, otherRegionOf, responseError } from './s3-errors.ts'
 import { type HttpRequest, type HttpResponse, S3Http } from './s3-http.ts'
@@ -49,7 +49,7 @@ export class S3Client {
   readonly #clock: S3Options['clock']
   readonly #endpoint: URL | undefined
   readonly #credentials: CredentialSource
-  readonly #requests: Requests
+  readonly #requests: RequestRunner
   readonly #http: S3Http
   readonly #isRegionConfigured: boolean
   #region: string
@@ -68,7 +68,7 @@ export class S3Client {
     this.#isRegionConfigured = Boolean(region)
     this.#region = region || DEFAULT_REGION
     this.#credentials = new CredentialSource(env, clock)
-    this.#requests = new Requests(location.url, options)
+    this.#requests = new RequestRunner(location.url, options)
     this.#http = new S3Http({ isTls: this.#endpoint?.protocol !== 'http:', ca, env, clock })
   }
 
@@ -84,17 +84,17 @@ export class S3Client {
 
   async #attempt(request: S3Request, attempt: Attempt): Promise<HttpResponse> {
     const { operation } = request
-    const what = `cannot ${operation} ${request.subject} in ${this.#location.url}`
-    const message = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
+    const errorPrefix = `cannot ${operation} ${request.subject} in ${this.#location.url}`
+    const message = `${errorPrefix}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
     attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
     const region = this.#region
     const { endpoint, path } = bucketAddress(this.#location.bucket, region, this.#endpoint)
-    const target = { endpoint, region, credentials, operation, what, wallMs: this.#clock.wallMs() }
+    const target = { endpoint, region, credentials, operation, errorPrefix, wallMs: this.#clock.wallMs() }
     const fullPath = `${path}${request.path}`.replace(/^\?/, '/?')
     const httpRequest = { ...request, method: METHODS[operation], path: fullPath }
-    const response = await this.#http.send(target, httpRequest, attempt, what).catch((error: Error) => {
+    const response = await this.#http.send(target, httpRequest, attempt, errorPrefix).catch((error: Error) => {
       throw networkError(error, target)
     })
     if (response.status < 300 && request.isExpected(response)) return response

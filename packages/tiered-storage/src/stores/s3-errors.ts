@@ -1,12 +1,12 @@
 // Turns S3's error responses and Node's network errors into StoreErrors that name the cause and the remedy.
 import { StoreError, type StoreErrorKind, type StoreOperation } from '../object-store.ts'
 import { TransientError } from './requests.ts'
-import type { HttpResponse, Target } from './s3-http.ts'
+import type { HttpResponse, S3Target } from './s3-http.ts'
 
-export interface FailedRequest extends Target {
+export interface FailedRequest extends S3Target {
   readonly operation: StoreOperation
   /** The prefix of the error message. */
-  readonly what: string
+  readonly errorPrefix: string
   readonly wallMs: number
 }
 
@@ -68,9 +68,10 @@ export function otherRegionOf(response: HttpResponse, region: string): string | 
 
 export function responseError(response: HttpResponse, request: FailedRequest): StoreError {
   const { status } = response
-  const { what, region, endpoint } = request
+  const { errorPrefix, region, endpoint } = request
   const code = errorCodeOf(response)
-  const describe = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
+  const describe = (text: string): string =>
+    `${errorPrefix}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
   const configError = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   const bucketRegion = otherRegionOf(response, region)
   if (bucketRegion !== undefined)
@@ -94,12 +95,12 @@ export function responseError(response: HttpResponse, request: FailedRequest): S
   return configError(`the store rejected the request${detail}. Check the endpoint and bucket`)
 }
 
-export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: FailedRequest): StoreError {
+export function networkError(error: NodeJS.ErrnoException, { errorPrefix, endpoint }: FailedRequest): StoreError {
   const code = error.code ?? error.message
-  const describe = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
+  const describe = (text: string): string => `${errorPrefix}: ${endpoint.origin} ${text} (${code})`
   const configError = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   if (code === 'ERR_INVALID_CHAR')
-    return new StoreError('misconfigured', `${what}: the credentials contain invalid characters`)
+    return new StoreError('misconfigured', `${errorPrefix}: the credentials contain invalid characters`)
   if (code === 'ENOTFOUND')
     return new StoreError('unavailable', describe('is not in DNS. Check the endpoint and the region'))
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')

@@ -32,7 +32,7 @@ export interface HttpResponse {
   readonly body: Buffer
 }
 
-export interface Target {
+export interface S3Target {
   readonly endpoint: URL
   readonly region: string
   readonly credentials: Credentials
@@ -57,7 +57,7 @@ export class S3Http {
   }
 
   /** Sends one request, and rejects with Node's error on a network failure. `errorPrefix` is for timeout errors. */
-  async send(target: Target, request: HttpRequest, attempt: Attempt, errorPrefix: string): Promise<HttpResponse> {
+  async send(target: S3Target, request: HttpRequest, attempt: Attempt, errorPrefix: string): Promise<HttpResponse> {
     const { method, body = [] } = request
     const idleTimeoutMs = IDLE_TIMEOUT_MS * 2 ** attempt.index
     const startMs = this.#clock.monotonicMs()
@@ -92,7 +92,10 @@ export class S3Http {
     this.#retryAgent.destroy()
   }
 
-  #sign({ endpoint, region, credentials }: Target, { method, path, body, range, headers: extraHeaders }: HttpRequest) {
+  #sign(
+    { endpoint, region, credentials }: S3Target,
+    { method, path, body, range, headers: extraHeaders }: HttpRequest
+  ) {
     const headers = {
       ...extraHeaders,
       // The signature covers Content-MD5, which covers the body, so a second hash would add nothing.

@@ -6,7 +6,7 @@ import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import type { Act, Stage } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 const PARTITIONS = 4
 
@@ -47,7 +47,7 @@ function failingRequestsAct(
       const { broker, bad, good } = await startWithOfflineDir(stage)
       const producer = await RawClient.open(broker.bootstrap)
       let count = 0
-      await steadily(stage.signal, perSecond, () =>
+      await repeatAtRate(stage.signal, perSecond, () =>
         producer.send({ topic: 'half', partition: ++count % oneOf === 0 ? bad : good })
       )
       // Send many successful requests, so that the error ratio falls quickly.
@@ -56,7 +56,7 @@ function failingRequestsAct(
         end.abort()
         producer.close()
       })
-      void steadily(end.signal, 200, () =>
+      void repeatAtRate(end.signal, 200, () =>
         Promise.all(Array.from({ length: 5 }, () => producer.send({ topic: 'half', partition: good })))
       ).catch(() => {})
     }

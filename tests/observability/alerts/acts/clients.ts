@@ -3,7 +3,7 @@ import { connectionScenarios } from '../../../../tools/drill/connections.ts'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { type Act, drillOn } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 const CONNECTIONS = 40
 const MISTAKES_PER_SECOND = 10
@@ -29,7 +29,7 @@ function wrongProducer(name: string, alert: string, mistake: { epoch: number; se
       await mustRun(bootstrap, ['topic', 'create', topic])
       const producer = await RawClient.open(bootstrap)
       await producer.send({ topic, producerId: 1, producerEpoch: 5, baseSequence: 0 })
-      await steadily(stage.signal, MISTAKES_PER_SECOND, async () => {
+      await repeatAtRate(stage.signal, MISTAKES_PER_SECOND, async () => {
         const { epoch: producerEpoch, sequence: baseSequence, error } = mistake
         const errorName = await producer.send({ topic, producerId: 1, producerEpoch, baseSequence })
         if (errorName !== error) throw new Error(`the mistake is answered with ${errorName}, not ${error}`)
@@ -49,7 +49,7 @@ export const clientActs: readonly Act[] = [
       const topic = 'typed'
       await mustRun(bootstrap, ['topic', 'create', topic, '--config', 'confluent.value.schema.validation=true'])
       const producer = await RawClient.open(bootstrap)
-      await steadily(stage.signal, MISTAKES_PER_SECOND, async () => {
+      await repeatAtRate(stage.signal, MISTAKES_PER_SECOND, async () => {
         const errorName = await producer.send({ topic })
         if (errorName !== 'INVALID_RECORD')
           throw new Error(`a record without a schema id is answered with ${errorName}`)

@@ -9,7 +9,7 @@ import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { mountTmpfs, obstacle } from '../../../durability/mounts.ts'
 import { type Act, drillOn, type Stage } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 const MIB = 1024 * 1024
 const PAGE_BYTES = 4096
@@ -34,7 +34,7 @@ function slowDisk(name: string, alerts: readonly string[], options: { delayMs: n
       const producer = await topicOn(broker, 'synced', '--config', 'flush.policy=synced')
       const { kill, ended } = injectInto(drillOn(broker, stage), 'fdatasync', `delay_exit=${options.delayMs * 1000}`)
       try {
-        const sending = steadily(stage.signal, 1000, async () => {
+        const sending = repeatAtRate(stage.signal, 1000, async () => {
           await Promise.all(Array.from({ length: options.atOnce }, () => producer.send({ topic: 'synced' })))
         })
         await Promise.race([sending, ended])
@@ -58,7 +58,7 @@ function slowMetadata(name: string, alerts: readonly string[], delayMs: number):
       const { kill, ended } = injectInto(drillOn(broker, stage), 'fdatasync', `delay_exit=${delayMs * 1000}`, log)
       let count = 0
       try {
-        const making = steadily(stage.signal, 1, () =>
+        const making = repeatAtRate(stage.signal, 1, () =>
           mustRun(broker.bootstrap, ['topic', 'create', `made-${count++}`])
         )
         await Promise.race([making, ended])
@@ -87,7 +87,7 @@ function fillingDiskAct(name: string, alert: string, options: { mib: number; pag
     async perform(stage) {
       const [, disk] = await onSmallDisk(stage, options)
       const file = path.join(disk, 'another-program')
-      await steadily(stage.signal, 1, async () =>
+      await repeatAtRate(stage.signal, 1, async () =>
         fs.appendFileSync(file, Buffer.alloc(options.pagesPerSecond * PAGE_BYTES))
       )
       fs.rmSync(file)
@@ -127,14 +127,14 @@ export const diskActs: readonly Act[] = [
       const broker = await stage.startBroker({ dataDir: path.join(disk, 'data') })
       const producer = await topicOn(broker, 'refused')
       // The rejected writes must outnumber all accepted ones.
-      const sending = steadily(stage.signal, 50, () => producer.send({ topic: 'refused' }))
+      const sending = repeatAtRate(stage.signal, 50, () => producer.send({ topic: 'refused' }))
       await Promise.all([sending, diskScenario.run(drillOn(broker, stage, disk))])
       const resolved = new AbortController()
       stage.cleanup.add('producer', () => {
         resolved.abort()
         producer.close()
       })
-      void steadily(resolved.signal, 50, () => producer.send({ topic: 'refused' })).catch(() => {})
+      void repeatAtRate(resolved.signal, 50, () => producer.send({ topic: 'refused' })).catch(() => {})
     }
   },
   {
@@ -176,7 +176,7 @@ export const diskActs: readonly Act[] = [
       await producer.send({ topic: 'unreadable', records: 100 })
       const { kill, ended } = injectInto(drillOn(broker, stage), 'pread64', 'error=EIO')
       try {
-        const reading = steadily(stage.signal, 10, () => producer.fetch('unreadable'))
+        const reading = repeatAtRate(stage.signal, 10, () => producer.fetch('unreadable'))
         await Promise.race([reading, ended])
       } finally {
         kill()

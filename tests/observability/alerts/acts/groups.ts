@@ -1,11 +1,11 @@
 // Acts that make consumer group alerts fire: growing lag, lost records and constant rebalances.
 import type { SpawnedBroker } from '@streambus/testkit'
-import { comeAndGo } from '../../../../tools/drill/rebalances.ts'
+import { churnMember } from '../../../../tools/drill/rebalances.ts'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { type Act, drillOn, type Stage } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 /** One more than HighConsumerLag allows. */
 const RECORDS = 10_001
@@ -35,7 +35,7 @@ async function deleteGroup({ bootstrap }: SpawnedBroker, group: string): Promise
 async function stayBehind(stage: Stage, ageMs: number): Promise<void> {
   const broker = await stage.startBroker()
   const producer = await fallBehind(broker, 'behind', RECORDS, ageMs)
-  await steadily(stage.signal, COMMIT_PER_SECOND, () => commitStart(broker, 'behind'))
+  await repeatAtRate(stage.signal, COMMIT_PER_SECOND, () => commitStart(broker, 'behind'))
   producer.close()
   await deleteGroup(broker, 'behind')
 }
@@ -58,7 +58,7 @@ export const groupActs: readonly Act[] = [
     async perform(stage) {
       const broker = await stage.startBroker()
       const producer = await fallBehind(broker, 'slower', RECORDS, 0)
-      await steadily(stage.signal, 4, () => producer.send({ topic: 'slower', records: GROWTH, bytes: 10 }))
+      await repeatAtRate(stage.signal, 4, () => producer.send({ topic: 'slower', records: GROWTH, bytes: 10 }))
       producer.close()
       await deleteGroup(broker, 'slower')
     }
@@ -91,7 +91,7 @@ export const groupActs: readonly Act[] = [
     alerts: ['RebalanceStorm'],
     async perform(stage) {
       const broker = await stage.startBroker({ config: { 'group.initial.rebalance.delay.ms': '0' } })
-      await comeAndGo(drillOn(broker, stage), REBALANCE_CYCLE_MS)
+      await churnMember(drillOn(broker, stage), REBALANCE_CYCLE_MS)
     }
   }
 ]

@@ -11,7 +11,7 @@ import type { Act, Stage } from '../act.ts'
 import { ControlGroup, whyNoControlGroup } from '../control-group.ts'
 import { Hoard } from '../hoard.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 const MIB = 1024 * 1024
 const HEAP_MIB = 384
@@ -127,7 +127,7 @@ export const machineActs: readonly Act[] = [
       const held: net.Socket[] = []
       // Kafka connections are rejected before descriptors run this low, so also connect to the admin port.
       const urls = [new URL(`tcp://${broker.bootstrap}`), new URL(broker.adminUrl)]
-      await steadily(stage.signal, 2, async () => {
+      await repeatAtRate(stage.signal, 2, async () => {
         const open = (await readMetrics(broker))('process_open_fds')
         for (let count = open; count < 0.95 * DESCRIPTORS; count++) {
           const { hostname, port } = urls[count % urls.length] as URL

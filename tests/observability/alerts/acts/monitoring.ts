@@ -8,7 +8,7 @@ import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import type { Act } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 /** Longer than ScrapeSlow allows. */
 const SLOW_MS = 5_500
@@ -63,7 +63,7 @@ export const monitoringActs: readonly Act[] = [
       const broker = await stage.startBroker({ config: { 'metrics.topics.max': String(TOPICS_MAX) } })
       const producer = await RawClient.open(broker.bootstrap)
       const topics: string[] = []
-      await steadily(stage.signal, TOPICS_PER_SECOND, async () => {
+      await repeatAtRate(stage.signal, TOPICS_PER_SECOND, async () => {
         const topic = `many-${topics.length}`
         await mustRun(broker.bootstrap, ['topic', 'create', topic])
         topics.push(topic)
@@ -89,7 +89,7 @@ export const monitoringActs: readonly Act[] = [
       const broker = await stage.startBroker({ config })
       const producer = await RawClient.open(broker.bootstrap)
       await mustRun(broker.bootstrap, ['topic', 'create', 'traced'])
-      await steadily(stage.signal, 20, () => producer.send({ topic: 'traced' }))
+      await repeatAtRate(stage.signal, 20, () => producer.send({ topic: 'traced' }))
       producer.close()
     }
   },

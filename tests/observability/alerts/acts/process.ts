@@ -1,7 +1,7 @@
 // Acts that make alerts on the broker process fire: a frozen process and repeated restarts.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hold, stutter } from '../../../../tools/drill/process.ts'
+import { freezeBroker, pauseRepeatedly } from '../../../../tools/drill/process.ts'
 import { type Act, drillOn } from '../act.ts'
 
 /** The uptime between restarts, long enough for a scrape. */
@@ -11,17 +11,17 @@ export const processActs: readonly Act[] = [
   {
     name: 'a broker that does not answer',
     alerts: ['BrokerDown'],
-    perform: async stage => hold(drillOn(await stage.startBroker(), stage))
+    perform: async stage => freezeBroker(drillOn(await stage.startBroker(), stage))
   },
   {
     name: 'a broker that stands still for a moment',
     alerts: ['EventLoopBlocked/warning'],
-    perform: async stage => stutter(drillOn(await stage.startBroker(), stage), 180, 700)
+    perform: async stage => pauseRepeatedly(drillOn(await stage.startBroker(), stage), 180, 700)
   },
   {
     name: 'a broker that stands still again and again',
     alerts: ['EventLoopBlocked/critical'],
-    perform: async stage => stutter(drillOn(await stage.startBroker(), stage), 800, 700)
+    perform: async stage => pauseRepeatedly(drillOn(await stage.startBroker(), stage), 800, 700)
   },
   {
     name: 'a broker that starts again and again',

@@ -9,7 +9,7 @@ import { passwordScenario } from '../../../../tools/drill/security.ts'
 import { mountTmpfs, obstacle } from '../../../durability/mounts.ts'
 import { type Act, drillOn } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
-import { steadily } from '../steady.ts'
+import { repeatAtRate } from '../steady.ts'
 
 const DISK_BYTES = 1024 * 1024
 const PAGE = Buffer.alloc(4096)
@@ -30,7 +30,7 @@ const deniedRequests: Act = {
     const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
     const { bootstrap } = await stage.startBroker({ config: { 'authorizer.class.name': authorizer } })
     const client = await RawClient.open(bootstrap)
-    await steadily(stage.signal, 20, async () => {
+    await repeatAtRate(stage.signal, 20, async () => {
       const errorName = await client.fetch('secret')
       if (errorName !== 'TOPIC_AUTHORIZATION_FAILED') throw new Error(`the client is answered with ${errorName}`)
     })
@@ -53,7 +53,7 @@ const lostAudit: Act = {
       stage.say('the disk of the audit log is full')
     }
     let count = 0
-    await steadily(stage.signal, 5, () => mustRun(bootstrap, ['topic', 'create', `told-to-nobody-${count++}`]))
+    await repeatAtRate(stage.signal, 5, () => mustRun(bootstrap, ['topic', 'create', `told-to-nobody-${count++}`]))
     fs.rmSync(other)
   }
 }

@@ -14,7 +14,7 @@ const awaitedBy = new Map<string, Awaited | typeof OTHER_BROKERS | null>(
 )
 
 /** The feature without which an expression stays at zero. Null if a single broker updates all its metrics. */
-export function awaitedIn(expr: string): Awaited | typeof OTHER_BROKERS | null {
+export function missingFeatureOf(expr: string): Awaited | typeof OTHER_BROKERS | null {
   const awaited = [...namesIn(expr)].map(
     name => awaitedBy.get(name) ?? awaitedBy.get(name.replace(/_(bucket|sum|count)$/, '')) ?? null
   )

@@ -1,7 +1,7 @@
 // Runs the Prometheus queries of a dashboard, with its variables at their default values.
 import { boards, type Dashboard, dashboardOf, type Panel, type Target } from '../../../../dashboards/src/index.ts'
 import { panelsOf } from '../../../../dashboards/test/rules/walk.ts'
-import { awaitedIn } from './awaited.ts'
+import { missingFeatureOf } from './awaited.ts'
 import type { DataSource, QueryResult, Range } from './series.ts'
 
 /** About as many points as Grafana requests for one panel. */
@@ -79,7 +79,7 @@ export function interpolate(expr: string, values: Values): string {
 
 async function run(target: Target, values: Values, source: DataSource, range: Range): Promise<TargetResult> {
   const expr = interpolate(target.expr, values)
-  const empty = { refId: target.refId, expr, awaits: awaitedIn(target.expr), error: null, series: [] }
+  const empty = { refId: target.refId, expr, awaits: missingFeatureOf(target.expr), error: null, series: [] }
   try {
     return { ...empty, ...(await (target.instant ? source.instant(expr, range) : source.range(expr, range))) }
   } catch (error) {

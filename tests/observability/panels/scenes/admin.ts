@@ -1,20 +1,20 @@
 // Scenes of the dashboard test: debug logging, a frozen process and a trace collector that recovers.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Scene } from '../scene.ts'
-import { ask, type Stage } from '../stage.ts'
+import { requestAdmin, type Stage } from '../stage.ts'
 
 const STOPPED_MS = 400
 
 /** Enables debug logging for a while, which also logs admin requests. */
 async function logAtDebugLevel(stage: Stage): Promise<void> {
-  await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"debug"}' })
-  await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"loud"}' })
+  await requestAdmin(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"debug"}' })
+  await requestAdmin(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"loud"}' })
   await Promise.all([
-    ask(stage, '/api/v1/diagnostics/event-loop?seconds=3'),
-    ask(stage, '/api/v1/diagnostics/cpu-profile?seconds=1'),
+    requestAdmin(stage, '/api/v1/diagnostics/event-loop?seconds=3'),
+    requestAdmin(stage, '/api/v1/diagnostics/cpu-profile?seconds=1'),
     sleep(3_000)
   ])
-  await ask(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"info"}' })
+  await requestAdmin(stage, '/api/v1/log-level', { method: 'PUT', body: '{"level":"info"}' })
 }
 
 /** Pauses the process repeatedly, as an overloaded hypervisor would. */

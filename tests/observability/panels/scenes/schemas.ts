@@ -1,7 +1,7 @@
 // Scenes of the dashboard test: schemas that are registered, rejected and looked up, and records that lack one.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Scene } from '../scene.ts'
-import { ask, type Stage } from '../stage.ts'
+import { requestAdmin, type Stage } from '../stage.ts'
 
 /** rate() needs a counter to rise between two scrapes, so the event that creates the series is not enough. */
 const ROUNDS = 6
@@ -11,7 +11,7 @@ const TOPIC = 'typed'
 async function useSchemas(stage: Stage): Promise<void> {
   const { kafka, say } = stage
   const send = async (method: string, path: string, body?: object): Promise<void> => {
-    await ask(stage, path, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
+    await requestAdmin(stage, path, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
   }
   const validated = [{ name: 'streambus.value.schema.validation', value: 'payload' }]
   const admin = kafka.admin()

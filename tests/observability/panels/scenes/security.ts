@@ -11,7 +11,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { passwordScenario } from '../../../../tools/drill/security.ts'
 import { mountTmpfs } from '../../../durability/mounts.ts'
-import { steadily } from '../../alerts/steady.ts'
+import { repeatAtRate } from '../../alerts/steady.ts'
 import type { Scene } from '../scene.ts'
 import { type Stage, startAnother } from '../stage.ts'
 
@@ -57,9 +57,9 @@ async function runSecuredBroker(stage: Stage): Promise<void> {
     renewTwice(secured),
     passwordScenario.run({ bootstrap, adminUrl, pid, fill: null, signal, say: () => undefined }),
     exceedQuota(secured, signal),
-    steadily(signal, 2, () => describeDeniedTopic(secured)),
-    steadily(signal, 1, () => letSessionExpire(secured)),
-    steadily(signal, 4, () => administer(['acl', 'add', `visitor-${count++}`, 'read', '--topic', TOPIC])),
+    repeatAtRate(signal, 2, () => describeDeniedTopic(secured)),
+    repeatAtRate(signal, 1, () => letSessionExpire(secured)),
+    repeatAtRate(signal, 4, () => administer(['acl', 'add', `visitor-${count++}`, 'read', '--topic', TOPIC])),
     ...(stage.smallDir === null ? [] : [loseAudit(secured, signal)])
   ])
 }
@@ -109,7 +109,7 @@ async function exceedQuota({ broker, ca }: SecuredBroker, signal: AbortSignal): 
   })
   const producer = kafka.producer()
   await producer.connect()
-  await steadily(signal, 5, () => producer.send({ topic: TOPIC, messages: [{ value: 'dear diary '.repeat(500) }] }))
+  await repeatAtRate(signal, 5, () => producer.send({ topic: TOPIC, messages: [{ value: 'dear diary '.repeat(500) }] }))
   await producer.disconnect()
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { simulated } from '../simulated.ts'
+import { runSimulation } from '../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long queues-sim`.
@@ -8,7 +8,7 @@ let output: string | undefined
 
 function simulate(): string {
   try {
-    return simulated('--scenario', 'queues', '--seed', SEEDS.join())
+    return runSimulation('--scenario', 'queues', '--seed', SEEDS.join())
   } catch (error) {
     return (error as Error).message
   }

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 import { withSimCluster } from '../scripted.ts'
-import { ask, schemaNamed, schemasLeader } from './client.ts'
+import { callRegistry, schemaNamed, schemasLeader } from './client.ts'
 import type * as simulation from './simulate-registry.ts'
 
 // Loaded by Node instead of Vitest; see scripted.ts.
@@ -9,8 +9,8 @@ const { simulateRegistry } = createRequire(import.meta.url)('./simulate-registry
 
 test('a registration that timed out keeps its id from the next one', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    const register = (broker: number, name: string): ReturnType<typeof ask> =>
-      ask(cluster, broker, `POST /subjects/${name}/versions`, schemaNamed(name))
+    const register = (broker: number, name: string): ReturnType<typeof callRegistry> =>
+      callRegistry(cluster, broker, `POST /subjects/${name}/versions`, schemaNamed(name))
     await register(1, 'First')
     await cluster.healed()
     const leader = schemasLeader(cluster)
@@ -22,7 +22,7 @@ test('a registration that timed out keeps its id from the next one', () =>
     let response = await pending
     await cluster.healed()
     if (response.status !== 200) response = await register(leader, 'Payments')
-    expect((await ask(cluster, leader, `GET /schemas/ids/${response.body.id}`)).body.schema).toBe(
+    expect((await callRegistry(cluster, leader, `GET /schemas/ids/${response.body.id}`)).body.schema).toBe(
       schemaNamed('Payments')
     )
   }))
@@ -30,10 +30,10 @@ test('a registration that timed out keeps its id from the next one', () =>
 test('a broker that has not heard of the topic yet does not deny its first schema', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     cluster.isolate(5)
-    let response = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    let response = await callRegistry(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
     while (response.status !== 200)
-      response = await ask(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
-    expect([0, 503]).toContain((await ask(cluster, 5, 'GET /schemas/ids/1')).status)
+      response = await callRegistry(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))
+    expect([0, 503]).toContain((await callRegistry(cluster, 5, 'GET /schemas/ids/1')).status)
   }))
 
 test.each([1, 2])('leader changes under concurrent registration, seed %i', async seed => {

@@ -3,7 +3,7 @@
 import { holds, Violation } from '../../kit/violation.ts'
 import type { ClusterOutcome } from '../outcome.ts'
 import { SimCluster } from '../sim-cluster.ts'
-import { ask, schemaNamed, schemasLeader } from './client.ts'
+import { callRegistry, schemaNamed, schemasLeader } from './client.ts'
 
 const FAULTS = ['graceful', 'kill', 'power', 'pause', 'isolate', 'pause followers', 'power all'] as const
 const FAULTS_PER_SEED = 4
@@ -100,7 +100,12 @@ class RegistryRun {
     const cluster = this.#cluster
     const subject = `S${++this.#subjectCount}`
     const broker = this.#pick(cluster.ids)
-    const { status, body } = await ask(cluster, broker, `POST /subjects/${subject}/versions`, schemaNamed(subject))
+    const { status, body } = await callRegistry(
+      cluster,
+      broker,
+      `POST /subjects/${subject}/versions`,
+      schemaNamed(subject)
+    )
     holds(status === 200 || status === 0 || status >= 500, 'REJECTED', () => `${subject} gets status ${status}`)
     const { id } = body
     if (status !== 200 || id === undefined) return this.#count('failed registrations')
@@ -108,15 +113,15 @@ class RegistryRun {
     holds(!this.#owners.has(id), 'ID_REUSED', () => `${this.#owners.get(id)} and ${subject} both have id ${id}`)
     this.#owners.set(id, subject)
     if (cluster.random.between(0, 9) > 0) return void this.#liveIds.push(id)
-    await ask(cluster, broker, `DELETE /subjects/${subject}`)
-    if ((await ask(cluster, broker, `DELETE /subjects/${subject}?permanent=true`)).status === 200)
+    await callRegistry(cluster, broker, `DELETE /subjects/${subject}`)
+    if ((await callRegistry(cluster, broker, `DELETE /subjects/${subject}?permanent=true`)).status === 200)
       this.#count('deletes')
   }
 
   /** Checks that a random broker returns the schema of `id`. False if that broker is unavailable. */
   async #verify(id: number): Promise<boolean> {
     const broker = this.#pick(this.#cluster.ids)
-    const { status, body } = await ask(this.#cluster, broker, `GET /schemas/ids/${id}`)
+    const { status, body } = await callRegistry(this.#cluster, broker, `GET /schemas/ids/${id}`)
     if (status === 0 || status >= 500) return false
     const subject = this.#owners.get(id) ?? ''
     const problem = (): string => `id ${id} of ${subject}: broker ${broker} answers ${status} ${JSON.stringify(body)}`

@@ -37,7 +37,7 @@ export function networkSteps(scene: Scene): Step[] {
     [2, 'partitions', () => cluster.isolate(drawVictim(scene))],
     [2, 'partitions', fault('cut link', cut)],
     [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
-    [2, 'partitions', () => cutFromReplicas(scene), 'lasting'],
+    [2, 'partitions', () => isolateFromFollowers(scene), 'lasting'],
     [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => isolateUnfencedLeader(scene), 'lasting'],
     [2, 'partitions', () => cluster.reconnect()],
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
@@ -91,7 +91,7 @@ export function glitch(scene: Scene): void {
   const draw = (): number => random.pick(ids.filter(id => cluster.machines.has(id)))
   const [from, to, ms] = [draw(), draw(), random.pick([30, 150, 500, 1_100])]
   const { life } = cluster.machine(from)
-  if (from !== to) holdDirection(scene, from, to, ms)
+  if (from !== to) blockDirection(scene, from, to, ms)
   else if (life?.isPaused === false) {
     cluster.trace.add(`GLITCH: ${nameOf(from)} is paused for ${ms} ms`)
     life.pause()
@@ -100,15 +100,15 @@ export function glitch(scene: Scene): void {
 }
 
 /** Blocks all links of a broker, each for a duration picked at random from `durationsMs`. */
-export function holdLinks(scene: Scene, id: number, durationsMs: readonly number[]): void {
+export function blockLinks(scene: Scene, id: number, durationsMs: readonly number[]): void {
   for (const other of scene.cluster.ids.filter(each => each !== id)) {
     const ms = scene.random.pick(durationsMs)
-    holdDirection(scene, id, other, ms)
-    holdDirection(scene, other, id, ms)
+    blockDirection(scene, id, other, ms)
+    blockDirection(scene, other, id, ms)
   }
 }
 
-export function holdDirection({ cluster }: Scene, from: number, to: number, ms: number): void {
+export function blockDirection({ cluster }: Scene, from: number, to: number, ms: number): void {
   if (from === to || cluster.network.cuts.has(`${nameOf(from)}>${nameOf(to)}`)) return
   cluster.trace.add(`GLITCH: nothing passes from ${nameOf(from)} to ${nameOf(to)} for ${ms} ms`)
   cluster.network.cut(nameOf(from), nameOf(to))
@@ -116,7 +116,7 @@ export function holdDirection({ cluster }: Scene, from: number, to: number, ms: 
 }
 
 /** Disconnects the leader from its followers. It may still reach the controller. */
-export function cutFromReplicas({ cluster, ledger, count }: Scene): void {
+export function isolateFromFollowers({ cluster, ledger, count }: Scene): void {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (leader < 0) return
   count('leader cut from its followers')
@@ -134,7 +134,7 @@ async function isolateUnfencedLeader(scene: Scene): Promise<void> {
   cluster.reconnect()
   operator.reassign(topic, ledger, replicas)
   await cluster.sleep(1_000)
-  cutFromReplicas(scene)
+  isolateFromFollowers(scene)
 }
 
 /** The link stays slow while the cluster heals, so the follower has to catch up over it. */

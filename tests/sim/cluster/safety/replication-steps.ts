@@ -2,7 +2,7 @@
 
 import { shuffled } from '../../kit/random.ts'
 import { completeReplicas } from './model.ts'
-import { cutFromReplicas, holdDirection, holdLinks } from './network-steps.ts'
+import { blockDirection, blockLinks, isolateFromFollowers } from './network-steps.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** Several rounds of the cleaner, and more than `delete.retention.ms`. */
@@ -55,8 +55,8 @@ async function rejoinWithDelay(scene: Scene): Promise<void> {
   if (!isProposed()) return
   scene.count('delayed ISR proposal')
   // The request is still in flight, so blocking the link delays it.
-  if (random.chance(0.5)) holdDirection(scene, leader, cluster.controllerId ?? leader, 1_100)
-  else holdLinks(scene, leader, [1_400, 3_000])
+  if (random.chance(0.5)) blockDirection(scene, leader, cluster.controllerId ?? leader, 1_100)
+  else blockLinks(scene, leader, [1_400, 3_000])
   workload.append(ledger, 1)
 }
 
@@ -66,8 +66,8 @@ function removeAndAdd(scene: Scene): void {
   const { leader = -1 } = cluster.partition(ledger) ?? {}
   const id = drawVictim(scene)
   if (cluster.machines.has(leader) && random.chance(0.6)) {
-    holdDirection(scene, id, leader, 1_400)
-    holdLinks(scene, leader, [500])
+    blockDirection(scene, id, leader, 1_400)
+    blockLinks(scene, leader, [500])
   }
   operator.removeAndAdd(topic, ledger, id)
 }
@@ -80,7 +80,7 @@ async function leaveUncommittedTail(scene: Scene): Promise<void> {
   count('uncommitted tail')
   const isCut = random.chance(0.3)
   const held = replicas.filter(id => id !== leader && cluster.machines.has(id) && !isCut && random.chance(0.8))
-  if (isCut) cutFromReplicas(scene)
+  if (isCut) isolateFromFollowers(scene)
   for (const id of held) cluster.pause(id)
   // The first record completes the waiting fetches, whose responses a paused follower reads when it resumes.
   workload.append(ledger, 1)

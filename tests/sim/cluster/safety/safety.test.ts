@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { simulated } from '../simulated.ts'
+import { runSimulation } from '../simulated.ts'
 import { drawPlan, FEATURES, TRIPLES } from './plan.ts'
 
 function safety(...flags: readonly string[]): string {
-  return simulated('--scenario', 'safety', ...flags)
+  return runSimulation('--scenario', 'safety', ...flags)
 }
 
 test('consecutive seeds have every triple of features', () => {
@@ -16,7 +16,7 @@ test('consecutive seeds have every triple of features', () => {
 // planted.test.ts runs the first seeds, and `npm run test:long cluster-sim` thousands.
 test('the first seeds with an object store violate nothing, and are restored from it', () => {
   // A seed's own features may leave no remote segment to restore.
-  const summary = simulated('--scenario', 'remote', '--only', 'crashes', '--seeds', '8')
+  const summary = runSimulation('--scenario', 'remote', '--only', 'crashes', '--seeds', '8')
   expect(summary).toContain(' 0 with a violation')
   expect(summary).toMatch(/restored remote segments.*verified cuts/)
 })

@@ -10,7 +10,7 @@ export const sequence = (...content: readonly Uint8Array[]): Buffer => der(0x30,
 export const set = (...content: readonly Uint8Array[]): Buffer => der(0x31, ...content)
 export const octets = (bytes: Uint8Array): Buffer => der(0x04, bytes)
 export const utf8 = (text: string): Buffer => der(0x0c, Buffer.from(text, 'utf8'))
-export const yes = (): Buffer => der(0x01, Buffer.from([0xff]))
+export const booleanTrue = (): Buffer => der(0x01, Buffer.from([0xff]))
 
 /** Encodes a non-negative INTEGER from big-endian bytes. */
 export function integer(bytes: Uint8Array): Buffer {

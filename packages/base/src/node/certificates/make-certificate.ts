@@ -12,7 +12,7 @@ import {
   X509Certificate
 } from 'node:crypto'
 import { isIP } from 'node:net'
-import { bits, der, integer, octets, oid, sequence, set, time, utf8, yes } from './der.ts'
+import { bits, booleanTrue, der, integer, octets, oid, sequence, set, time, utf8 } from './der.ts'
 import { keyIdentifierOf, subjectFieldOf } from './fields.ts'
 
 /** A private key and its certificate, both PEM-encoded. */
@@ -89,7 +89,7 @@ function encodeExtensions(
   // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
   const keyUsage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
   const encodedExtensions = [
-    extension('2.5.29.19', isCa ? sequence(yes()) : sequence(), true),
+    extension('2.5.29.19', isCa ? sequence(booleanTrue()) : sequence(), true),
     extension('2.5.29.15', keyUsage, true),
     extension('2.5.29.14', octets(keys.own))
   ]
@@ -100,7 +100,7 @@ function encodeExtensions(
 }
 
 function extension(id: string, value: Buffer, isCritical = false): Buffer {
-  return sequence(oid(id), ...(isCritical ? [yes()] : []), octets(value))
+  return sequence(oid(id), ...(isCritical ? [booleanTrue()] : []), octets(value))
 }
 
 function hostName(host: string): Buffer {

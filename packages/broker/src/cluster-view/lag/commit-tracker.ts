@@ -80,11 +80,11 @@ export class CommitTracker {
     const { logStartOffset, endOffset, dataEndOffset, dayAgoStartOffset, lastDeletion } = bounds
     const isAllRead = dataEndOffset > 0 && toOffset >= dataEndOffset
     const lag = isAllRead ? 0 : lagOf({ committedOffset: toOffset, logStartOffset, endOffset })?.records
-    if (lag !== undefined) window.noteLag(toOffset, lag)
+    if (lag !== undefined) window.recordLag(toOffset, lag)
     if (fromOffset === null || fromOffset < dayAgoStartOffset) return
     const isDeletedSince = lastDeletion !== null && lastDeletion.agoMs < delayMs
     const startOffset = isDeletedSince ? lastDeletion.previousStartOffset : logStartOffset
     const skippedRecords = Math.min(startOffset, toOffset) - fromOffset
-    if (skippedRecords > 0) window.noteSkipped(skippedRecords, this.#clock.wallMs())
+    if (skippedRecords > 0) window.recordSkipped(skippedRecords, this.#clock.wallMs())
   }
 }

@@ -61,7 +61,7 @@ export class CommitWindow {
   }
 
   /** Records the lag of the latest commit. Returns false if `offset` is no longer the latest commit. */
-  noteLag(offset: number, lag: number): boolean {
+  recordLag(offset: number, lag: number): boolean {
     const { commitsMax } = this.#options
     const lastIndex = ((this.#writeIndex + commitsMax - 1) % commitsMax) * ENTRY_FIELDS
     if (this.#count === 0 || this.#ring[lastIndex] !== offset) return false
@@ -70,12 +70,12 @@ export class CommitWindow {
   }
 
   /** Records a lag of 0 for the commit at `offset`, because no consumable record follows that offset. */
-  noteAllRead(offset: number, nowMs: number): void {
-    if (this.noteLag(offset, 0)) this.#allReadMs = nowMs
+  recordCaughtUp(offset: number, nowMs: number): void {
+    if (this.recordLag(offset, 0)) this.#allReadMs = nowMs
   }
 
   /** Counts records that the group skipped because they were deleted before it read them. */
-  noteSkipped(records: number, nowMs: number): void {
+  recordSkipped(records: number, nowMs: number): void {
     this.#skippedRecords = this.skippedRecords(nowMs) + records
     this.#skippedMs = nowMs
   }

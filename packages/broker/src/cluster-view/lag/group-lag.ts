@@ -7,13 +7,13 @@ import type { Backlog, MeasureOptions } from '../../partition-access/backlog/bac
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
 import { CommitTracker } from './commit-tracker.ts'
 import {
-  deletedLag,
+  deletedPartitionLag,
   type GroupLagView,
   type GroupOffset,
   type GroupSummary,
-  noteIfAllRead,
   type PartitionLagView,
   partitionLag,
+  recordIfCaughtUp,
   sumOf
 } from './lag-view.ts'
 import { LagSamples, trendOf } from './trend.ts'
@@ -187,9 +187,9 @@ export class GroupLag implements GroupListener {
   }
 
   #viewOf(groupOffset: GroupOffset, backlog: Backlog | null): PartitionLagView {
-    if (!this.#options.backlogs.exists(groupOffset)) return deletedLag(groupOffset)
+    if (!this.#options.backlogs.exists(groupOffset)) return deletedPartitionLag(groupOffset)
     const [window, nowMs] = [this.#commits.windows.find(groupOffset), this.#options.clock.wallMs()]
-    if (backlog !== null) noteIfAllRead(groupOffset, backlog, window, nowMs)
+    if (backlog !== null) recordIfCaughtUp(groupOffset, backlog, window, nowMs)
     return partitionLag(groupOffset, backlog, window, nowMs)
   }
 
@@ -199,7 +199,7 @@ export class GroupLag implements GroupListener {
       let lag = 0
       for (const [index, groupOffset] of pairs.entries()) {
         const backlog = backlogs[index]
-        if (backlog) noteIfAllRead(groupOffset, backlog, this.#commits.windows.find(groupOffset), timeMs)
+        if (backlog) recordIfCaughtUp(groupOffset, backlog, this.#commits.windows.find(groupOffset), timeMs)
         lag += backlog?.records ?? (this.#options.backlogs.exists(groupOffset) ? Number.NaN : 0)
       }
       if (!Number.isNaN(lag)) this.#samplesOf(group.groupId).add({ timeMs, lag })

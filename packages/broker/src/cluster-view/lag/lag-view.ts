@@ -101,7 +101,7 @@ const UNKNOWN_LAG = {
 } as const
 
 /** The lag of a deleted partition, whose committed offset is about to be deleted too. */
-export function deletedLag(groupOffset: GroupOffset): PartitionLagView {
+export function deletedPartitionLag(groupOffset: GroupOffset): PartitionLagView {
   return { ...groupOffset, ...NO_BACKLOG }
 }
 
@@ -140,14 +140,14 @@ export function partitionLag(
 }
 
 /** Records that a group has caught up in a partition with transactions, where its offset alone cannot show that. */
-export function noteIfAllRead(
+export function recordIfCaughtUp(
   groupOffset: GroupOffset,
   backlog: Backlog,
   window: CommitWindow | null,
   nowMs: number
 ): void {
   if (backlog.hasTransactions && (backlog.records === 0 || backlog.isHeldBack)) {
-    window?.noteAllRead(groupOffset.committedOffset, nowMs)
+    window?.recordCaughtUp(groupOffset.committedOffset, nowMs)
   }
 }
 

@@ -4,7 +4,7 @@ import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { BrokerCalls, type BrokerCallsOptions, fromLeaders } from '../broker-calls.ts'
 import type { QueueQuery } from './leader-queues.ts'
-import type { QueueDetails, QueueMeasure, QueueSetting, QueueView } from './queue-view.ts'
+import type { QueueDetails, QueueMeasurement, QueueSetting, QueueView } from './queue-view.ts'
 
 /** Shorter than the cluster view's timeout, so that a hung leader makes only its own partitions unknown. */
 const TIMEOUT_MS = 2_500
@@ -13,7 +13,7 @@ const CACHE_MS = 1_000
 const SLICE_MS = 5
 
 export interface QueueServices {
-  measureQueues(queries: readonly QueueQuery[]): Promise<readonly (QueueMeasure | null)[]>
+  measureQueues(queries: readonly QueueQuery[]): Promise<readonly (QueueMeasurement | null)[]>
 }
 
 export interface GroupQueuesOptions extends Omit<BrokerCallsOptions<QueueServices>, 'timeoutMs'> {

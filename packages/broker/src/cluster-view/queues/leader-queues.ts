@@ -7,7 +7,7 @@ import type { LocalBacklogs } from '../../partition-access/backlog/local-backlog
 import { DataAccessError } from '../../partition-access/partition-access.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { SharePartitionName, SharePartitionStats } from '../../share/share-probe.ts'
-import type { JobTotals, QueueMeasure } from './queue-view.ts'
+import type { JobTotals, QueueMeasurement } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */
 const LOAD_TIMEOUT_MS = 1_500
@@ -43,7 +43,7 @@ export class LeaderQueues {
   }
 
   /** One result for each query; null where this broker is not the leader or cannot load the share partition. */
-  async measure(queries: readonly QueueQuery[]): Promise<(QueueMeasure | null)[]> {
+  async measure(queries: readonly QueueQuery[]): Promise<(QueueMeasurement | null)[]> {
     const { backlogs, clock } = this.#options
     const partitions = await this.#load(queries)
     const unreadQueries = partitions.map(each => backlogQuery(each, each.stats.nextOffset))
@@ -52,7 +52,7 @@ export class LeaderQueues {
       backlogs.measure(unreadQueries, { withAges: true, budgetMs: BUDGET_MS }),
       backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
     ])
-    const results = new Map<QueueQuery, QueueMeasure>()
+    const results = new Map<QueueQuery, QueueMeasurement>()
     const pause = timeSlicer(clock, SLICE_MS)
     for (const [index, each] of partitions.entries()) {
       const [unread, unstableBacklog] = [unreadBacklogs[index], unstableBacklogs[index]]
@@ -95,7 +95,7 @@ export class LeaderQueues {
     return Math.max(stats.nextOffset, offset ?? Number.POSITIVE_INFINITY)
   }
 
-  #combine({ query, stats, settings }: LoadedPartition, unread: Backlog, unstableRecords: number): QueueMeasure {
+  #combine({ query, stats, settings }: LoadedPartition, unread: Backlog, unstableRecords: number): QueueMeasurement {
     const { backlogs, totals } = this.#options
     const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
     const blockedRecords = stats.isFull ? unread.records : Math.min(unstableRecords, unread.records)

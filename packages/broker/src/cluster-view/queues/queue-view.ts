@@ -25,7 +25,7 @@ export interface JobTotals {
 }
 
 /** What the leader reports about one share partition. */
-export interface QueueMeasure {
+export interface QueueMeasurement {
   /** The offset of the first unfinished job. */
   readonly startOffset: number
   /** The high watermark. */
@@ -40,7 +40,7 @@ export interface QueueMeasure {
 
 export interface QueuePartitionView extends PartitionId {
   /** The leader's report; null if the partition is offline, or its leader did not respond or could not load it. */
-  readonly measure: QueueMeasure | null
+  readonly measure: QueueMeasurement | null
 }
 
 export interface QueueView {
@@ -108,7 +108,7 @@ export function queueSum(partitions: readonly QueuePartitionView[], hiddenPartit
   const ageSeconds = measurements.reduce((max, each) => Math.max(max, each.oldestAgeSeconds ?? 0), 0)
   const never = Number.POSITIVE_INFINITY
   const headroomSeconds = measurements.reduce((min, each) => Math.min(min, each.headroomSeconds ?? never), never)
-  const allHave = (key: keyof QueueMeasure): boolean => isKnown && measurements.every(each => each[key] !== null)
+  const allHave = (key: keyof QueueMeasurement): boolean => isKnown && measurements.every(each => each[key] !== null)
   return {
     jobs: isKnown ? jobs : null,
     backlog: isKnown ? knownBacklog : null,

@@ -1,5 +1,5 @@
 // Chooses the log directory of a container, so that a volume at a Kafka image's data path keeps the data.
-import type { ImageVariables, Lookup, ReadFile } from './variables.ts'
+import type { ImageVariables, ReadFile, SettingLookup } from './variables.ts'
 
 /** The default log directories of Confluent, Bitnami and Apache, each with the mount points that contain it. */
 const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
@@ -21,7 +21,7 @@ export interface DirectoryInput {
   readonly preset: string
   /** Whether the configuration file is mounted where a Kafka image expects it. */
   readonly hasKafkaFile: boolean
-  readonly lookup: Lookup
+  readonly lookup: SettingLookup
   readonly readFile: ReadFile
 }
 

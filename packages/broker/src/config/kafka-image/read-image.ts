@@ -7,7 +7,7 @@ import { readSasl } from './sasl.ts'
 import { readSettings } from './setting-names.ts'
 import { readTls } from './tls.ts'
 import { checkTopology, deriveListeners, listenerProtocols } from './topology.ts'
-import { ImageVariables, type Lookup, type ReadFile } from './variables.ts'
+import { ImageVariables, type ReadFile, type SettingLookup } from './variables.ts'
 
 export interface ImageInput {
   readonly environment: Environment
@@ -39,7 +39,7 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
   const { environment, readFile, preset, file, hasKafkaFile, overrides } = input
   const image = new ImageVariables(environment, readFile)
   const overrideOf = (name: string): string | undefined => rawTextOf(overrides, ALIASES.get(name)?.name ?? name)
-  const lookup: Lookup = name =>
+  const lookup: SettingLookup = name =>
     overrideOf(name) ??
     image.settings.get(name)?.text ??
     rawTextOf([file], name) ??
@@ -73,7 +73,7 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
     ({ name }) => !layers.variables.ignored.has(name) || QUORUM_SETTINGS.test(name)
   )
   const usedVariables = new Set([
-    ...image.used,
+    ...image.usedVariables,
     ...[...effectiveSettings, ...defaults].flatMap(({ variables }) => variables)
   ])
   const overriddenSettings = [...image.settings.values()].filter(entry => !settings.includes(entry))
@@ -86,7 +86,11 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
 }
 
 /** Returns the initial SCRAM users. */
-function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaFile }: ImageInput): readonly string[] {
+function readSecurity(
+  image: ImageVariables,
+  lookup: SettingLookup,
+  { preset, hasKafkaFile }: ImageInput
+): readonly string[] {
   const protocols = [...listenerProtocols(lookup)]
   const listenersUsing = (layer: string): readonly string[] =>
     protocols.filter(([, protocol]) => protocol.includes(layer)).map(([name]) => name)

@@ -1,12 +1,16 @@
 // Derives the SASL settings and users from a JAAS file or from the user lists of Bitnami's image.
 import { parseJaasFile } from '../../security/sasl/jaas.ts'
-import { BITNAMI_CONFIG, type ImageVariables, type Lookup } from './variables.ts'
+import { BITNAMI_CONFIG, type ImageVariables, type SettingLookup } from './variables.ts'
 
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const LOGIN_CONFIG = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/
 
 /** Configures the SASL `listeners`. Returns the initial SCRAM users, as lines in the format of `scram.users.file`. */
-export function readSasl(image: ImageVariables, listeners: readonly string[], lookup: Lookup): readonly string[] {
+export function readSasl(
+  image: ImageVariables,
+  listeners: readonly string[],
+  lookup: SettingLookup
+): readonly string[] {
   if (listeners.length === 0) return []
   if (image.isBitnami) image.setDefault('sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const file = jaasFile(image)
@@ -33,7 +37,7 @@ export function readSasl(image: ImageVariables, listeners: readonly string[], lo
   )
   return [...mechanisms].flatMap(mechanism =>
     users.map(({ name, password, variables }) => {
-      for (const variable of variables) image.used.add(variable)
+      for (const variable of variables) image.usedVariables.add(variable)
       return `${mechanism}=[name="${name}",password="${password}"]`
     })
   )
@@ -55,7 +59,7 @@ function jaasFile(image: ImageVariables): JaasFile | null {
 
 /** As in Kafka, a listener uses the section `listener.KafkaServer` if there is one, and `KafkaServer` otherwise. */
 function readJaasFile(image: ImageVariables, { path, variable }: JaasFile, listeners: readonly string[]): void {
-  const sections = parseJaasFile(image.secretIn(path, variable))
+  const sections = parseJaasFile(image.readSecretFile(path, variable))
   if ('problem' in sections) {
     image.problems.push(`the JAAS file ${path} (${variable}) is invalid: ${sections.problem}`)
     return

@@ -37,7 +37,7 @@ function readSecretsDirectory(image: ImageVariables): void {
       image.set(`ssl.${store}.location`, `${SECRETS_DIRECTORY}/${image.text(filename)}`, filename)
     }
     if (image.text(credentials) === '') continue
-    const password = image.secretIn(`${SECRETS_DIRECTORY}/${image.text(credentials)}`, credentials)
+    const password = image.readSecretFile(`${SECRETS_DIRECTORY}/${image.text(credentials)}`, credentials)
     image.set(`ssl.${store}.password`, password, credentials)
   }
 }
@@ -51,7 +51,7 @@ function readBitnamiStores(image: ImageVariables): void {
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
   // `isBitnami` alone is not enough: Apache and Confluent configurations often have a stray KAFKA_CFG_ variable.
   if (keystore === undefined && (!image.isBitnami || image.text('KAFKA_SSL_KEYSTORE_FILENAME') !== '')) return
-  image.used.add(type.variable)
+  image.usedVariables.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')
   const truststoreVariable = 'KAFKA_TLS_TRUSTSTORE_FILE'
   const truststore = image.text(truststoreVariable) || find(isPem ? 'truststore.pem' : 'truststore.jks')

@@ -1,6 +1,6 @@
 // Derives the listeners as the Kafka images do, and rejects the cluster layouts that StreamBus cannot form.
 import { controllerListeners, type Protocol, parseListeners } from '../listeners.ts'
-import type { ImageVariables, Lookup } from './variables.ts'
+import type { ImageVariables, SettingLookup } from './variables.ts'
 
 const JOIN_REMEDY = 'set STREAMBUS_CLUSTER_JOIN to the host names of all brokers, on each of them'
 const REPLICA_COUNT_SETTINGS = [
@@ -10,7 +10,7 @@ const REPLICA_COUNT_SETTINGS = [
   'min.insync.replicas'
 ]
 
-export function deriveListeners(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
+export function deriveListeners(image: ImageVariables, lookup: SettingLookup, hasKafkaFile: boolean): void {
   if (lookup('advertised.listeners') === '') deriveFromHostName(image, lookup)
   const advertised = image.settings.get('advertised.listeners')
   // Listen on the advertised ports, except with KAFKA_CFG_ variables: Bitnami's image keeps port 9092.
@@ -31,7 +31,7 @@ export function deriveListeners(image: ImageVariables, lookup: Lookup, hasKafkaF
 }
 
 /** Derives the listeners from the legacy host name and port variables, which predate `listeners`. */
-function deriveFromHostName(image: ImageVariables, lookup: Lookup): void {
+function deriveFromHostName(image: ImageVariables, lookup: SettingLookup): void {
   const variable = 'KAFKA_ADVERTISED_HOST_NAME'
   const listeners = lookup('listeners') || `PLAINTEXT://:${image.text('KAFKA_PORT') || '9092'}`
   const [, port] = /^PLAINTEXT:\/\/[^,]*:(\d+)$/i.exec(listeners) ?? []
@@ -42,7 +42,7 @@ function deriveFromHostName(image: ImageVariables, lookup: Lookup): void {
 }
 
 /** The protocol of each client listener, by name. The caller reports invalid listeners. */
-export function listenerProtocols(lookup: Lookup): ReadonlyMap<string, Protocol> {
+export function listenerProtocols(lookup: SettingLookup): ReadonlyMap<string, Protocol> {
   const list = (name: string): readonly string[] => lookup(name).match(/[^\s,][^,]*?(?=\s*(,|$))/g) ?? []
   const name = 'controller.listener.names'
   const { listeners, protocols } = parseListeners(
@@ -51,13 +51,13 @@ export function listenerProtocols(lookup: Lookup): ReadonlyMap<string, Protocol>
       'advertised.listeners': [],
       'listener.security.protocol.map': list('listener.security.protocol.map')
     },
-    { without: controllerListeners(new Map([[name, { text: lookup(name) }]])), isPreset: false },
+    { excludedNames: controllerListeners(new Map([[name, { text: lookup(name) }]])), isPreset: false },
     []
   )
   return new Map(listeners.map((listener, i) => [listener.name, protocols[i] ?? 'PLAINTEXT']))
 }
 
-export function checkTopology(image: ImageVariables, lookup: Lookup, hasKafkaFile: boolean): void {
+export function checkTopology(image: ImageVariables, lookup: SettingLookup, hasKafkaFile: boolean): void {
   for (const variable of image.names.filter(name => /(_ID|_VOTERS)_COMMAND$/.test(name) && image.text(name) !== '')) {
     image.problems.push(`environment variable ${variable} is a command, which is not run: set the value itself`)
   }

@@ -18,7 +18,7 @@ export class ImageVariables {
   /** Defaults of the Kafka image, by name. Every source but StreamBus's own defaults overrides them. */
   readonly defaults = new Map<string, VariableEntry>()
   /** Variables that had an effect without becoming a setting. */
-  readonly used = new Set<string>()
+  readonly usedVariables = new Set<string>()
   readonly problems: string[] = []
   readonly notes: string[] = []
   readonly #environment: Environment
@@ -50,11 +50,11 @@ export class ImageVariables {
   textOrFile(name: string): { readonly text: string; readonly variable: string } {
     const variable = `${name}_FILE`
     if (this.text(variable) === '') return { text: this.text(name), variable: name }
-    return { text: this.secretIn(this.text(variable), variable), variable }
+    return { text: this.readSecretFile(this.text(variable), variable), variable }
   }
 
   /** The file's text without its final line break. An unreadable file is reported in `problems`. */
-  secretIn(path: string, variable: string): string {
+  readSecretFile(path: string, variable: string): string {
     try {
       return Buffer.from(this.#readFile(path))
         .toString('utf8')
@@ -87,7 +87,7 @@ function entryOf(name: string, text: string, variables: readonly string[]): Vari
 }
 
 /** The value of a setting among all sources, StreamBus's defaults excepted. Empty if no source has it. */
-export type Lookup = (name: string) => string
+export type SettingLookup = (name: string) => string
 
 /** Reads a file, and throws Node's system errors. */
 export type ReadFile = (path: string) => Uint8Array

@@ -36,13 +36,13 @@ export function decodeBallot(response: string): Ballot | null {
 }
 
 /** The handshake response of each address, or why there was none. */
-export type Survey = ReadonlyMap<string, HandshakeResponse | Error>
+export type HandshakeResults = ReadonlyMap<string, HandshakeResponse | Error>
 
 /** Follows the seeds' own seed lists transitively, and returns the handshake responses of all addresses. */
-export async function surveyAll(
-  seedResponses: Survey,
+export async function handshakeAllSeeds(
+  seedResponses: HandshakeResults,
   request: (address: string) => Promise<HandshakeResponse>
-): Promise<Survey> {
+): Promise<HandshakeResults> {
   const handshakes = new Map(seedResponses)
   for (;;) {
     const seedAddresses = [...handshakes.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
@@ -54,7 +54,7 @@ export async function surveyAll(
   }
 }
 
-export interface Tally {
+export interface BootstrapDecision {
   readonly vote: string | null
   /** The reason why this broker must not create the cluster yet, or null if it may. */
   readonly obstacle: string | null
@@ -65,10 +65,10 @@ export interface Tally {
  * vote, so two candidates that reach the same broker cannot both win. All brokers must respond, because an unreachable
  * broker may already belong to a cluster.
  */
-export function tally(
-  handshakes: Survey,
+export function countVotes(
+  handshakes: HandshakeResults,
   localBroker: { readonly id: string; readonly seeds: readonly string[] }
-): Tally {
+): BootstrapDecision {
   const responses: (readonly [string, HandshakeResponse])[] = []
   for (const [address, response] of handshakes) {
     if (response instanceof Error) {

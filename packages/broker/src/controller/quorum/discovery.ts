@@ -20,7 +20,7 @@ export interface DiscoveryOptions {
 }
 
 /** The first cluster member that connects within `waitMs`. Null if none does, or if the port is in use. */
-export async function awaitCaller(options: DiscoveryOptions): Promise<Caller | null> {
+export async function awaitInboundPeer(options: DiscoveryOptions): Promise<Caller | null> {
   const { clock, sockets, listen, waitMs, nodeId, checkCancelled } = options
   const callers: Caller[] = []
   const transport = new TcpTransport({

@@ -65,7 +65,7 @@ export function readMetaProperties(disk: Disk, directory: string): MetaPropertie
 }
 
 /** The first meta.properties in `directories`. Null for new directories, and for those that startup will reject. */
-export function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
+export function findMetaProperties(disk: Disk, directories: readonly string[]): MetaProperties | null {
   for (const directory of directories) {
     try {
       const properties = readMetaProperties(disk, directory)

@@ -31,7 +31,7 @@ import {
   type MetadataStream,
   ProposalRefused
 } from './metadata-stream.ts'
-import { QuorumWatch, type QuorumWatchProbe, SentSnapshots } from './quorum-watch.ts'
+import { QuorumObserver, type QuorumObserverProbe, SnapshotTransferTracker } from './quorum-watch.ts'
 
 /** Kept small, because the log after the last snapshot is read at each startup and stays in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
@@ -83,7 +83,7 @@ export interface MetadataQuorumOptions {
 }
 
 /** Receives the quorum's events. Durations are in milliseconds. */
-export interface QuorumProbe extends QuorumWatchProbe {
+export interface QuorumProbe extends QuorumObserverProbe {
   /** This broker has become the quorum leader. */
   elected(): void
   /** A snapshot was written, sent to another member, or loaded. */
@@ -169,8 +169,10 @@ export class MetadataQuorum implements MetadataStream {
       else startup.reject(error)
     })
     this.#loadSnapshot(openedStorage.stored.snapshot.index, openedStorage.pieces, follower)
-    const observer = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
-    const sentSnapshots = new SentSnapshots(this.#options.clock, (...args) => quorumProbe?.snapshot('send', ...args))
+    const observer = quorumProbe === undefined ? null : new QuorumObserver(this.#options.clock, quorumProbe)
+    const sentSnapshots = new SnapshotTransferTracker(this.#options.clock, (...args) =>
+      quorumProbe?.snapshot('send', ...args)
+    )
     const driver = new Driver<void>({
       id: openedStorage.identity.id,
       stored,
@@ -314,7 +316,7 @@ export class MetadataQuorum implements MetadataStream {
     else storage.closeUnclean()
   }
 
-  #tick(observer: QuorumWatch | null): void {
+  #tick(observer: QuorumObserver | null): void {
     this.#tickTimer = this.#options.clock.after(TICK_MS, () => {
       this.#instance?.driver.tick()
       observer?.tick()

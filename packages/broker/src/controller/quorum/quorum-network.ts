@@ -89,7 +89,7 @@ export class QuorumNetwork {
       receive: message => {
         if (isLost(options.lostVoters, message.from)) return
         this.#lastContact.set(message.from, clock.monotonicMs())
-        this.#traffic.received(message)
+        this.#traffic.onReceived(message)
         this.#listener?.receive(message)
       },
       told: (from, bytes) => {
@@ -100,7 +100,7 @@ export class QuorumNetwork {
         this.#lastContact.set(id, clock.monotonicMs())
         this.#disconnectedSinceMs.delete(id)
         this.#duplicateRejections.delete(id)
-        this.#traffic.connected(id)
+        this.#traffic.onConnected(id)
         this.#listener?.peerConnected(id)
       },
       alive: id => void this.#lastContact.set(id, clock.monotonicMs()),
@@ -173,7 +173,7 @@ export class QuorumNetwork {
   }
 
   send(message: NodeMessage): void {
-    this.#traffic.sent(message)
+    this.#traffic.onSent(message)
     this.#transport.send(message)
   }
 
@@ -245,14 +245,14 @@ export class QuorumTraffic {
     this.#probe = probe
   }
 
-  sent({ to, body: { kind } }: NodeMessage): void {
+  onSent({ to, body: { kind } }: NodeMessage): void {
     this.#probe.message(kind, 'out')
     if (kind !== 'heartbeat') return
     if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeIdOf(to))
     else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
   }
 
-  received({ from, body: { kind } }: NodeMessage): void {
+  onReceived({ from, body: { kind } }: NodeMessage): void {
     this.#probe.message(kind, 'in')
     // Another member is the leader, so this broker's heartbeats get no more responses.
     if (kind === 'heartbeat') this.#pendingSinceMs.clear()
@@ -263,7 +263,7 @@ export class QuorumTraffic {
   }
 
   /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */
-  connected(id: PeerId): void {
+  onConnected(id: PeerId): void {
     this.#pendingSinceMs.delete(id)
   }
 }

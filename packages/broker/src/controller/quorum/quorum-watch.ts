@@ -6,7 +6,7 @@ import type { NodeId, RoleState, SnapshotPiece } from '@streambus/raft/embedded'
 /** The time without a leader after which the quorum counts as lost. An ordinary controller failover takes less. */
 const QUORUM_LOST_MS = 3_000
 
-export interface QuorumWatchProbe {
+export interface QuorumObserverProbe {
   /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
   electionLost(reason: 'lost' | 'timeout'): void
   /** A new leader is known, after `leaderlessMs` without one. Not called for the first leader since startup. */
@@ -17,15 +17,15 @@ export interface QuorumWatchProbe {
   quorumRestored(leaderlessMs: number): void
 }
 
-export class QuorumWatch {
+export class QuorumObserver {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #probe: QuorumWatchProbe
+  readonly #probe: QuorumObserverProbe
   #role: RoleState['role'] = 'follower'
   #lastLeaderTerm = -1
   #leaderlessSinceMs: number | null = null
   #isQuorumLost = false
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumWatchProbe) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumObserverProbe) {
     this.#clock = clock
     this.#probe = probe
   }
@@ -63,11 +63,11 @@ interface SnapshotTransfer {
   readonly sinceMs: number
   bytes: number
   /** The index of the first chunk that has not been sent yet, so that a retransmitted chunk counts only once. */
-  next: number
+  nextChunk: number
 }
 
 /** Derives the size and duration of snapshot transfers from the chunks sent to each member. */
-export class SentSnapshots {
+export class SnapshotTransferTracker {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #onSent: (durationMs: number, bytes: number) => void
   readonly #transfers = new Map<NodeId, SnapshotTransfer>()
@@ -83,12 +83,12 @@ export class SentSnapshots {
     let transfer = this.#transfers.get(to)
     if (transfer?.snapshot !== snapshot) {
       // The member may have received the first chunks from another leader.
-      transfer = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
+      transfer = { snapshot, sinceMs: nowMs, bytes: 0, nextChunk: piece }
       this.#transfers.set(to, transfer)
     }
-    if (piece < transfer.next) return
-    transfer.next = piece + 1
+    if (piece < transfer.nextChunk) return
+    transfer.nextChunk = piece + 1
     transfer.bytes += bytes.length
-    if (transfer.next >= pieceCount) this.#onSent(nowMs - transfer.sinceMs, transfer.bytes)
+    if (transfer.nextChunk >= pieceCount) this.#onSent(nowMs - transfer.sinceMs, transfer.bytes)
   }
 }

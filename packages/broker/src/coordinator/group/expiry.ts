@@ -4,7 +4,7 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { Group, GroupResult } from './group.ts'
 import type { GroupContext } from './group-context.ts'
 import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
-import { Tombstones } from './offsets/tombstones.ts'
+import { TombstoneBatch } from './offsets/tombstones.ts'
 
 /** How many offsets and groups a shard scans per event loop turn. All shards may scan in the same turn. */
 const SCANNED_PER_TURN_MAX = 2_000
@@ -20,11 +20,11 @@ export interface ExpiryOptions extends GroupContext {
   /** Returns an iterator that stays valid while groups are added and removed. */
   readonly groups: () => Iterator<Group>
   /** Called once the group's tombstones are committed. */
-  readonly forget: (group: Group) => void
+  readonly onGroupExpired: (group: Group) => void
 }
 
 /** Scans all groups over several event loop turns, every `offsets.retention.check.interval.ms`. */
-export class Expiry {
+export class ExpiryScanner {
   readonly #options: ExpiryOptions
   /** When a scan first found each group without members and offsets. */
   readonly #emptySinceMs = new WeakMap<Group, number>()
@@ -43,8 +43,8 @@ export class Expiry {
   }
 
   #scanBatch(nowMs: number): GroupResult {
-    const { timers, probe, forget } = this.#options
-    const tombstones = new Tombstones()
+    const { timers, probe, onGroupExpired } = this.#options
+    const tombstones = new TombstoneBatch()
     const groupTombstones: GroupRecord[] = []
     const expiredGroups: Group[] = []
     let expiredCount = 0
@@ -66,7 +66,7 @@ export class Expiry {
     if (this.#remainingGroups === null) this.start()
     else timers.setSweep(EXPIRY_TIMER_KEY, 0, laterMs => this.#scanBatch(laterMs))
     const committed = (): void => {
-      for (const group of expiredGroups) forget(group)
+      for (const group of expiredGroups) onGroupExpired(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
     }
     return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }

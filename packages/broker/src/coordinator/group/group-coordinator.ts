@@ -14,7 +14,7 @@ import type { ConsumerHeartbeat, HeartbeatResponse } from './consumer/heartbeat.
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type ConsumerDescription, describeClassic, describeConsumer, type GroupDescription } from './describe.ts'
-import type { GroupType, OffsetCaller } from './group.ts'
+import type { GroupType, OffsetRequestMember } from './group.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
 import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
@@ -92,7 +92,7 @@ export class GroupCoordinator {
   }
 
   /** Resolves with one error code per partition, in request order. */
-  commitOffsets(groupId: string, caller: OffsetCaller, request: CommitRequest): Promise<readonly ErrorName[]> {
+  commitOffsets(groupId: string, caller: OffsetRequestMember, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
       .execute(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
       .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_COMMIT_OFFSET_SIZE'))
@@ -106,7 +106,7 @@ export class GroupCoordinator {
   /** Returns the committed offsets of the given partitions, or all of the group's offsets for null. */
   fetchOffsets(
     groupId: string,
-    caller: OffsetCaller,
+    caller: OffsetRequestMember,
     requestedPartitions: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
     return this.#runtime.execute(groupId, shard => {

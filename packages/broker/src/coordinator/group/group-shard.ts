@@ -21,8 +21,8 @@ import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatResponse, JOIN_EP
 import { MemberTimeouts } from './consumer/member-timeouts.ts'
 import { upgrade } from './consumer/migration.ts'
 import { RegexRefresh } from './consumer/regex-refresh.ts'
-import { Expiry } from './expiry.ts'
-import type { Group, GroupResult, OffsetCaller } from './group.ts'
+import { ExpiryScanner } from './expiry.ts'
+import type { Group, GroupResult, OffsetRequestMember } from './group.ts'
 import type { GroupContext } from './group-context.ts'
 import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from './offsets/offset-metadata-manager.ts'
 import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
@@ -59,7 +59,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #timeouts: MemberTimeouts
   readonly #offsets: OffsetMetadataManager
   readonly #orphanedOffsets: OrphanedOffsets
-  readonly #expiryScanner: Expiry
+  readonly #expiryScanner: ExpiryScanner
   readonly share: ShareShard
   readonly store = new OffsetStore()
   readonly #pendingOffsets = new PendingOffsets()
@@ -80,11 +80,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.share = new ShareShard({ ...options, groups: this.#groups })
     this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pendingOffsets })
     this.#orphanedOffsets = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
-    this.#expiryScanner = new Expiry({
+    this.#expiryScanner = new ExpiryScanner({
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
-      forget: group => this.#removeExpired(group)
+      onGroupExpired: group => this.#removeExpired(group)
     })
   }
 
@@ -136,7 +136,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classicManager.loaded(group, nowMs)
-      else if (group.type === 'consumer') this.#timeouts.loaded(group)
+      else if (group.type === 'consumer') this.#timeouts.onGroupLoaded(group)
     }
     this.share.loaded()
     this.#expiryScanner.start()
@@ -217,7 +217,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   /** Responds with one error code per partition. Throws CoordinatorError if the caller may not commit. */
   commitOffsets(
     groupId: string,
-    caller: OffsetCaller,
+    caller: OffsetRequestMember,
     request: CommitRequest & { readonly nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
     const group = this.#groups.get(groupId)
@@ -237,7 +237,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
    * The group's offsets by topic and partition; empty for an unknown group. Throws CoordinatorError if the member id or
    * epoch is invalid.
    */
-  offsetsOf(groupId: string, caller: OffsetCaller): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
+  offsetsOf(groupId: string, caller: OffsetRequestMember): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     this.#groups.get(groupId)?.checkFetch(caller)
     return this.store.of(groupId)
   }
@@ -262,7 +262,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
     const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
-    const [offsets, shareStates] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
+    const [offsets, shareStates] = [this.#offsets.tombstoneBatch(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shareStates.records]
     if (offsets.hasMore || shareStates.hasMore) return { records, response: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
@@ -341,7 +341,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
     }
-    this.#timeouts.loaded(group)
+    this.#timeouts.onGroupLoaded(group)
     return { group, records }
   }
 

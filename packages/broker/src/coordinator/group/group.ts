@@ -11,7 +11,7 @@ export type GroupResult<T = void> = CoordinatorResult<GroupRecord, T>
 export type GroupType = 'classic' | 'consumer' | 'share'
 
 /** The member fields of an offset commit or fetch request. */
-export interface OffsetCaller {
+export interface OffsetRequestMember {
   /** Empty if the client is not a group member. */
   readonly memberId: string
   readonly instanceId: string | null
@@ -44,8 +44,8 @@ export interface Group {
   /** Whether a member subscribes to the topic. Also true if a consumer's subscription cannot be decoded. */
   isSubscribedTo(topic: string): boolean
   /** Returns a validator for each partition, or null if all partitions may be committed. */
-  checkCommit(caller: OffsetCaller): CommitPartitionValidator | null
-  checkFetch(caller: OffsetCaller): void
+  checkCommit(caller: OffsetRequestMember): CommitPartitionValidator | null
+  checkFetch(caller: OffsetRequestMember): void
   checkOffsetDeletion(): void
   checkDeletion(): void
   /** The wall time at which retention starts for an offset committed at `commitMs`; null if it cannot expire now. */

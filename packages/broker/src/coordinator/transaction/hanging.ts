@@ -57,7 +57,7 @@ export interface HangingSearchOptions {
   readonly shardCount: () => number
   /** Queries all transaction coordinators. Rejects with CoordinatorError if one of them cannot respond. */
   readonly queryCoordinators: (producerIds: readonly number[]) => Promise<readonly OpenTransactionPartitions[]>
-  readonly bug: (error: unknown) => void
+  readonly onBug: (error: unknown) => void
 }
 
 export function producerPartitionKey(topic: string, partition: number, producerId: number): string {
@@ -77,11 +77,11 @@ export class HangingSearch {
 
   /** Returns the result of the last search, and starts a new search if one is due. */
   find(): readonly HangingTransaction[] {
-    const { clock, suspects, bug } = this.#options
+    const { clock, suspects, onBug } = this.#options
     const candidates = suspects()
     if (candidates.length > 0 && clock.monotonicMs() - this.#lastSearchMs >= SEARCH_INTERVAL_MS) {
       this.#lastSearchMs = clock.monotonicMs()
-      this.#search(candidates).catch(bug)
+      this.#search(candidates).catch(onBug)
     }
     // Requiring that a transaction is still open excludes those that were merely completing during the search.
     return candidates.filter(each => this.#hangingKeys.has(transactionKeyOf(each)))

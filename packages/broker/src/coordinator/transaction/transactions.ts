@@ -102,13 +102,13 @@ export class Transactions {
     )
   }
 
-  #createHangingSearch(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
+  #createHangingSearch(others: OtherBrokers, onBug: (error: unknown) => void): HangingSearch {
     const shardCount = (): number => this.topic.partitionCount
     return new HangingSearch({
       clock: this.#clock,
       suspects: () => this.#unknownToLocalCoordinator(),
       shardCount,
-      bug,
+      onBug,
       queryCoordinators: producerIds => {
         const leaderIds = Array.from({ length: shardCount() }, (_, index) => others.leaderOf(this.topic.name, index))
         const requests = [...new Set(leaderIds)].map(async leader =>

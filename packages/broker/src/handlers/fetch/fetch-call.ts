@@ -9,7 +9,7 @@ import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { RequestContext, WaitResult } from '../handler.ts'
 import type { Services } from '../services.ts'
 import {
-  divergence,
+  divergingEpochOf,
   type FetchPartition,
   type FetchTopic,
   isOutOfRange,
@@ -102,7 +102,7 @@ export class FetchCall implements ParkedFetch {
   #bytesReadyIn({ reader, request, preferredReadReplica }: FetchPartition): number {
     if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return RESPOND_NOW_BYTES
     const { replica } = reader
-    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return RESPOND_NOW_BYTES
+    if (isOutOfRange(replica, request) || divergingEpochOf(replica, request) !== null) return RESPOND_NOW_BYTES
     const { fetchOffset } = request
     if (fetchOffset >= replica.readableEndOffset(this.#isolation)) return 0
     const range = remoteRange(replica, fetchOffset)

@@ -71,7 +71,7 @@ export class FetchPartition implements FetchWatcher {
  * Returns the epoch end offset to which the client must truncate (KIP-320), null if the logs agree up to the fetch
  * offset, or 'unknown' if the epoch cache lacks the client's last fetched epoch. Throws RemoteMiss.
  */
-export function divergence(replica: Replica, request: PartitionRequest): EpochEnd | 'unknown' | null {
+export function divergingEpochOf(replica: Replica, request: PartitionRequest): EpochEnd | 'unknown' | null {
   const { fetchOffset, lastFetchedEpoch } = request
   if (lastFetchedEpoch < 0) return null
   const remoteEnd = remoteEpochEnd(replica, lastFetchedEpoch, fetchOffset)

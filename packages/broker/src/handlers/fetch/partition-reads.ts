@@ -8,7 +8,7 @@ import type { ReplicaReader } from '../../replica/follower-reader.ts'
 import type { RemoteBatches } from '../../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { Services } from '../services.ts'
-import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
+import { divergingEpochOf, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
 import type { PartitionResponse } from './fetch-scope.ts'
 
 /** Clients expect records of length 0, never null. */
@@ -69,7 +69,7 @@ export class PartitionReads {
 
   #respond(reader: ReplicaReader, request: PartitionRequest, preferredReadReplica: number): PartitionResponse {
     const { replica } = reader
-    const divergingEpoch = divergence(replica, request)
+    const divergingEpoch = divergingEpochOf(replica, request)
     if (divergingEpoch === 'unknown') return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
     const response = this.#withoutRecords(request, replica)
     if (divergingEpoch !== null) return { ...response, divergingEpoch }

@@ -11,7 +11,7 @@ import type { SessionPartition } from './share-session.ts'
 
 const WAIT_MS_MAX = 300_000
 
-export interface Fetched {
+export interface PartitionFetchResult {
   readonly id: SharePartitionId
   /** The acquired records, whose locks are committed, or an error. */
   readonly result: Acquisition | ShareError
@@ -23,14 +23,14 @@ export class ShareFetchCall implements ShareFetchWaiter {
   /** The partitions that may still contribute records. */
   readonly #openPartitions = new Map<SharePartition, SessionPartition>()
   readonly #reloadedPartitions = new Set<SessionPartition>()
-  readonly #results: Promise<Fetched>[] = []
+  readonly #results: Promise<PartitionFetchResult>[] = []
   #recordsLeft: number
   #bytesLeft: number
   #hasRecords = false
   /** True after an error that the client must receive immediately. */
   #mustRespondNow = false
   #timer: Timer | null = null
-  #resolve: ((results: Promise<Fetched[]>) => void) | null = null
+  #resolve: ((results: Promise<PartitionFetchResult[]>) => void) | null = null
 
   readonly #interrupt = (): void => this.#finish('satisfied')
 
@@ -42,7 +42,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     this.#bytesLeft = Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax)
   }
 
-  run(): Promise<Fetched[]> {
+  run(): Promise<PartitionFetchResult[]> {
     const { request, session } = this.#call
     if (session.isClosed || request.maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
     for (const partition of session.partitions()) this.#add(partition)
@@ -110,7 +110,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     const { id } = partition
     if (this.#recordsLeft <= 0 || (this.#hasRecords && this.#bytesLeft <= 0)) return
     const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
-    const result = queue.acquire({ memberHash: session.holder, ...limits })
+    const result = queue.acquire({ memberHash: session.memberHash, ...limits })
     if (result === null) return
     this.#stopWaitingOn(queue)
     if ('errorName' in result) return this.#fail(partition, result)

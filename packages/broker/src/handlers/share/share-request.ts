@@ -72,7 +72,7 @@ async function acknowledgePartition(
   const queue = services.shares.open(id)
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
-  const rejection = queue.acknowledge(session.holder, batches)
+  const rejection = queue.acknowledge(session.memberHash, batches)
   // Wait for the commit even to return an error: a stale leader may reject a lock that the new leader granted.
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }

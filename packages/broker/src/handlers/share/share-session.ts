@@ -16,7 +16,7 @@ export interface SessionPartition {
 export class ShareSession {
   readonly groupId: string
   /** A hash of the member id. It identifies the member's acquisition locks across sessions. */
-  readonly holder: number
+  readonly memberHash: number
   /** The connection of the latest request. The session closes with this connection. */
   connection: Session
   /** The epoch that the next request must have. */
@@ -31,7 +31,7 @@ export class ShareSession {
   constructor(shares: SharePartitions, member: { groupId: string; memberId: string }, connection: Session) {
     this.#shares = shares
     this.groupId = member.groupId
-    this.holder = fingerprint(Buffer.from(member.memberId))
+    this.memberHash = fingerprint(Buffer.from(member.memberId))
     this.connection = connection
   }
 
@@ -81,7 +81,7 @@ export class ShareSession {
   }
 
   releaseLocks(isDisconnect: boolean): void {
-    for (const { queue } of this.#partitions.values()) queue?.releaseAll(this.holder, isDisconnect)
+    for (const { queue } of this.#partitions.values()) queue?.releaseAll(this.memberHash, isDisconnect)
   }
 }
 

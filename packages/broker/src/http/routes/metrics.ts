@@ -24,7 +24,11 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
       const { contentType, pieces } = await metrics.expose(accept)
       const plainResponse = { status: 200, contentType, text: '', pieces, headers: vary }
       if (!acceptsGzip(acceptEncoding)) return plainResponse
-      return { ...plainResponse, pieces: await gzipCache.of(pieces), headers: { ...vary, 'Content-Encoding': 'gzip' } }
+      return {
+        ...plainResponse,
+        pieces: await gzipCache.getOrCompress(pieces),
+        headers: { ...vary, 'Content-Encoding': 'gzip' }
+      }
     }
   }
 }

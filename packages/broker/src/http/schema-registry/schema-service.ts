@@ -60,7 +60,7 @@ export class SchemaService {
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
       topic: new SchemasTopicReader({
         clock,
-        own: this.#topic.local,
+        localTopic: this.#topic.local,
         locateLeader,
         reader: () => this.#topic.reader(),
         sendRpc

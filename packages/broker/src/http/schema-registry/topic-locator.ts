@@ -72,7 +72,7 @@ export class TopicLocator {
       leader: () => running()?.partitions.leader(SCHEMAS_TOPIC, 0) ?? 'NOT_LEADER_OR_FOLLOWER',
       partitionCount: () => running()?.controller.image.topicByName(SCHEMAS_TOPIC)?.partitions.length ?? 0,
       catchUp: async () => (await running()?.peers.isUpToDate()) ?? true,
-      ensure: () => this.#ensureTopic(),
+      ensureTopic: () => this.#ensureTopic(),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms']
     })
   }

@@ -24,7 +24,7 @@ export interface SchemaTopicOptions {
   /** The number of partitions of `_schemas`, or 0 if the topic does not exist. */
   readonly partitionCount: () => number
   /** Creates the topic if it is missing. Resolves with an error message, or null on success. */
-  readonly ensure: () => Promise<string | null>
+  readonly ensureTopic: () => Promise<string | null>
   readonly commitTimeoutMs: () => number
   /** Updates the local metadata; resolves with false if the controller does not respond. Unset on a single broker. */
   readonly catchUp?: () => Promise<boolean>
@@ -129,7 +129,7 @@ export class SchemaTopic implements SchemaLog {
   }
 
   async append(records: readonly NewRecord[], expectedEnd?: LogPosition): Promise<void> {
-    const problem = await this.#options.ensure()
+    const problem = await this.#options.ensureTopic()
     if (problem !== null) throw new SchemaLogError(problem)
     const leader = this.#leader()
     // This check and the append must be atomic, so nothing is awaited between them.

@@ -29,7 +29,7 @@ export type SchemasRpc = (
 export interface SchemasTopicReaderOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** The local replica, which is used while this broker is the leader. */
-  readonly own: SchemaTopic
+  readonly localTopic: SchemaTopic
   readonly locateLeader: () => SchemasLeader
   /** Throws SchemaLogError if the broker is not running, or if the topic's configuration makes it unusable. */
   readonly reader: () => Pick<PartitionReader, 'read'>
@@ -53,39 +53,39 @@ export class SchemasTopicReader implements SchemaLog {
   }
 
   get incarnation(): string {
-    return this.isLocal ? this.#options.own.incarnation : this.#leaderEnd.incarnation
+    return this.isLocal ? this.#options.localTopic.incarnation : this.#leaderEnd.incarnation
   }
 
   get endOffset(): number {
-    return this.isLocal ? this.#options.own.endOffset : this.#leaderEnd.endOffset
+    return this.isLocal ? this.#options.localTopic.endOffset : this.#leaderEnd.endOffset
   }
 
   /** Whether `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
     return this.isLocal
-      ? this.#options.own.isHighWatermarkCurrent
+      ? this.#options.localTopic.isHighWatermarkCurrent
       : this.#options.clock.monotonicMs() - this.#refreshedMs < END_OFFSET_TTL_MS
   }
 
   /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */
   async refresh(): Promise<void> {
-    if (this.isLocal) await this.#options.own.awaitEnd()
+    if (this.isLocal) await this.#options.localTopic.awaitEnd()
     if (!this.isLocal) await this.#page(Number.MAX_SAFE_INTEGER)
   }
 
   async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
-    if (this.isLocal) return this.#options.own.read(fromOffset, onRecord)
+    if (this.isLocal) return this.#options.localTopic.read(fromOffset, onRecord)
     const { records, nextOffset } = await this.#page(fromOffset)
     for (const record of records) onRecord(record)
     return nextOffset
   }
 
   settle(): Promise<void> {
-    return this.#options.own.settle()
+    return this.#options.localTopic.settle()
   }
 
   append(records: readonly NewRecord[], expectedEnd?: LogPosition): Promise<void> {
-    return this.#options.own.append(records, expectedEnd)
+    return this.#options.localTopic.append(records, expectedEnd)
   }
 
   async #page(fromOffset: number): Promise<SchemaPage> {

@@ -13,7 +13,7 @@ import { registryError, type SchemaProbe } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 
 /** An error as it is sent between threads. `kind` is needed because structured cloning drops the error's class. */
-export interface Failure {
+export interface SerializedError {
   readonly kind: 'fenced' | 'too-large' | 'log' | 'bug'
   readonly message: string
 }
@@ -31,14 +31,14 @@ export interface ReadRecords {
 export type ProbeEvent = Exclude<keyof SchemaProbe, 'responded' | 'countFailed'>
 
 /** Each message carries the current end of the log, which the registry reads synchronously. */
-export type ToWorker = { readonly id: number; readonly position: LogPosition | Failure } & (
+export type ToWorker = { readonly id: number; readonly position: LogPosition | SerializedError } & (
   | {
       readonly kind: 'request'
       readonly request: Omit<RegistryRequest, 'query'>
       readonly query: string
     }
   | { readonly kind: 'task'; readonly task: SchemaTask }
-  | { readonly kind: 'result'; readonly read: ReadRecords | null; readonly failure: Failure | null }
+  | { readonly kind: 'result'; readonly read: ReadRecords | null; readonly failure: SerializedError | null }
 )
 
 export type FromWorker =
@@ -134,7 +134,7 @@ export class RegistryWorker {
       this.#resetWatchdog(this.#pendingRequests.size > 0)
       return
     }
-    const reply = (read: ReadRecords | null, failure: Failure | null): void =>
+    const reply = (read: ReadRecords | null, failure: SerializedError | null): void =>
       worker.postMessage({ kind: 'result', id, read, failure, position: this.#position() } satisfies ToWorker)
     const { call } = message
     this.#handleLogCall(call).then(
@@ -154,7 +154,7 @@ export class RegistryWorker {
     return null
   }
 
-  #position(): LogPosition | Failure {
+  #position(): LogPosition | SerializedError {
     try {
       return { incarnation: this.#topic.incarnation, endOffset: this.#topic.endOffset }
     } catch (error) {
@@ -163,7 +163,7 @@ export class RegistryWorker {
   }
 }
 
-function failureOf(error: Error): Failure {
+function failureOf(error: Error): SerializedError {
   const { message } = error
   if (error instanceof WriterFenced) return { kind: 'fenced', message }
   if (!(error instanceof SchemaLogError)) return { kind: 'bug', message: error.stack ?? message }

@@ -3,20 +3,20 @@ import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
 import { Registry, RegistryApi, SchemaTasks } from '@streambus/schema-registry'
 import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
-import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-host.ts'
+import type { FromWorker, LogCall, ProbeEvent, ReadRecords, SerializedError, ToWorker } from './worker-host.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
 const pendingCalls = new Map<number, PromiseWithResolvers<ReadRecords | null>>()
 const tasks = new SchemaTasks()
 let lastCallId = 0
-let position: LogPosition | Failure = { incarnation: '', endOffset: 0 }
+let position: LogPosition | SerializedError = { incarnation: '', endOffset: 0 }
 
 function send(message: FromWorker): void {
   port.postMessage(message)
 }
 
-function errorOf({ kind, message }: Failure): Error {
+function errorOf({ kind, message }: SerializedError): Error {
   if (kind === 'fenced') return new WriterFenced()
   return kind === 'bug' ? new Error(message) : new SchemaLogError(message, kind === 'too-large')
 }

@@ -51,7 +51,7 @@ export class RequestLines {
     return this.#log.isEnabled('debug')
   }
 
-  all(request: CompletedRequest): void {
+  logAtDebug(request: CompletedRequest): void {
     this.#log.debug('request', { event: 'request', ...fieldsOf(request) })
   }
 

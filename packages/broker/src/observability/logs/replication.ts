@@ -9,9 +9,9 @@ import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
 const SAME_CA_HINT = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
-const RESYNC_MESSAGE =
+const RESYNC_TEXT =
   'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
-const COPY_RESTARTED_MESSAGE =
+const RESTART_TEXT =
   'the follower starts its copy of a compacted partition again, because a restart or a new leader epoch interrupted it, and ' +
   'the leader may lack tombstones for the records copied so far. Until the replica is in the ISR, avoid restarts, ' +
   'reassignments and leader elections of the partition; a higher follower.replication.throttled.rate shortens the copy'
@@ -60,9 +60,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
     },
     resynced(replica, logEndOffset) {
       const fields = { event: 'replica_resynced', ...partitionFields(replica), log_end_offset: logEndOffset }
-      const [key, message] = replica.isBelowPurgedOffset
-        ? ['copy restarted', COPY_RESTARTED_MESSAGE]
-        : ['resynced', RESYNC_MESSAGE]
+      const [key, message] = replica.isBelowPurgedOffset ? ['copy restarted', RESTART_TEXT] : ['resynced', RESYNC_TEXT]
       repeated.write(key, { log, level: 'warn', message, fields })
     },
     saved(replica, fromOffset, directory) {

@@ -67,7 +67,7 @@ interface SliMetrics {
 }
 
 /** The metrics of one request phase of one API. */
-class PhaseCells {
+class PhaseMetrics {
   readonly #totalSeconds: Counter
   readonly #histogram: Histogram
 
@@ -84,7 +84,7 @@ class PhaseCells {
 }
 
 /** The metrics of one API. Series by version and by error are created on first use, all others in advance. */
-class ApiCells {
+class ApiMetrics {
   readonly duration: Histogram
   readonly inFlight: Gauge
   readonly failures: Counter
@@ -95,7 +95,7 @@ class ApiCells {
   readonly responseSize: Histogram
   readonly completionPhase: Phase
   /** The metrics of each phase. Use literal property names: a computed key costs more than the update itself. */
-  readonly phases: Readonly<Record<Phase, PhaseCells>>
+  readonly phases: Readonly<Record<Phase, PhaseMetrics>>
   readonly waitOperation: WaitOperation | null
   readonly walk: ErrorWalk
   readonly sli: SliMetrics | null
@@ -135,7 +135,7 @@ class ApiCells {
     this.sli = isFollower ? null : sliMetricsOf(cells, name)
     const histogramLabel = APIS_WITH_PHASE_HISTOGRAMS.has(name) ? label : 'other'
     const phaseCells = (phaseName: Phase) =>
-      new PhaseCells(
+      new PhaseMetrics(
         cells.requestPhaseTime.child(label, phaseName),
         cells.requestPhase.child(histogramLabel, phaseName)
       )
@@ -184,14 +184,14 @@ class ApiCells {
 /** The metrics of all APIs, indexed by API key so that a request needs no lookup by name. */
 class ApiTable {
   readonly #cells: BrokerMetrics['cells']
-  readonly #bySlot: ApiCells[] = []
+  readonly #bySlot: ApiMetrics[] = []
   readonly #fetchApi: MeasuredApi | null = null
   readonly #followerSlot: number
 
   constructor(cells: BrokerMetrics['cells'], apis: Iterable<MeasuredApi>) {
     this.#cells = cells
     for (const api of apis) {
-      this.#bySlot[api.key] = new ApiCells(cells, api, apiLabel(api.name))
+      this.#bySlot[api.key] = new ApiMetrics(cells, api, apiLabel(api.name))
       if (api.name === 'Fetch') this.#fetchApi = api
     }
     this.#followerSlot = this.#bySlot.length
@@ -201,11 +201,11 @@ class ApiTable {
     const fetchApi = this.#fetchApi
     if (request.apiKey !== fetchApi?.key || !isFromBroker(request)) return request.apiKey
     // Created on first use: a single broker has no followers.
-    this.#bySlot[this.#followerSlot] ??= new ApiCells(this.#cells, fetchApi, FETCH_FOLLOWER)
+    this.#bySlot[this.#followerSlot] ??= new ApiMetrics(this.#cells, fetchApi, FETCH_FOLLOWER)
     return this.#followerSlot
   }
 
-  at(slot: number): ApiCells {
+  at(slot: number): ApiMetrics {
     const api = this.#bySlot[slot]
     assert(api !== undefined, 'a request that reached a handler belongs to a known API')
     return api
@@ -259,7 +259,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   }
 }
 
-function bufferFinished(api: ApiCells, slot: number, request: TrackedRequest, rows: MeasurementBuffer): void {
+function bufferFinished(api: ApiMetrics, slot: number, request: TrackedRequest, rows: MeasurementBuffer): void {
   const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
   const { numbers } = rows
   const rowStart = rows.next()
@@ -276,7 +276,7 @@ function bufferFinished(api: ApiCells, slot: number, request: TrackedRequest, ro
 }
 
 /** Updates the metrics from one row that `bufferFinished` has written. */
-function recordFinished(api: ApiCells, numbers: Float64Array, at: number): void {
+function recordFinished(api: ApiMetrics, numbers: Float64Array, at: number): void {
   const column = (index: number): number => numbers[at + index] as number
   const [localMs, parkedMs, completionMs] = [column(3), column(4), column(5)]
   const { phases, completionPhase } = api
@@ -297,7 +297,7 @@ function recordFinished(api: ApiCells, numbers: Float64Array, at: number): void 
   api.results.bad.add(badCount)
 }
 
-function recordLatency(api: ApiCells, request: TrackedRequest, limits: RequestLimits): void {
+function recordLatency(api: ApiMetrics, request: TrackedRequest, limits: RequestLimits): void {
   const activeMs = activeMsOf(request, api.completionPhase)
   if (activeMs > limits['slow.request.ms']) api.slow.add(1)
   if (api.sli === null || isFromBroker(request)) return
@@ -308,7 +308,7 @@ function recordLatency(api: ApiCells, request: TrackedRequest, limits: RequestLi
 }
 
 /** Reports how long a request was delayed. For a long poll, this excludes the read that follows the wait. */
-function reportWait(waits: WaitProbe, api: ApiCells, request: TrackedRequest): void {
+function reportWait(waits: WaitProbe, api: ApiMetrics, request: TrackedRequest): void {
   if (api.waitOperation === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
   const waitedMs = readyMs - handledMs

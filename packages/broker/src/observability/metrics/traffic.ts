@@ -59,7 +59,7 @@ class TopicMetrics implements TopicProbe {
   readonly #sharedMetrics: SharedMetrics
   readonly #name: string
   /** The topic's counters. Null until it has traffic, so that idle topics do not use up `metrics.topics.max`. */
-  #cachedCounters: TopicCells | null = null
+  #cachedCounters: TopicCounters | null = null
   /** The generation of TopicSlots in which `#cachedCounters` was looked up. */
   #generation = 0
   #isDeleted = false
@@ -131,7 +131,7 @@ class TopicMetrics implements TopicProbe {
     this.#cachedCounters = this.#sharedMetrics.series.other()
   }
 
-  #topicCells(): TopicCells {
+  #topicCells(): TopicCounters {
     const { series, slots } = this.#sharedMetrics
     if (this.#cachedCounters !== null && this.#generation === slots.generation) return this.#cachedCounters
     this.#generation = slots.generation
@@ -142,7 +142,7 @@ class TopicMetrics implements TopicProbe {
 type Api = 'Produce' | 'FetchConsumer'
 
 /** The counters of one topic, or of `__other__`. */
-class TopicCells {
+class TopicCounters {
   readonly messagesIn: Counter
   readonly bytesIn: Counter
   readonly messagesOut: Counter
@@ -184,7 +184,7 @@ class TopicCells {
 class TopicSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
-  #overflowCounters: TopicCells | null = null
+  #overflowCounters: TopicCounters | null = null
 
   constructor(cells: Cells, slots: TopicSlots) {
     this.#cells = cells
@@ -192,14 +192,14 @@ class TopicSeries {
   }
 
   /** The topic's own counters if TopicSlots selects it, otherwise those of `__other__`. */
-  cellsOf(topic: string): TopicCells {
-    if (this.#slots.claim(topic)) return new TopicCells(this.#cells, topic)
+  cellsOf(topic: string): TopicCounters {
+    if (this.#slots.claim(topic)) return new TopicCounters(this.#cells, topic)
     if (!this.#slots.isExcluded(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
     return this.other()
   }
 
-  other(): TopicCells {
-    return (this.#overflowCounters ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
+  other(): TopicCounters {
+    return (this.#overflowCounters ??= new TopicCounters(this.#cells, OVERFLOW_LABEL))
   }
 
   /** Removes the series of a deleted topic. */

@@ -6,7 +6,7 @@ import type { EndOffsetHistory } from './offset-history.ts'
 export type UnreadSearchResult = Pick<Unread, 'fromOffset' | 'record' | 'nextOffset' | 'untilOffset'>
 
 /** A partition whose log can be searched. `Found` is the type of its search results. */
-export interface ReadPartition<Found extends UnreadSearchResult = UnreadSearchResult> {
+export interface SearchablePartition<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly highWatermark: number
   /**
    * Finds the first record in [fromOffset, high watermark) that a consumer would receive. Returns `earlier` if that
@@ -20,7 +20,7 @@ export type AppendTimes = Pick<EndOffsetHistory, 'appendedAfterMs' | 'appendedBe
 
 export interface UnreadQuery<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly group: string
-  readonly partition: ReadPartition<Found>
+  readonly partition: SearchablePartition<Found>
   readonly committedOffset: number
   readonly withAborted?: boolean
   readonly nowMs: number
@@ -47,7 +47,7 @@ export interface UnreadAgesOptions {
  */
 export class UnreadAges<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly #options: UnreadAgesOptions
-  readonly #groups = new Map<string, Map<ReadPartition<Found>, CacheEntry<Found>>>()
+  readonly #groups = new Map<string, Map<SearchablePartition<Found>, CacheEntry<Found>>>()
   #entryCount = 0
   #round = 0
 
@@ -128,7 +128,7 @@ export class UnreadAges<Found extends UnreadSearchResult = UnreadSearchResult> {
     const beforeMs = isSameRecord ? oldEntry.beforeMs : record === null ? 0 : times.appendedBeforeMs(record.offset)
     const entry = { unread, beforeMs: Math.min(beforeMs, nowMs), round: this.#round }
     if (oldEntry === null && this.#entryCount >= this.#options.entriesMax) return entry
-    const partitions = this.#groups.get(group) ?? new Map<ReadPartition<Found>, CacheEntry<Found>>()
+    const partitions = this.#groups.get(group) ?? new Map<SearchablePartition<Found>, CacheEntry<Found>>()
     this.#groups.set(group, partitions.set(partition, entry))
     if (oldEntry === null) this.#entryCount++
     return entry

@@ -30,7 +30,7 @@ export interface ScrubOptions {
 /** Verifies replicas in small steps: at least one per tick, and more if needed to cover all within `passMs`. */
 export class Scrub {
   readonly #options: ScrubOptions
-  #pass: Pass | null = null
+  #pass: ScrubPass | null = null
   #timer: Timer | null = null
   /** The event loop time that steps may still take. A slow step makes it negative, and later ticks repay that. */
   #timeBudgetMs = 0
@@ -43,7 +43,7 @@ export class Scrub {
     const { clock, tickMs, passMs, probe } = this.#options
     this.stop()
     const nowMs = clock.monotonicMs()
-    const pass = (this.#pass ??= new Pass(this.#replicas(), nowMs))
+    const pass = (this.#pass ??= new ScrubPass(this.#replicas(), nowMs))
     const intervalMs = passMs() ?? Number.POSITIVE_INFINITY
     const elapsedMs = nowMs - pass.startedMs
     const stepsLeft = pass.stepsLeft(nowMs)
@@ -59,7 +59,7 @@ export class Scrub {
     this.#timer = null
   }
 
-  #run(pass: Pass, stepCount: number): void {
+  #run(pass: ScrubPass, stepCount: number): void {
     const { clock, probe } = this.#options
     if (this.#timeBudgetMs <= 0) return
     const startedMs = clock.monotonicMs()
@@ -87,7 +87,7 @@ export class Scrub {
 }
 
 /** One verification pass over the given replicas. Each replica reports the corruption found in its log. */
-class Pass {
+class ScrubPass {
   readonly startedMs: number
   stepCount = 0
   readonly #replicas: readonly ScrubbedReplica[]

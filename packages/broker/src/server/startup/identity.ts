@@ -7,7 +7,7 @@ import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
 import { isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
-import { identityIn, type MetaProperties } from '../../controller/quorum/meta-properties.ts'
+import { findMetaProperties, type MetaProperties } from '../../controller/quorum/meta-properties.ts'
 import { hasQuorumState } from '../../controller/quorum/metadata-location.ts'
 import type { BrokerInfo, Endpoint } from '../../metadata/image.ts'
 import type { Log } from '../../observability/logs/log.ts'
@@ -39,7 +39,7 @@ export interface IdentityOptions {
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
   const { disk } = options
   const { values, sources, cluster } = config
-  const own = identityIn(disk, values['log.dirs'])
+  const own = findMetaProperties(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
   const lookup = { ...options, own, nodeId }
   if (cluster.seeds.length === 0) {
@@ -105,9 +105,9 @@ async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<C
   const standaloneConfig = withIdentity(config, { nodeId, isJoining: false })
   if (listen === null || waitMs === 0) return standaloneConfig
   const { sockets = await peerSockets(config, lookup) } = lookup
-  const { awaitCaller, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
+  const { awaitInboundPeer, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
   const checkCancelled = (): void => throwIfAborted(cancelled)
-  const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
+  const caller = await awaitInboundPeer({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
   if (caller === null) return standaloneConfig
   const localNodeId = standaloneConfig.values['node.id']
   const clusterId = own?.clusterId ?? (values['cluster.id'] || caller.cluster)
@@ -134,7 +134,7 @@ function isLocalDefault({ cluster: { listener }, sources }: Config): boolean {
 
 /** The inter-broker listener's `host:port`; null if there is no such listener, or its port is not known yet. */
 function fixedAddress({ listener }: Config['cluster']): string | null {
-  return listener === null || listener.port === 0 ? null : listenText(listener)
+  return listener === null || listener.port === 0 ? null : formatListenAddress(listener)
 }
 
 interface ResolvedIdentity {
@@ -204,7 +204,7 @@ async function checkSeedsMatchCluster(
 }
 
 /** `host:port`, with an empty host for all interfaces. */
-export function listenText({ host, port }: { readonly host: string; readonly port: number }): string {
+export function formatListenAddress({ host, port }: { readonly host: string; readonly port: number }): string {
   const isWildcard = ['', '0.0.0.0', '::'].includes(host)
   return `${isWildcard ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
 }

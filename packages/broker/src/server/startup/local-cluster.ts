@@ -1,7 +1,7 @@
 // Prepares the start of several brokers on one machine. Can be imported without loading the broker.
 import type { Clock, Disk, Prng } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
-import { identityIn } from '../../controller/quorum/meta-properties.ts'
+import { findMetaProperties } from '../../controller/quorum/meta-properties.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { tryBind } from '../../net/address-checks.ts'
 import { checkPorts } from './check-ports.ts'
@@ -23,6 +23,6 @@ export async function portProblem(configs: readonly Config[], clock: Clock): Pro
 /** The configured cluster id, else the stored id, else a new id. Brokers started with it join no other cluster. */
 export function localClusterId(configs: readonly Config[], disk: Disk, prng: Prng): string {
   const directories = configs.flatMap(({ values }) => values['log.dirs'])
-  const [storedId] = directories.flatMap(directory => identityIn(disk, [directory])?.clusterId ?? [])
+  const [storedId] = directories.flatMap(directory => findMetaProperties(disk, [directory])?.clusterId ?? [])
   return configs[0]?.values['cluster.id'] || (storedId ?? randomUuid(prng))
 }

@@ -8,7 +8,7 @@ import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { connectionProblem } from '../../net/address-checks.ts'
 import type { Log } from '../../observability/logs/log.ts'
-import { listenText } from './identity.ts'
+import { formatListenAddress } from './identity.ts'
 
 export interface BoundPorts {
   readonly kafka: readonly Address[]
@@ -31,7 +31,7 @@ export function announcePorts(
   const listPorts = (): readonly OpenPort[] => openPorts(config, boundPorts, sources)
   for (const { name, ...port } of listPorts()) {
     const { encryption, authentication } = port
-    const message = `${name} listens on ${listenText(port)}; encryption: ${encryption}; authentication: ${authentication}`
+    const message = `${name} listens on ${formatListenAddress(port)}; encryption: ${encryption}; authentication: ${authentication}`
     log.info(message, { event: 'port_open', listener: name, ...port })
   }
   return listPorts

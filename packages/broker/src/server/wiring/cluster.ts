@@ -8,7 +8,7 @@ import { electionRule, type TopicSettings, topicSettings } from '../../config/to
 import { ClusterCommands } from '../../controller/cluster-commands.ts'
 import { CommandQueue } from '../../controller/command-queue.ts'
 import { Controller, type ControllerOptions } from '../../controller/controller.ts'
-import { ElectionWatch } from '../../controller/election-watch.ts'
+import { ElectionReporter } from '../../controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../controller/min-in-sync-policy.ts'
 import { removedVoters } from '../../controller/quorum/lost-voters.ts'
 import { ignoresCase } from '../../controller/quorum/meta-properties.ts'
@@ -30,7 +30,7 @@ import {
 import { bindReplication } from '../../observability/metrics/cluster.ts'
 import { configRules } from '../../tiered/config-rules.ts'
 import { TieringPolicy } from '../../tiered/tiering-policy.ts'
-import { listenText, machineAddress } from '../startup/identity.ts'
+import { formatListenAddress, machineAddress } from '../startup/identity.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { ContextWith, StorageContext } from './context.ts'
 import type { MetadataParts } from './running.ts'
@@ -47,7 +47,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
   const { config, home, directoryIds, settings, log, metrics, repeated } = context
   const { listener, advertised, seeds, isJoining } = config.cluster
   if (listener === null) return singleBroker(context.clock)
-  const listen = listenText(listener)
+  const listen = formatListenAddress(listener)
   const { NetworkPeers } = await import('../../cluster/network-peers.ts')
   const sockets = context.sockets ?? (await peerSockets(config, { ...context, onTlsError: peerLines(log, repeated) }))
   const peers: NetworkPeers = new NetworkPeers({
@@ -124,7 +124,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     }),
     ...(peers.survey !== null && {
       replicas: peers.survey,
-      elections: new ElectionWatch({
+      elections: new ElectionReporter({
         clock,
         image: metadata.image,
         probe: context.instruments.controller,

@@ -10,7 +10,7 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Stores } from '../stores.ts'
 import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
-import { Pin } from './pin.ts'
+import { BackupPin } from './pin.ts'
 
 /** Limits how long taking a restore point may pause transaction commits, even if the controller crashes. */
 export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
@@ -141,7 +141,7 @@ export class BackupSource implements BackupRpcs {
       // marker.
       const unmarkedIds = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
-      replica.pinForBackup(new Pin(attemptId, replica, keptOffset))
+      replica.pinForBackup(new BackupPin(attemptId, replica, keptOffset))
       return {
         clientStartOffset: replica.clientLogStart,
         startOffset: replica.sharedLogStart,

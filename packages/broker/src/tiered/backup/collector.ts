@@ -31,7 +31,7 @@ const LISTING_MS_PER_OBJECT = 30
 /** Restore points younger than this are all kept. Older ones are thinned to one per period of this length. */
 const CUT_THINNING_MS = 15 * 60_000
 
-export class Collector {
+export class StoreGarbageCollector {
   readonly #term: ControllerTerm
   readonly #catalog: CutCatalog
   readonly #cutter: Cutter
@@ -108,7 +108,7 @@ export class Collector {
       if (sizeBytes >= (missingPacks.get(key)?.endPosition ?? 0)) missingPacks.delete(key)
       if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
     }
-    this.#packListings.listed(count)
+    this.#packListings.scheduleNext(count)
     for (const key of missingPacks.keys()) this.#cutter.markPackLost(key)
     const [firstKey] = missingPacks.keys()
     if (firstKey === undefined) return
@@ -120,7 +120,7 @@ export class Collector {
   *#garbageSegments(): Generator<void, Map<string, number>> {
     const garbage = new Map<string, number>()
     for (const [key, sizeBytes] of this.#segments.sizes) {
-      const segment = this.#segments.unreferenced(key)
+      const segment = this.#segments.segmentIfUnreferenced(key)
       const pendingSegments = this.#cutter.segments
       const isNeeded =
         segment === null ||
@@ -138,7 +138,7 @@ export class Collector {
    */
   *#garbagePacks(): Generator<void, Map<string, number>> {
     const garbage = new Map(this.#catalog.packSizes)
-    for (const key of this.#cutter.uploading) garbage.delete(key)
+    for (const key of this.#cutter.uploadingKeys) garbage.delete(key)
     for (const key of (yield* this.#cutter.packUses()).keys()) garbage.delete(key)
     for (const key of garbage.keys()) {
       if (this.#catalog.needsPack(key)) garbage.delete(key)
@@ -189,14 +189,14 @@ class UnlistedSegments {
       if (segment !== null && this.#committedSegmentFor(segment)?.nonce !== segment.nonce)
         this.sizes.set(key, sizeBytes)
     }
-    this.#listings.listed(count)
+    this.#listings.scheduleNext(count)
   }
 
   /**
    * Returns the segment if the metadata can never reference its object again, and otherwise null. `isOrphan` means that
    * the metadata never referenced the object, because another upload was committed with the same sequence.
    */
-  unreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
+  segmentIfUnreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
     const { image } = this.#term
     const segment = parseSegmentKey(key) as Segment
     const committedSegment = this.#committedSegmentFor(segment)
@@ -245,7 +245,7 @@ class ListingSchedule {
     return this.#clock.monotonicMs() >= this.#dueMs
   }
 
-  listed(objectCount: number): void {
+  scheduleNext(objectCount: number): void {
     this.#dueMs = this.#clock.monotonicMs() + objectCount * LISTING_MS_PER_OBJECT
   }
 }

@@ -8,7 +8,7 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
 import type { VerifiedStore } from '../stores.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
-import { Collector } from './collector.ts'
+import { StoreGarbageCollector } from './collector.ts'
 import type { CallBroker, ControllerTerm } from './controller-term.ts'
 import { CutCatalog } from './cut-catalog.ts'
 import { Cutter, UploadsBehindError } from './cutter.ts'
@@ -72,7 +72,7 @@ export class ContinuousBackup {
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter(term, catalog)
     void this.#takeRestorePoints(term, cutter)
-    void this.#collectGarbage(term, new Collector(term, catalog, cutter))
+    void this.#collectGarbage(term, new StoreGarbageCollector(term, catalog, cutter))
     await this.#waitUntil(term, () => false)
   }
 
@@ -99,7 +99,7 @@ export class ContinuousBackup {
     }
   }
 
-  async #collectGarbage(term: ControllerTerm, collector: Collector): Promise<void> {
+  async #collectGarbage(term: ControllerTerm, collector: StoreGarbageCollector): Promise<void> {
     const { clock, probe, stores, settings } = this.#options
     const timeAfterIntervals = (count: number): number =>
       clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']

@@ -72,7 +72,7 @@ export class CutCatalog {
     this.#lastSequence = Math.max(this.#lastSequence, listedCut.sequence)
   }
 
-  stored(key: string): void {
+  markStored(key: string): void {
     const entry = this.#entries.get(key)
     if (entry !== undefined) entry.isStored = true
     this.#firstOwnKey ??= key

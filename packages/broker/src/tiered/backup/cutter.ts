@@ -15,7 +15,7 @@ import { RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
-import { PackRecycler, type PackUse } from './pack-recycler.ts'
+import { PackRecycler, type PackUsage } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
@@ -47,7 +47,7 @@ export class Cutter {
   #pendingCut: PendingCut | null = null
   #segments: SegmentRuns | null = null
   /** The keys of the data objects that are being uploaded. */
-  readonly uploading = new Set<string>()
+  readonly uploadingKeys = new Set<string>()
   readonly #lostPacks = new Set<string>()
   #uploadedBytes = 0
   #isAttemptRunning = false
@@ -64,8 +64,8 @@ export class Cutter {
   }
 
   /** Computes how much of each stored data object the next restore point would reference. */
-  *packUses(): Generator<void, Map<string, PackUse>> {
-    const uses = new Map<string, PackUse>()
+  *packUses(): Generator<void, Map<string, PackUsage>> {
+    const uses = new Map<string, PackUsage>()
     for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
       for (const { key, position, length, baseOffset } of extents) {
         const usage = uses.get(key) ?? { liveBytes: 0, endPosition: 0, hasDeletedRecords: false }
@@ -109,7 +109,7 @@ export class Cutter {
     const { key, parts, atMs, beganMs } = this.#pendingCut
     await term.confirm()
     await term.store.put(key, parts)
-    this.#catalog.stored(key)
+    this.#catalog.markStored(key)
     const rejection = await recordCut(term.controller, term.storeId, atMs)
     if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
     term.probe.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
@@ -159,7 +159,7 @@ export class Cutter {
     const compactedTopics = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
     const topicIds = new Set(Array.from(topics, ({ id }) => id))
     for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
-    const packs = { vanished: this.#lostPacks, sparse: this.#recycler.choose(yield* this.packUses()) }
+    const packs = { lostKeys: this.#lostPacks, rewriteBudgets: this.#recycler.choose(yield* this.packUses()) }
     for (const partition of partitions) {
       this.#backupOf(partition).plan(logStateOf(partition, compactedTopics.has(partition.topic)), packs)
       yield
@@ -172,7 +172,7 @@ export class Cutter {
     const problems = new Map<PartitionSnapshot, string>()
     for (;;) {
       const pendingPartitions = partitions.filter(
-        partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition)
+        partition => this.#backupOf(partition).missingRanges.length > 0 && !problems.has(partition)
       )
       if (pendingPartitions.length === 0) break
       if (clock.monotonicMs() >= untilMs || !isCurrent())
@@ -201,7 +201,7 @@ export class Cutter {
     const keys = Array.from({ length: PACKS_PER_ROUND }, () =>
       packKey(name, Buffer.from(term.prng.bytes(8)).toString('hex'))
     )
-    for (const key of keys) this.uploading.add(key)
+    for (const key of keys) this.uploadingKeys.add(key)
     try {
       const ranges = plannedRanges.map(({ range }) => range)
       await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
@@ -211,7 +211,7 @@ export class Cutter {
         if (problem !== null) problems.set(plannedRange.partition, problem)
       }
     } finally {
-      for (const key of keys) this.uploading.delete(key)
+      for (const key of keys) this.uploadingKeys.delete(key)
     }
   }
 
@@ -228,7 +228,7 @@ export class Cutter {
   #apply(plannedRange: PlannedRange, { extent, problem }: PackedRange): string | null {
     const { partition, nextOffset } = plannedRange
     const backup = this.#backupOf(partition)
-    if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
+    if (problem?.isUnreadable === true) backup.onReadFailed(nextOffset)
     if (extent === null) return problem?.message ?? ''
     this.#catalog.packSizes.set(extent.key, extent.position + extent.length)
     this.#uploadedBytes += extent.length
@@ -241,7 +241,7 @@ export class Cutter {
   #rangesOf(partition: PartitionSnapshot): PlannedRange[] {
     const { topic, index, leaderEpoch } = partition
     const backup = this.#backupOf(partition)
-    return backup.missing.map(missingRange => {
+    return backup.missingRanges.map(missingRange => {
       const purgeLimit = backup.purgeLimitAt(missingRange.fromOffset)
       const range = { topicId: topic.id, index, leaderEpoch, ...missingRange, purgeLimit }
       return { partition, range, isLongLived: backup.isLongLived(missingRange), nextOffset: missingRange.fromOffset }

@@ -13,7 +13,7 @@ const SWEEPS_PER_RETENTION = 4
 const SWEEP_BYTES_PER_CUT = 256 * 1024 * 1024
 
 /** How much of a backup data object the next restore point references. */
-export interface PackUse {
+export interface PackUsage {
   liveBytes: number
   /** The byte position at which the object's last referenced extent ends. */
   endPosition: number
@@ -38,7 +38,7 @@ export class PackRecycler {
   }
 
   /** Returns the keys of the objects to rewrite, each with the maximum bytes worth uploading to free the object. */
-  choose(uses: ReadonlyMap<string, PackUse>): Map<string, number> {
+  choose(uses: ReadonlyMap<string, PackUsage>): Map<string, number> {
     const { belowKey, chosen } = this.#currentSweep()
     const uploadBudgets = new Map<string, number>()
     let sweptBytes = 0

@@ -18,7 +18,7 @@ import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import { reconcileEpochs } from '../../replica/batch-epochs.ts'
 import { deletionRemedy, type Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { Pin } from './pin.ts'
+import { BackupPin } from './pin.ts'
 
 /** The target size of a backup data object. The last read may exceed it. */
 export const PACK_BYTES = 16 * 1024 * 1024
@@ -120,7 +120,7 @@ function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange)
   const leadership = partitions.leaderById(range.topicId, range.index, range.leaderEpoch)
   if (typeof leadership === 'string') throw new Error(`its leader has changed (${leadership})`)
   const { replica } = leadership
-  if (!Pin.holds(replica, attemptId)) throw new Error('the upload has taken too long')
+  if (!BackupPin.isActive(replica, attemptId)) throw new Error('the upload has taken too long')
   if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
   const lostRange = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
   if (lostRange === undefined || lostRange.fromOffset >= range.untilOffset) return replica

@@ -26,9 +26,9 @@ export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
 
 export interface PackStates {
   /** The keys of the data objects that are missing from the store. */
-  readonly vanished: ReadonlySet<string>
+  readonly lostKeys: ReadonlySet<string>
   /** The keys of the objects to rewrite, each with the maximum bytes worth uploading to free the object. */
-  readonly sparse: ReadonlyMap<string, number>
+  readonly rewriteBudgets: ReadonlyMap<string, number>
 }
 
 /** Each offset from the start to the end is in an extent, in a missing range, or in a compaction gap. */
@@ -60,7 +60,7 @@ export class PartitionBackup {
   }
 
   /** The offset ranges that are not uploaded yet, in ascending order. */
-  get missing(): readonly OffsetRange[] {
+  get missingRanges(): readonly OffsetRange[] {
     return this.#missingRanges
   }
 
@@ -93,7 +93,7 @@ export class PartitionBackup {
   }
 
   /** Handles a failed log read at `fromOffset`: reverts to the latest restore point if that covers the offset. */
-  unreadable(fromOffset: number): void {
+  onReadFailed(fromOffset: number): void {
     this.#unreadableCuts = UNREADABLE_CUTS
     if (this.#savedEntry !== null && fromOffset < this.#savedEntry.endOffset) this.#load(this.#savedEntry)
   }
@@ -122,12 +122,12 @@ export class PartitionBackup {
     if (!this.#isContinuedBy(log)) this.#planFullUpload(log)
     this.#leaderEpoch = log.leaderEpoch
     this.#moveBounds(log)
-    this.#dropExtents(({ key }) => packs.vanished.has(key))
+    this.#dropExtents(({ key }) => packs.lostKeys.has(key))
     if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#planFullUpload(log)
     const extentsToMerge = new Set(hasGrown ? mergeableTailOf(this.#extents) : [])
     const isCompacted = log.isCompacted || this.#isPurged
     const isWorthMoving = (extent: Extent): boolean => {
-      const releasedBytes = packs.sparse.get(extent.key)
+      const releasedBytes = packs.rewriteBudgets.get(extent.key)
       return (
         releasedBytes !== undefined && (!isCompacted || bytesFrom(this.#extents, extent.baseOffset) <= releasedBytes)
       )
@@ -186,10 +186,10 @@ export class PartitionBackup {
    * Whether a full upload would save space: the extents are much larger than the compacted log, or one of them cannot
    * be uploaded again by itself, and keeps an object larger than the log from being deleted.
    */
-  #isWasteful(log: LogState, { sparse }: PackStates): boolean {
+  #isWasteful(log: LogState, { rewriteBudgets }: PackStates): boolean {
     if (log.lostOffset > log.startOffset) return false
     const isStuck = ({ key, baseOffset }: Extent): boolean =>
-      (sparse.get(key) ?? 0) > log.sizeBytes && !this.#canRead(log, baseOffset, 0)
+      (rewriteBudgets.get(key) ?? 0) > log.sizeBytes && !this.#canRead(log, baseOffset, 0)
     return bytesFrom(this.#extents, 0) > 2 * log.sizeBytes + REWRITE_SLACK_BYTES || this.#extents.some(isStuck)
   }
 

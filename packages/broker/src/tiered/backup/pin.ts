@@ -6,7 +6,7 @@ import type { ReplicaPin } from '../../replica/replica-state.ts'
 /** How long a pin protects records from cleanup. Repeated failed attempts do not delay retention any longer. */
 export const PIN_MS = 120_000
 
-export class Pin implements ReplicaPin {
+export class BackupPin implements ReplicaPin {
   readonly #attemptId: string
   readonly #replica: Replica
   readonly #retainedOffset: number
@@ -25,7 +25,7 @@ export class Pin implements ReplicaPin {
     this.#highWatermark = replica.highWatermark
     this.#lastStableOffset = replica.lastStableOffset
     this.#expiryMs = clock.monotonicMs() + PIN_MS
-    const isBehind = previous instanceof Pin && keptOffset < previous.#highWatermark
+    const isBehind = previous instanceof BackupPin && keptOffset < previous.#highWatermark
     this.#retainUntilMs = isBehind ? previous.#retainUntilMs : this.#expiryMs
     // Keep tombstones while the upload makes any progress: they are small, and purging them would restart the upload.
     const isStuck = isBehind && keptOffset <= previous.#retainedOffset
@@ -33,8 +33,8 @@ export class Pin implements ReplicaPin {
   }
 
   /** Whether this attempt's pin is still active, so that compaction has used no record beyond the pinned offsets. */
-  static holds({ pin }: Replica, attemptId: string): boolean {
-    return pin instanceof Pin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
+  static isActive({ pin }: Replica, attemptId: string): boolean {
+    return pin instanceof BackupPin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
   }
 
   /** The first offset that retention must keep. DeleteRecords overrides it, so that it frees disk space at once. */

@@ -4,7 +4,7 @@ import { describe } from 'vitest'
 import { alterPartition, type IsrChangeRequest } from '../../../src/controller/alter-partition.ts'
 import {
   type Cluster,
-  complete,
+  completeReplicas,
   EPOCHS,
   EVERY_TRANSITION,
   electionContextOf,
@@ -68,7 +68,7 @@ describe('alterPartition with the current epochs', () => {
       holds: ({ before, after, cluster }) =>
         isSameSet(
           after.eligible ?? [],
-          after.isr.length < minIsr(cluster.minInSync, after) ? except(complete(before), after.isr) : []
+          after.isr.length < minIsr(cluster.minInSync, after) ? except(completeReplicas(before), after.isr) : []
         )
     },
     'a proposal changes the leader exactly if its disk is full and another ISR member has space': {
@@ -79,19 +79,20 @@ describe('alterPartition with the current epochs', () => {
     'a replica that has resigned is not electable, and proposals from before are stale': {
       when: isAcceptedResignation,
       holds: ({ before, after, request }) =>
-        !complete(after).includes(request.nodeId) && after.partitionEpoch > before.partitionEpoch
+        !completeReplicas(after).includes(request.nodeId) && after.partitionEpoch > before.partitionEpoch
     },
     'only a replica that knows the ISR can resign, and it makes no replica complete': {
       when: isAcceptedResignation,
       holds: ({ before, after, request: { nodeId, isr } }) =>
         REPLICAS.includes(nodeId) &&
         isSameSet(isr, except(before.isr, [nodeId])) &&
-        isSubset(complete(after), complete(before))
+        isSubset(completeReplicas(after), completeReplicas(before))
     },
     'with log comparison, a resignation affects no other replica, and elects none from outside the ISR': {
       when: each => isAcceptedResignation(each) && each.cluster.comparesLogs,
       holds: ({ before, after, request }) =>
-        isSameSet(after.isr, request.isr) && isSameSet(complete(after), except(complete(before), [request.nodeId]))
+        isSameSet(after.isr, request.isr) &&
+        isSameSet(completeReplicas(after), except(completeReplicas(before), [request.nodeId]))
     },
     'a leader that resigns is succeeded by an available replica': {
       when: each =>
@@ -173,7 +174,7 @@ describe('alterPartition for a leader that yields', () => {
     },
     'with log comparison, every complete replica stays electable': {
       when: each => isFromLeader(each) && each.cluster.comparesLogs,
-      holds: ({ before, after }) => isSameSet(complete(after), complete(before))
+      holds: ({ before, after }) => isSameSet(completeReplicas(after), completeReplicas(before))
     }
   })
 })
@@ -184,7 +185,7 @@ describe("alterPartition with the leader's minimum ISR", () => {
     "that minimum, not the controller's, decides whether other replicas stay eligible": {
       when: isAcceptedProposal,
       holds: ({ before, after, request: { isr, minInSync = 0 } }) =>
-        isSameSet(after.eligible ?? [], isr.length < minInSync ? except(complete(before), isr) : [])
+        isSameSet(after.eligible ?? [], isr.length < minInSync ? except(completeReplicas(before), isr) : [])
     }
   })
 })

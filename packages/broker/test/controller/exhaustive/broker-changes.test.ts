@@ -9,7 +9,7 @@ import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { LOG_COMPARISON_VERSION } from '../../../src/rpc/table.ts'
 import {
   type Cluster,
-  complete,
+  completeReplicas,
   EVERY_TRANSITION,
   isUnclean,
   MIN_ISRS,
@@ -98,7 +98,7 @@ function* cases(): Generator<Case> {
 }
 
 const hasCrashed = ({ event }: Case): boolean => event === 'crashed' || event === 'disk replaced'
-const othersComplete = ({ before }: Case): readonly number[] => except(complete(before), [NODE])
+const othersComplete = ({ before }: Case): readonly number[] => except(completeReplicas(before), [NODE])
 
 describe('applyBrokerRegistrationChange and registerBroker', () => {
   testAll<Case>(cases, {
@@ -121,7 +121,7 @@ describe('applyBrokerRegistrationChange and registerBroker', () => {
     },
     'while the ISR is too small to commit, the other complete replicas stay complete': {
       when: ({ after, minInSync }) => after.isr.length < minIsr(minInSync, after),
-      holds: each => isSubset(othersComplete(each), complete(each.after))
+      holds: each => isSubset(othersComplete(each), completeReplicas(each.after))
     },
     'with log comparison, no replica outside the ISR is elected': {
       when: ({ comparesLogs }) => comparesLogs,
@@ -131,13 +131,13 @@ describe('applyBrokerRegistrationChange and registerBroker', () => {
       when: ({ comparesLogs, event, after }) =>
         comparesLogs &&
         (['fenced', 'restarted', 'crashed'].includes(event) || (event === 'fenced alone' && after.isr.length < 2)),
-      holds: ({ before, after }) => isSameSet(complete(after), complete(before))
+      holds: ({ before, after }) => isSameSet(completeReplicas(after), completeReplicas(before))
     },
     'after a controlled shutdown or a single failure, a sufficient ISR commits at once': {
       when: ({ event, after, minInSync }) =>
         after.isr.length >= minIsr(minInSync, after) &&
         (event === 'stopping' || (event === 'fenced alone' && after.isr.length >= 2)),
-      holds: ({ after }) => isSameSet(complete(after), after.isr)
+      holds: ({ after }) => isSameSet(completeReplicas(after), after.isr)
     },
     'with log comparison, an eligible replica is unverified exactly if it has crashed, now or earlier': {
       when: ({ comparesLogs }) => comparesLogs,
@@ -148,14 +148,14 @@ describe('applyBrokerRegistrationChange and registerBroker', () => {
     },
     'without log comparison, a replica that crashed with flush.policy=os stays complete only as the last one': {
       when: each => hasCrashed(each) && each.mayLoseUnflushed && !each.comparesLogs,
-      holds: each => complete(each.after).includes(NODE) === (othersComplete(each).length === 0)
+      holds: each => completeReplicas(each.after).includes(NODE) === (othersComplete(each).length === 0)
     },
     'a replica whose disk was replaced stays complete only as the last one, and then keeps its directory id': {
       when: ({ event }) => event === 'disk replaced',
       holds: each => {
         const isLast = othersComplete(each).length === 0
         const directories = `disk-1,${isLast ? 'disk-2' : ''},disk-3`
-        return complete(each.after).includes(NODE) === isLast && String(each.after.directories) === directories
+        return completeReplicas(each.after).includes(NODE) === isLast && String(each.after.directories) === directories
       }
     }
   })

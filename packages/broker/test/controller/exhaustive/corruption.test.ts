@@ -2,7 +2,7 @@ import { describe } from 'vitest'
 import { alterPartition } from '../../../src/controller/alter-partition.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
 import { type CorruptReplica, nextRepairStep, type RepairStep } from '../../../src/replica/corruption.ts'
-import { complete, EPOCHS, electionContextOf, MIN_ISRS, minIsr, REPLICAS, statesOf } from './partitions.ts'
+import { completeReplicas, EPOCHS, electionContextOf, MIN_ISRS, minIsr, REPLICAS, statesOf } from './partitions.ts'
 import { BOOLEANS, except, product, testAll } from './properties.ts'
 
 interface Case extends Required<CorruptReplica> {
@@ -37,7 +37,7 @@ function* cases(): Generator<Case> {
 /** An unclean election has chosen this replica when it was unreadable, and has thereby given up its records. */
 const isGivenUp = ({ partition, nodeId, isUnreadable, unreadableEpoch = -1, others }: Case): boolean =>
   isUnreadable && partition.leader === nodeId && others.length === 0 && (partition.uncleanEpoch ?? -1) > unreadableEpoch
-const isElectable = ({ partition, nodeId }: Case): boolean => complete(partition).includes(nodeId)
+const isElectable = ({ partition, nodeId }: Case): boolean => completeReplicas(partition).includes(nodeId)
 const isFollower = ({ partition, nodeId }: Case): boolean => partition.leader !== nodeId && partition.leader !== -1
 
 describe('nextRepairStep', () => {
@@ -48,7 +48,7 @@ describe('nextRepairStep', () => {
     },
     'a replica whose records were given up is reset': { when: isGivenUp, holds: ({ step }) => step === 'replace' },
     'the last complete replica keeps its log, and yields only if it leads and is unreadable': {
-      when: each => except(complete(each.partition), [each.nodeId]).length === 0 && !isGivenUp(each),
+      when: each => except(completeReplicas(each.partition), [each.nodeId]).length === 0 && !isGivenUp(each),
       holds: ({ step, isUnreadable, partition, nodeId }) =>
         step === (isUnreadable && partition.leader === nodeId ? 'yield' : 'keep')
     },
@@ -60,7 +60,7 @@ describe('nextRepairStep', () => {
       when: each =>
         each.partition.leader === each.nodeId &&
         !isGivenUp(each) &&
-        (each.others.length > 0 || (each.isUnreadable && complete(each.partition).length > 1)),
+        (each.others.length > 0 || (each.isUnreadable && completeReplicas(each.partition).length > 1)),
       holds: ({ step }) => step === 'resign'
     },
     'a follower that the leader counts on does not resign before the leader knows of its withdrawal': {

@@ -2,7 +2,7 @@ import { describe } from 'vitest'
 import { elect } from '../../../src/controller/election.ts'
 import {
   type Cluster,
-  complete,
+  completeReplicas,
   EVERY_TRANSITION,
   electionContextOf,
   isUnclean,
@@ -62,23 +62,27 @@ describe('elect', () => {
     'with log comparison, no replica outside the ISR is elected, and every complete replica stays complete': {
       when: ({ needsLogs }) => needsLogs,
       holds: ({ before, after, survivors }) =>
-        isSameSet(after.isr, survivors) && isSameSet(complete(after), complete(before))
+        isSameSet(after.isr, survivors) && isSameSet(completeReplicas(after), completeReplicas(before))
     },
     'without log comparison, an available complete replica is elected cleanly': {
-      when: ({ before, cluster, needsLogs }) => !needsLogs && among(complete(before), cluster.available).length > 0,
+      when: ({ before, cluster, needsLogs }) =>
+        !needsLogs && among(completeReplicas(before), cluster.available).length > 0,
       holds: each => each.after.leader !== -1 && !isUnclean(each)
     },
     'without log comparison, complete replicas stay eligible exactly while the ISR is too small to commit': {
       when: each => !each.cluster.comparesLogs && !isUnclean(each),
       holds: ({ before, after, cluster }) =>
-        isSameSet(complete(after), after.isr.length < minIsr(cluster.minInSync, after) ? complete(before) : after.isr)
+        isSameSet(
+          completeReplicas(after),
+          after.isr.length < minIsr(cluster.minInSync, after) ? completeReplicas(before) : after.isr
+        )
     },
     'an unclean election must be allowed, is recorded, and leaves only the winner complete': {
       when: isUnclean,
       holds: ({ after, cluster }) =>
         cluster.isUncleanAllowed &&
         after.uncleanEpoch === after.leaderEpoch &&
-        isSameSet(complete(after), [after.leader])
+        isSameSet(completeReplicas(after), [after.leader])
     },
     'if unclean elections are allowed, any available replica suffices': {
       when: ({ before, cluster, needsLogs }) =>

@@ -11,7 +11,7 @@ import {
   type ModelLog,
   viewOf
 } from './histories.ts'
-import { complete, EVERY_TRANSITION, isUnclean, REPLICAS, type Transition } from './partitions.ts'
+import { completeReplicas, EVERY_TRANSITION, isUnclean, REPLICAS, type Transition } from './partitions.ts'
 import { subsets, testAll } from './properties.ts'
 
 /** `shortened`: the log has lost its tail, and its broker has not noticed. */
@@ -232,7 +232,7 @@ describe('electByLogs', () => {
           each.replicas.every(
             replica =>
               replica === each.winner ||
-              !complete(each.after).includes(replica.nodeId) ||
+              !completeReplicas(each.after).includes(replica.nodeId) ||
               (!isUnclean(each) && replica.isComplete && (seemsIntact(replica) || !each.responders.includes(replica)))
           )
       },

@@ -36,7 +36,7 @@ export function electionContextOf(cluster: Cluster): ElectionContext {
 }
 
 /** The replicas that have all committed records: the ISR and the ELR. */
-export function complete({ isr, eligible = [] }: PartitionImage): readonly number[] {
+export function completeReplicas({ isr, eligible = [] }: PartitionImage): readonly number[] {
   return isr.concat(eligible)
 }
 
@@ -63,13 +63,13 @@ function hasSameRoles({ before, after }: Transition): boolean {
 export const EVERY_TRANSITION: Readonly<Record<string, Property<Transition>>> = {
   'the ISR and the ELR are distinct replicas, and only eligible replicas are unverified': {
     holds: ({ after }) =>
-      isSameSet(complete(after), among(after.replicas, complete(after))) &&
+      isSameSet(completeReplicas(after), among(after.replicas, completeReplicas(after))) &&
       isSubset(after.unverified ?? [], after.eligible ?? [])
   },
   'the leader is in the ISR, and an ISR has a leader': {
     holds: ({ after }) => (after.leader === -1 ? after.isr.length === 0 : after.isr.includes(after.leader))
   },
-  'a complete replica remains': { holds: ({ after }) => complete(after).length > 0 },
+  'a complete replica remains': { holds: ({ after }) => completeReplicas(after).length > 0 },
   'a new leader has a higher leader epoch, and no epoch decreases': {
     holds: ({ before, after }) =>
       after.leaderEpoch >= before.leaderEpoch + (after.leader === before.leader ? 0 : 1) &&
@@ -82,6 +82,6 @@ export const EVERY_TRANSITION: Readonly<Record<string, Property<Transition>>> = 
 
 export const NO_NEW_COMPLETE_REPLICA: Readonly<Record<string, Property<Transition>>> = {
   'no replica becomes complete, except by an unclean election': {
-    holds: each => isUnclean(each) || isSubset(complete(each.after), complete(each.before))
+    holds: each => isUnclean(each) || isSubset(completeReplicas(each.after), completeReplicas(each.before))
   }
 }

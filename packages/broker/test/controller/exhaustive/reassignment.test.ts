@@ -8,7 +8,7 @@ import {
 import type { PartitionImage } from '../../../src/metadata/image.ts'
 import {
   type Cluster,
-  complete,
+  completeReplicas,
   EVERY_TRANSITION,
   electionContextOf,
   minIsr,
@@ -67,7 +67,7 @@ const EVERY_REASSIGNMENT: Readonly<Record<string, Property<Case>>> = {
   ...EVERY_TRANSITION,
   ...NO_NEW_COMPLETE_REPLICA,
   'a complete replica is dropped only if a sufficient ISR remains': {
-    when: ({ before, after }) => !isSubset(complete(before), after.replicas),
+    when: ({ before, after }) => !isSubset(completeReplicas(before), after.replicas),
     holds: ({ after, cluster }) => after.isr.length >= minIsr(cluster.minInSync, after)
   },
   'the replicas that stay keep their place in the ISR, and the leader its role': {
@@ -137,7 +137,8 @@ describe('cancelReassignment', () => {
     'it is accepted if no added replica is complete, or the original replicas have a sufficient ISR': {
       when: ({ before, target, cluster }) =>
         isMoving(before) &&
-        (isSubset(complete(before), target) || among(target, before.isr).length >= minIsr(cluster.minInSync, before)),
+        (isSubset(completeReplicas(before), target) ||
+          among(target, before.isr).length >= minIsr(cluster.minInSync, before)),
       holds: ({ error }) => error === undefined
     }
   })

@@ -1,6 +1,6 @@
 import type { HandshakeResponse } from '@streambus/raft/network'
 import { expect, test } from 'vitest'
-import { BOOTSTRAP_REQUEST, decodeBallot, encodeBallot, tally } from '../../../src/controller/quorum/bootstrap.ts'
+import { BOOTSTRAP_REQUEST, countVotes, decodeBallot, encodeBallot } from '../../../src/controller/quorum/bootstrap.ts'
 
 const newBroker = (id: string, greeting: string): HandshakeResponse => {
   return { id, cluster: '', incarnation: id, isNew: true, refusal: null, greeting }
@@ -21,7 +21,7 @@ test('a broker of an older release, which has no ballot, lets the first of the l
     ['b:1', newBroker('b', encodeBallot({ seeds, vote: null }))],
     ['a:1', newBroker('a', '')]
   ])
-  expect(tally(survey, { id: 'b', seeds })).toEqual({ vote: 'b', obstacle: null })
+  expect(countVotes(survey, { id: 'b', seeds })).toEqual({ vote: 'b', obstacle: null })
 })
 
 test('a broker that votes for itself waits for the votes of the others', () => {
@@ -31,5 +31,5 @@ test('a broker that votes for itself waits for the votes of the others', () => {
     ['localhost:1', newBroker('a', encodeBallot({ seeds, vote: 'a' }))],
     ['b:1', newBroker('b', encodeBallot({ seeds, vote: 'b' }))]
   ])
-  expect(tally(survey, { id: 'a', seeds }).obstacle).toContain('b:1 has not agreed')
+  expect(countVotes(survey, { id: 'a', seeds }).obstacle).toContain('b:1 has not agreed')
 })

@@ -8,7 +8,7 @@ import { MetadataQuorum, type MetadataQuorumOptions } from '../../../src/control
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
 import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
-import { completed, letRun } from '../../completed.ts'
+import { withSyncsCompleted, yieldToEventLoop } from '../../completed.ts'
 import { dump } from '../harness.ts'
 import { writeLegacyLog } from '../legacy-log.ts'
 
@@ -47,7 +47,7 @@ async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = 
   const store = new MetadataStore(clock)
   const terms: number[] = []
   const decider = { onLeading: (term: number) => void terms.push(term), onDeposed: () => expect.fail('nobody else') }
-  await completed(disk, quorum.start({ follower: store, decider }))
+  await withSyncsCompleted(disk, quorum.start({ follower: store, decider }))
   return { directory, quorum, store, terms }
 }
 
@@ -79,15 +79,15 @@ test('a proposal is committed by an fsync that began after it, not by one in fli
   const committed: string[] = []
   const propose = (name: string) => quorum.propose([topic(name)]).then(() => committed.push(name))
   void propose('a')
-  await letRun()
+  await yieldToEventLoop()
   expect(disk.pendingSyncs).toBe(1)
   void propose('b')
   expect(quorum.status.pendingCount).toBe(2)
   disk.completeSyncs(1)
-  await letRun()
+  await yieldToEventLoop()
   expect([committed, store.image.topicCount]).toEqual([['a'], 1])
   disk.completeSyncs()
-  await letRun()
+  await yieldToEventLoop()
   expect(committed).toEqual(['a', 'b'])
 })
 
@@ -107,7 +107,7 @@ test('the log is snapshotted, and startup reads the last snapshot and the entrie
   const value = 'x'.repeat(50_000)
   const set = (key: string): MetadataRecord => ({ type: 'config', resource: 'group', name: 'g', key, value })
   for (let i = 0; i < 50; i++) await quorum.propose([set(`k${i % 3}`)])
-  await letRun()
+  await yieldToEventLoop()
   expect(sizes).toHaveLength(2)
   expect(quorum.status.entryCount).toBeLessThan(25)
   expect(quorum.status.snapshotIndex).toBeGreaterThan(25)
@@ -168,7 +168,7 @@ test('partitions whose metadata is missing are not quarantined', async () => {
 test('partitions whose metadata has lost its log are not quarantined', async () => {
   const disk = new MemoryDisk()
   const { quorum } = await open(disk)
-  await completed(disk, quorum.propose([topic('orders')]))
+  await withSyncsCompleted(disk, quorum.propose([topic('orders')]))
   disk.kill()
   disk.makeDirectory('/data/orders-0')
   disk.removeDirectory(`${METADATA}/log`)

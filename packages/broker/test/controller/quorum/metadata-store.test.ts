@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
-import { letRun } from '../../completed.ts'
+import { yieldToEventLoop } from '../../completed.ts'
 import { RECORD_SAMPLES } from '../../rpc/samples.ts'
 import { dump } from '../harness.ts'
 
@@ -122,7 +122,7 @@ test('records that commit while listeners are busy update the image at once, and
     return gate.promise
   })
   for (const [index, name] of ['a', 'b', 'c'].entries()) store.onCommitted({ index, records: [topic(name)] })
-  await letRun()
+  await yieldToEventLoop()
   expect(store.image.topicCount).toBe(3)
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([-1, 0])
   gate.resolve()

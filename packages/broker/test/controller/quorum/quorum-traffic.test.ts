@@ -12,9 +12,9 @@ test('each heartbeat reports its round-trip time, or a missing response at the n
     peerSilent: peer => void messages.push(`${peer} silent`)
   })
   const beat = (to: string) =>
-    traffic.sent({ from: '1-a', to, term: 1, body: { kind: 'heartbeat', commitIndex: 1, round: 0 } })
+    traffic.onSent({ from: '1-a', to, term: 1, body: { kind: 'heartbeat', commitIndex: 1, round: 0 } })
   const receive = (from: string, body: NodeMessage['body']) =>
-    traffic.received({ from, to: '1-a', term: 1, body } as NodeMessage)
+    traffic.onReceived({ from, to: '1-a', term: 1, body } as NodeMessage)
   beat('2-b')
   clock.advance(7)
   receive('2-b', { kind: 'heartbeat-result', round: 0 })
@@ -23,7 +23,7 @@ test('each heartbeat reports its round-trip time, or a missing response at the n
   beat('2-b')
   expect(messages.splice(0)).toEqual(['heartbeat out', 'heartbeat out', '2 silent'])
   // A heartbeat on the old connection gets no response, and does not count for the new one.
-  traffic.connected('2-b')
+  traffic.onConnected('2-b')
   beat('2-b')
   expect(messages.splice(0)).toEqual(['heartbeat out'])
   // The broker becomes a follower, and later the leader again.

@@ -1,11 +1,11 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { QuorumWatch } from '../../../src/controller/quorum/quorum-watch.ts'
+import { QuorumObserver } from '../../../src/controller/quorum/quorum-watch.ts'
 
 test('lost elections and leader changes are reported', () => {
   const clock = new ManualClock()
   const messages: unknown[] = []
-  const watch = new QuorumWatch(clock, {
+  const watch = new QuorumObserver(clock, {
     electionLost: how => void messages.push(how),
     leaderChanged: leaderlessMs => void messages.push(leaderlessMs),
     quorumLost: () => expect.fail('no tick'),

@@ -3,8 +3,8 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { MemberNetwork } from '../../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
-import { SentSnapshots } from '../../../src/controller/quorum/quorum-watch.ts'
-import { letRun } from '../../completed.ts'
+import { SnapshotTransferTracker } from '../../../src/controller/quorum/quorum-watch.ts'
+import { yieldToEventLoop } from '../../completed.ts'
 import { openQuorum } from '../harness.ts'
 
 test('a snapshot transfer is reported after its last chunk, with its duration and size', async () => {
@@ -38,12 +38,12 @@ test('a snapshot transfer is reported after its last chunk, with its duration an
   for (let i = 0; i < 50; i++) {
     await quorum.propose([{ type: 'config', resource: 'group', name: 'g', key: `k${i % 3}`, value }])
   }
-  await letRun()
+  await yieldToEventLoop()
   const written = seen.splice(0).filter(([op]) => op === 'write')
   const { snapshotIndex: index, term } = quorum.status
   const request = { kind: 'snapshot-request', snapshot: { index, term }, piece: 0 } as const
   ;(listener as unknown as Parameters<MemberNetwork['attach']>[0]).receive({ from: '2-d', to: '1-d', body: request })
-  await letRun()
+  await yieldToEventLoop()
   expect(responses).toMatchObject([{ to: '2-d', body: { kind: 'snapshot-piece', piece: 0, pieceCount: 1 } }])
   expect(seen).toEqual([['send', 0, written.at(-1)?.[2]]])
 })
@@ -51,7 +51,7 @@ test('a snapshot transfer is reported after its last chunk, with its duration an
 test('retransmitted chunks count once, and each member is counted separately', () => {
   const clock = new ManualClock()
   const seen: unknown[] = []
-  const sent = new SentSnapshots(clock, (...of) => void seen.push(of))
+  const sent = new SnapshotTransferTracker(clock, (...of) => void seen.push(of))
   const send = (to: string, piece: number, index = 5) => {
     clock.advance(10)
     const bytes = new Uint8Array(100)

@@ -25,7 +25,7 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
       queriedIds.push(ids)
       return response()
     },
-    bug: error => expect.fail(String(error))
+    onBug: error => expect.fail(String(error))
   })
   const findHanging = async (): Promise<number[]> => {
     clock.advance(5_000)

@@ -9,16 +9,16 @@ import { openDataPlane } from '../../data-plane.ts'
 
 test('a topic that cannot be read does not look like one without schemas', async () => {
   let response: ReturnType<SchemaTopicOptions['leader']> = 'UNKNOWN_TOPIC_OR_PARTITION'
-  const own = new SchemaTopic({
+  const localTopic = new SchemaTopic({
     clock: nodeClock,
     leader: () => response,
     partitionCount: () => 1,
-    ensure: async () => null,
+    ensureTopic: async () => null,
     commitTimeoutMs: () => 1_000
   })
   const topic = new SchemasTopicReader({
     clock: nodeClock,
-    own,
+    localTopic,
     locateLeader: () => 'here',
     reader: () => expect.fail(),
     sendRpc: async () => null
@@ -67,7 +67,7 @@ test('unreadable records make the topic unusable, also for the next request', as
     clock: nodeClock,
     leader: () => plane.leader('orders'),
     partitionCount: () => 1,
-    ensure: async () => null,
+    ensureTopic: async () => null,
     commitTimeoutMs: () => 1_000
   })
   expect(topic.page(0).records).toHaveLength(1)

@@ -22,7 +22,7 @@ import {
 import { compactLog } from '@streambus/storage-log/compaction'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import fc from 'fast-check'
-import type { ReadPartition } from '../../../src/partition-access/backlog/unread-ages.ts'
+import type { SearchablePartition } from '../../../src/partition-access/backlog/unread-ages.ts'
 
 export interface RecordStep {
   readonly key: number
@@ -93,7 +93,7 @@ export class LogRun {
   }
 
   /** The log as a broker's partition presents it. A restart replaces this object. */
-  partition(): ReadPartition<Unread> {
+  partition(): SearchablePartition<Unread> {
     const { log } = this
     const highWatermark = () => this.highWatermark
     return {

@@ -18,7 +18,16 @@ import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { Replica } from '../../../src/replica/replica.ts'
 import { type FollowerEvents, FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
-import { hostOf, Leadership, ManualClock, responseIn, sendFetch, served, settle, TOPIC_ID } from './replicas.ts'
+import {
+  followerSessionsFor,
+  hostOf,
+  Leadership,
+  ManualClock,
+  responseIn,
+  sendFetch,
+  settle,
+  TOPIC_ID
+} from './replicas.ts'
 
 export const DIRECTORY = '/data/t-0'
 export const BROKERS = [1, 2, 3] as const
@@ -136,7 +145,7 @@ export class CompactedPartition {
       events,
       onDurable() {}
     })
-    const sessions = served(this.clock, this.leadership)
+    const sessions = followerSessionsFor(this.clock, this.leadership)
     for (let count = 0; count < responses; count++) {
       await settle()
       const response = responseIn(await sendFetch(sessions, [node.following.request(1)], { brokerId: id }))

@@ -4,6 +4,7 @@ import type { Replica } from '../../../src/replica/replica.ts'
 import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import {
   batchOf,
+  followerSessionsFor,
   hostOf,
   Leadership,
   ManualClock,
@@ -11,7 +12,6 @@ import {
   newReplica,
   responseIn,
   sendFetch,
-  served,
   settle
 } from './replicas.ts'
 
@@ -52,7 +52,7 @@ async function lead(replicas: readonly Replica[], { leader, writes, responses }:
   for (let i = 0; i < writes; i++) leadership.appendInternal(batchOf(`${epoch}.${i}`))
   for (const [i, replica] of replicas.entries()) {
     if (i === leader) continue
-    const sessions = served(clock, leadership)
+    const sessions = followerSessionsFor(clock, leadership)
     const following = new FollowerFetchState(replica, {
       leader: 1,
       leaderEpoch: epoch,

@@ -8,16 +8,16 @@ import {
   batchAt,
   batchOf,
   fetchFrom,
+  followerSessionsFor,
   hostOf,
   Leadership,
   ManualClock,
   newReplica,
-  reopened,
+  reopenReplica,
   responseIn,
   rolesOf,
   segmentPath,
   sendFetch,
-  served,
   withRoles
 } from './replicas.ts'
 
@@ -45,7 +45,7 @@ describe('a lost range between two compaction gaps', () => {
     before.log.closeClean()
     disk.unlink(segmentPath(2))
     const clock = new ManualClock()
-    const replica = reopened(disk, clock, 5)
+    const replica = reopenReplica(disk, clock, 5)
     replica.updateRoles({ ...rolesOf([1], 4), index: 0 }, 1)
     expect(replica.log.lostRanges).toEqual([{ fromOffset: 2, untilOffset: 3 }])
     return { disk, clock, replica }
@@ -72,7 +72,9 @@ describe('a lost range between two compaction gaps', () => {
     const leadership = new Leadership(replica, 4)
     leadership.update(rolesOf([1], 4), hostOf(clock))
     const request = { ...fetchFrom(5), currentLeaderEpoch: 4, lastFetchedEpoch }
-    expect(responseIn(await sendFetch(served(clock, leadership), [request]))?.compaction.divergingGapEnd).toBe(gapEnd)
+    expect(
+      responseIn(await sendFetch(followerSessionsFor(clock, leadership), [request]))?.compaction.divergingGapEnd
+    ).toBe(gapEnd)
   })
 })
 
@@ -81,7 +83,7 @@ test.each([false, true])('a moved log verifies checksums unless it is the only r
   withRoles(replica, { isSoleReplica })
   replica.appendAsFollower(batchAt(0, 'a'), 1)
   replica.log.closeClean()
-  const { log, directory } = reopened(disk, new ManualClock(), 1)
+  const { log, directory } = reopenReplica(disk, new ManualClock(), 1)
   replica.replaceLog(log, directory)
   disk.flipBit(segmentPath(0), HEADER_BYTES, 0)
   if (isSoleReplica) expect(readFrom(replica, 0)).toBe(1)

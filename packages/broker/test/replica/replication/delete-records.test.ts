@@ -6,6 +6,7 @@ import type { IsrHost, IsrProposal } from '../../../src/replica/isr-tracker.ts'
 import {
   batchOf,
   fetchFrom,
+  followerSessionsFor,
   hostOf,
   Leadership,
   ManualClock,
@@ -13,7 +14,6 @@ import {
   responseIn,
   rolesOf,
   sendFetch,
-  served,
   settle
 } from './replicas.ts'
 
@@ -97,7 +97,7 @@ test('a replica joins the ISR only with the new log start', async () => {
 
 test('a follower that does not report the new log start by itself is made to send another request', async () => {
   const { clock, leader } = await leading([1, 2])
-  const sessions = served(clock, leader)
+  const sessions = followerSessionsFor(clock, leader)
   const position = { partition: 0, currentLeaderEpoch: 1, fetchOffset: END, lastFetchedEpoch: 1, logStartOffset: 0 }
   const rest = { partitionMaxBytes: 100, replicaDirectoryId: ZERO_UUID, highWatermark: END }
   const { sessionId = 0 } = await sendFetch(sessions, [{ ...position, ...rest }])
@@ -119,7 +119,7 @@ test('a leadership is checked for timeouts as long as a deletion waits', async (
 
 test('a follower that got the new log start with records gets no other response before it fetches again', async () => {
   const { clock, leader } = await leading([1, 2])
-  const sessions = served(clock, leader)
+  const sessions = followerSessionsFor(clock, leader)
   leader.deleteRecordsBefore(2)
   leader.appendInternal(batchOf('d'))
   const { sessionId = 0 } = await sendFetch(sessions, [fetchFrom(END)])

@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { DiskFullReporter } from '../../../src/replica/replication/disk-full-reporter.ts'
-import { letRun } from '../../completed.ts'
+import { yieldToEventLoop } from '../../completed.ts'
 
 test('a full disk and its recovery are reported until the metadata shows them', async () => {
   const clock = new ManualClock()
@@ -20,7 +20,7 @@ test('a full disk and its recovery are reported until the metadata shows them', 
   const tick = async (): Promise<boolean[]> => {
     reporter.tick()
     reporter.tick()
-    await letRun()
+    await yieldToEventLoop()
     return reported.splice(0)
   }
   expect(await tick()).toEqual([])

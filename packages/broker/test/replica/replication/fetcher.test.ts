@@ -11,7 +11,7 @@ import {
   ManualClock,
   NO_EVENTS,
   newReplica,
-  reopened,
+  reopenReplica,
   settle,
   TOPIC_ID,
   withRoles
@@ -138,7 +138,7 @@ test('one request reports all partitions that the same fsync has made durable', 
   const indexes = [0, 1, 2]
   const onDurable = (following: FollowerFetchState): void => fetcher.durable(following)
   for (const index of indexes)
-    fetcher.add(new FollowerFetchState(reopened(disk, clock, 0, { index }), { ...LEADER, onDurable }))
+    fetcher.add(new FollowerFetchState(reopenReplica(disk, clock, 0, { index }), { ...LEADER, onDurable }))
   respond[0]?.([])
   await settle()
   respond[1]?.(indexes.map(partitionIndex => ({ ...EMPTY_RESPONSE, partitionIndex, records: batchOf('a') })))
@@ -212,7 +212,7 @@ test('a partition that is due when flush.policy changes from os to synced is fet
   const { link, offsets, respond, disconnect } = manualLink()
   const fetcher = fetcherOver(link, clock, () => {})
   const disk = new MemoryDisk({ syncs: 'manual' })
-  const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
+  const replica = reopenReplica(disk, clock, 0, { settings: { flushPolicy: 'os' } })
   fetcher.add(new FollowerFetchState(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
   await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   // The partition stays due during the reconnect backoff.
@@ -233,7 +233,7 @@ test('after a disconnect, the next session begins only when a partition has fini
   const { link, offsets, respond, disconnect } = manualLink()
   const fetcher = fetcherOver(link, clock, () => {})
   const disk = new MemoryDisk({ syncs: 'manual' })
-  const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
+  const replica = reopenReplica(disk, clock, 0, { settings: { flushPolicy: 'os' } })
   fetcher.add(new FollowerFetchState(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
   await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   replica.updateSettings(TOPIC_DEFAULTS)
@@ -251,7 +251,7 @@ function followingOf(
   index: number,
   roles: Parameters<typeof withRoles>[1] = {}
 ): FollowerFetchState {
-  const replica = reopened(new MemoryDisk(), clock, 0, { index, settings: { flushPolicy: 'os' } })
+  const replica = reopenReplica(new MemoryDisk(), clock, 0, { index, settings: { flushPolicy: 'os' } })
   return new FollowerFetchState(withRoles(replica, roles), LEADER)
 }
 

@@ -8,16 +8,16 @@ import {
   batchOf,
   EMPTY_RESPONSE,
   fetchFrom,
+  followerSessionsFor,
   hostOf,
   Leadership,
   ManualClock,
   NO_EVENTS,
   newReplica,
-  reopened,
+  reopenReplica,
   responseIn,
   rolesOf,
   sendFetch,
-  served,
   settle,
   withRoles
 } from './replicas.ts'
@@ -28,7 +28,7 @@ function setup(settings = {}) {
   const { replica } = newReplica(clock, settings)
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
-  const sessions = served(clock, leadership)
+  const sessions = followerSessionsFor(clock, leadership)
   const follower = newReplica(clock).replica
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
   return { clock, leadership, sessions, follower, following: new FollowerFetchState(follower, options) }
@@ -106,9 +106,9 @@ test('appends of separate callbacks in one event loop turn share a response', as
 
 test('a new high watermark travels with the records of another partition, and needs no response of its own', async () => {
   const { clock, leadership, following } = setup()
-  const other = new Leadership(reopened(new MemoryDisk(), clock, 0, { index: 1 }), 1)
+  const other = new Leadership(reopenReplica(new MemoryDisk(), clock, 0, { index: 1 }), 1)
   other.update(rolesOf([1, 2]), hostOf(clock))
-  const sessions = served(clock, leadership, other)
+  const sessions = followerSessionsFor(clock, leadership, other)
   const otherRequest = { ...following.request(1 << 20), partition: 1 }
   leadership.commitLater(leadership.appendInternal(batchOf('a')))
   const first = await sendFetch(sessions, [following.request(1 << 20), otherRequest])
@@ -208,7 +208,7 @@ test('records that are deleted before they fit in a response are out of range', 
     return leadership
   })
   await settle()
-  const sessions = served(clock, ...leaderships)
+  const sessions = followerSessionsFor(clock, ...leaderships)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
   const requested = new FollowerFetchState(newReplica(clock).replica, options).request(1 << 20)
   const first = await sendFetch(sessions, [requested, { ...requested, partition: 1 }], { maxBytes: 1 })
@@ -263,7 +263,7 @@ test('the leader verifies a batch that it has just written as soon as a follower
   replica.watchCorruption()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
-  const sessions = served(clock, leadership)
+  const sessions = followerSessionsFor(clock, leadership)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
   const following = new FollowerFetchState(newReplica(clock).replica, options)
   leadership.commitLater(leadership.appendInternal(batchOf('a'.repeat(100))))
@@ -306,7 +306,7 @@ test.each([
   leadership.appendInternal(batchOf('a'))
   leadership.replica.log.requestSync()
   await settle()
-  const sessions = served(clock, leadership)
+  const sessions = followerSessionsFor(clock, leadership)
   const { sessionId = 0 } = await sendFetch(sessions, [fetchFrom(0)])
   for (const sessionEpoch of [1, 2, 3]) {
     clock.advance(1_000)
@@ -339,7 +339,7 @@ test.each([
   // The offset stays within the segment, or the leader would reject the first request already.
   disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + 7, 1)
   const { following, follower } = setup()
-  const sessions = served(clock, leadership)
+  const sessions = followerSessionsFor(clock, leadership)
   const response = await sendFetch(sessions, [following.request(each.bytesMax)])
   following.accept(responseIn(response)!)
   expect(follower.log.logEndOffset).toBe(0)

@@ -23,11 +23,11 @@ export const NO_EVENTS: FollowerEvents = { truncated() {}, committedDivergence()
 
 export function newReplica(clock = new ManualClock(), settings: Partial<typeof TOPIC_DEFAULTS> = {}) {
   const disk = new MemoryDisk()
-  return { disk, replica: reopened(disk, clock, 0, { settings }) }
+  return { disk, replica: reopenReplica(disk, clock, 0, { settings }) }
 }
 
 /** Opens a replica on a disk that may already have data. `committedOffset` is its checkpointed high watermark. */
-export function reopened(
+export function reopenReplica(
   disk: MemoryDisk,
   clock: ManualClock,
   committedOffset: number,
@@ -123,7 +123,7 @@ export function segmentPath(baseOffset: number): string {
 }
 
 /** The fetch sessions that serve the given partitions of one topic to followers. */
-export function served(clock: ManualClock, ...leaderships: readonly Leadership[]): FollowerSessions {
+export function followerSessionsFor(clock: ManualClock, ...leaderships: readonly Leadership[]): FollowerSessions {
   const onStorageError = (_replica: Replica, error: Error): void => {
     throw error
   }

@@ -1,6 +1,6 @@
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { batchOf, ManualClock, newReplica, reopened } from './replicas.ts'
+import { batchOf, ManualClock, newReplica, reopenReplica } from './replicas.ts'
 
 const PRODUCER = { producerId: 7, producerEpoch: 0 }
 
@@ -20,7 +20,7 @@ test('the outcome of a transaction is visible once its marker is committed, also
   replica.updateHighWatermark(1)
   expect([replica.highWatermark, replica.lastStableOffset]).toEqual([1, 0])
   replica.log.closeClean()
-  const again = reopened(disk, new ManualClock(), 1)
+  const again = reopenReplica(disk, new ManualClock(), 1)
   expect([again.highWatermark, again.lastStableOffset]).toEqual([1, 0])
   again.updateHighWatermark(2)
   expect([again.highWatermark, again.lastStableOffset]).toEqual([2, 2])
@@ -43,7 +43,7 @@ test.each([
   stampOffsetAndEpoch(tail, 0, 2, 1)
   replica.appendAsFollower(Buffer.concat([transaction(), tail]), 1)
   replica.log.closeClean()
-  const again = reopened(disk, new ManualClock(), each.checkpointed)
+  const again = reopenReplica(disk, new ManualClock(), each.checkpointed)
   again.truncateTo(each.endOffset)
   again.updateHighWatermark(1)
   expect(again.lastStableOffset).toBe(0)

@@ -10,6 +10,7 @@ import { ReplicaRepair } from '../../../src/replica/replication/replica-repair.t
 import {
   batchOf,
   EMPTY_RESPONSE,
+  followerSessionsFor,
   hostOf,
   Leadership,
   ManualClock,
@@ -18,7 +19,6 @@ import {
   responseIn,
   rolesOf,
   sendFetch,
-  served,
   settle,
   withRoles
 } from './replicas.ts'
@@ -43,7 +43,7 @@ function lead(replica: Replica, roles: ReplicaRoles = rolesOf([1, 3])) {
   const leadership = new Leadership(replica, 1)
   const alterIsr = (proposal: IsrProposal) => new Promise<IsrResponse>(() => void proposals.push(proposal))
   leadership.update(roles, hostOf(clock, { alterIsr }))
-  return { proposals, leadership, sessions: served(clock, leadership) }
+  return { proposals, leadership, sessions: followerSessionsFor(clock, leadership) }
 }
 
 const followingOf = (replica: Replica) =>

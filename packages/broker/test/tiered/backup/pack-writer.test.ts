@@ -3,7 +3,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Leadership } from '../../../src/replica/leadership.ts'
 import { type PackOptions, writePacks } from '../../../src/tiered/backup/pack-writer.ts'
-import { Pin } from '../../../src/tiered/backup/pin.ts'
+import { BackupPin } from '../../../src/tiered/backup/pin.ts'
 import { batchOf, newReplica, TOPIC_ID } from '../../replica/replication/replicas.ts'
 
 /** A sole replica with 30 batches of one record, ten in each segment. */
@@ -14,7 +14,7 @@ function soleReplica(storedEpoch = 0) {
   const batch = batchOf('value')
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
   for (let count = 0; count < 30; count++) leadership.appendInternal(batch)
-  replica.pinForBackup(new Pin('attempt', replica, 0))
+  replica.pinForBackup(new BackupPin('attempt', replica, 0))
   const partitions = { leaderById: () => leadership }
   const options = { clock, partitions, store: { put: async () => {} }, attemptId: 'attempt', keys: ['pack'] }
   const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, purgeLimit: 0 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { type LogState, PartitionBackup } from '../../../src/tiered/backup/partition-backup.ts'
 
 const MIB = 1024 * 1024
-const NO_PACKS = { vanished: new Set<string>(), sparse: new Map<string, number>() }
+const NO_PACKS = { lostKeys: new Set<string>(), rewriteBudgets: new Map<string, number>() }
 const LOG: LogState = {
   startOffset: 0,
   endOffset: 0,
@@ -19,7 +19,7 @@ const LOG: LogState = {
 /** Plans a cut (a restore point) and uploads the missing offset ranges, at one byte per offset. Returns the ranges. */
 function cut(backup: PartitionBackup, log: Partial<LogState>, packs = NO_PACKS): string {
   backup.plan({ ...LOG, ...log }, packs)
-  const ranges = backup.missing.map(({ fromOffset: baseOffset, untilOffset: endOffset }) => {
+  const ranges = backup.missingRanges.map(({ fromOffset: baseOffset, untilOffset: endOffset }) => {
     const extent = { key: `p${baseOffset}`, position: 0, length: endOffset - baseOffset, baseOffset, endOffset, crc: 0 }
     expect(backup.add(baseOffset, extent)).toBe(true)
     return `${baseOffset}-${endOffset}`
@@ -51,8 +51,8 @@ test.each<[string, Partial<LogState>, string]>([
 
 test('the extents of a vanished or sparse pack are replaced alone, unless the log has lost or purged their range', () => {
   const log = { startOffset: 10, endOffset: 170 }
-  const vanished = { ...NO_PACKS, vanished: new Set(['p110']) }
-  const sparse = { ...NO_PACKS, sparse: new Map([['p110', MIB]]) }
+  const vanished = { ...NO_PACKS, lostKeys: new Set(['p110']) }
+  const sparse = { ...NO_PACKS, rewriteBudgets: new Map([['p110', MIB]]) }
   expect([
     cut(threeExtents(), log, vanished),
     cut(threeExtents(), { ...log, purgedOffset: 120 }, vanished),
@@ -71,8 +71,8 @@ test.each<[string, Partial<LogState>, Partial<LogState>]>([
   const log = { startOffset: 10, endOffset: 170 }
   const backup = threeExtents()
   cut(backup, { ...log, ...earlier })
-  const vanished = { ...NO_PACKS, vanished: new Set(['p110']) }
-  const sparse = (sizeBytes: number) => ({ ...NO_PACKS, sparse: new Map([['p110', sizeBytes]]) })
+  const vanished = { ...NO_PACKS, lostKeys: new Set(['p110']) }
+  const sparse = (sizeBytes: number) => ({ ...NO_PACKS, rewriteBudgets: new Map([['p110', sizeBytes]]) })
   const ranges = [vanished, sparse(MIB), sparse(50)].map(packs =>
     cut(new PartitionBackup(backup.save()), { ...log, ...current, leaderEpoch: 4 }, packs)
   )

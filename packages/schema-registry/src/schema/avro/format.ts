@@ -38,15 +38,15 @@ export class ParsedAvro implements ParsedSchema {
     }
     this.#referencedTypeNames = [...names.keys()]
     this.root = parseAvro(parseSchemaJson(text), { names, isStrict: isNew })
-    this.canonical = printAvro(this.root, { known: this.#referencedTypeNames, isNormalized: false })
+    this.canonical = printAvro(this.root, { referencedNames: this.#referencedTypeNames, isNormalized: false })
   }
 
   normalized(): string {
-    return printAvro(this.root, { known: this.#referencedTypeNames, isNormalized: true })
+    return printAvro(this.root, { referencedNames: this.#referencedTypeNames, isNormalized: true })
   }
 
   formatted(format: string): string {
-    return format === 'resolved' ? printAvro(this.root, { known: [], isNormalized: false }) : this.canonical
+    return format === 'resolved' ? printAvro(this.root, { referencedNames: [], isNormalized: false }) : this.canonical
   }
 
   findings(writer: ParsedSchema): ReturnType<typeof compareAvro> {

@@ -115,7 +115,7 @@ class Decoder {
 
   #readNested(name: string | number, type: AvroType): string {
     let text = ''
-    this.#reader.within(name, () => {
+    this.#reader.withPath(name, () => {
       text = this.value(type)
     })
     return text

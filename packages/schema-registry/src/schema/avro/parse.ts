@@ -197,7 +197,7 @@ function defineType<T extends AvroNamed>(
 }
 
 function definition(type: AvroNamed): string {
-  return printAvro(type, { known: [], isNormalized: false })
+  return printAvro(type, { referencedNames: [], isNormalized: false })
 }
 
 function parseNameInfo(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'namespace' | 'doc' | 'aliases'> {

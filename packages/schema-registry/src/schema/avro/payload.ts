@@ -47,10 +47,10 @@ function readValue(type: AvroType, reader: PayloadReader): void {
       const branch = type.branches[index]
       if (branch === undefined)
         return reader.fail(`union index ${index} is out of range for ${type.branches.map(branchName).join(', ')}`)
-      return reader.within(branchName(branch), () => readValue(branch, reader))
+      return reader.withPath(branchName(branch), () => readValue(branch, reader))
     }
     case 'record':
-      for (const { name, type: fieldType } of type.fields) reader.within(name, () => readValue(fieldType, reader))
+      for (const { name, type: fieldType } of type.fields) reader.withPath(name, () => readValue(fieldType, reader))
       return
     case 'array':
       return readBlocks(reader, () => readValue(type.items, reader))
@@ -71,7 +71,7 @@ function readBlocks(reader: PayloadReader, readItem: () => void): void {
     if (count < 0) reader.zigZag()
     const blockStart = reader.position
     for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) {
-      reader.within(index++, readItem)
+      reader.withPath(index++, readItem)
       // Zero-byte items, such as nulls, are all identical. Check only one, because the payload size does not bound
       // their count.
       if (reader.position === blockStart) break

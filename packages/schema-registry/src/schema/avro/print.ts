@@ -8,13 +8,13 @@ const TYPE_NAMES: readonly string[] = [...PRIMITIVES, 'record', 'enum', 'fixed',
 
 export interface PrintOptions {
   /** The full names of types that references define; these are printed by name. */
-  readonly known: Iterable<string>
+  readonly referencedNames: Iterable<string>
   /** Sorts properties and aliases. */
   readonly isNormalized: boolean
 }
 
-export function printAvro(type: AvroType, { known, isNormalized }: PrintOptions): string {
-  return new Printer(new Set(known), isNormalized).type(type, '')
+export function printAvro(type: AvroType, { referencedNames, isNormalized }: PrintOptions): string {
+  return new Printer(new Set(referencedNames), isNormalized).type(type, '')
 }
 
 class Printer {

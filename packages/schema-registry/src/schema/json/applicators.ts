@@ -15,7 +15,8 @@ import {
 import { fragmentOf } from './references.ts'
 
 export const APPLICATORS: Readonly<Record<string, Keyword>> = {
-  $ref: (uri, { references, scoped, at }) => (typeof uri === 'string' ? at(references.find(uri, scoped)) : null),
+  $ref: (uri, { references, scoped, checkAt }) =>
+    typeof uri === 'string' ? checkAt(references.find(uri, scoped)) : null,
   $recursiveRef: (uri, context) => (context.scoped.draft === 2019 ? dynamicReference(uri, context) : null),
   $dynamicRef: (uri, context) => (context.scoped.draft >= 2020 ? dynamicReference(uri, context) : null),
   allOf(argument, context) {
@@ -42,14 +43,18 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
         : fail(`must match exactly one schema in oneOf, and matches ${length}`)
     }
   },
-  not(argument, { sub }) {
-    const negatedCheck = sub(argument)
+  not(argument, { checkOf }) {
+    const negatedCheck = checkOf(argument)
     return (value, run) =>
       evaluateBranch(negatedCheck, value, run, null) === 'valid' ? fail('must NOT be valid') : null
   },
-  if(argument, { schema, scoped, sub }) {
+  if(argument, { schema, scoped, checkOf }) {
     if (scoped.draft < 7) return null
-    const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
+    const [condition, whenTrue, whenFalse] = [
+      checkOf(argument),
+      checkOf(schema['then'] ?? true),
+      checkOf(schema['else'] ?? true)
+    ]
     return (value, run, evaluatedKeys) => {
       const verdict = evaluateBranch(condition, value, run, evaluatedKeys)
       if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluatedKeys)
@@ -59,31 +64,31 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
       return passingBranches.length > 0 ? null : fail('must match the schema in then or in else')
     }
   },
-  properties(argument, { sub }) {
+  properties(argument, { checkOf }) {
     const declaredProperties = objectOf(argument)
     return eachProperty(name =>
-      Object.hasOwn(declaredProperties, name) ? sub(declaredProperties[name] as Json) : null
+      Object.hasOwn(declaredProperties, name) ? checkOf(declaredProperties[name] as Json) : null
     )
   },
-  patternProperties(argument, { patterns, sub }) {
+  patternProperties(argument, { patterns, checkOf }) {
     const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
       const pattern = patterns.get(source)
       // A pattern that RE2 does not support marks every property as evaluated, and rejects none.
-      return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
+      return eachProperty((name, run) => (run.matches(pattern, name) ? checkOf(pattern === null || schema) : null))
     })
     return (value, run, evaluatedKeys) => firstFailure(checks, check => check(value, run, evaluatedKeys))
   },
   additionalProperties(argument, context) {
-    const { schema, sub } = context
+    const { schema, checkOf } = context
     const declaredProperties = objectOf(schema['properties'])
     const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.get(source))
-    const check = argument === false ? 'additional' : sub(argument)
+    const check = argument === false ? 'additional' : checkOf(argument)
     return eachProperty((name, run) =>
       Object.hasOwn(declaredProperties, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
     )
   },
-  propertyNames(argument, { scoped, sub }) {
-    const check = sub(argument)
+  propertyNames(argument, { scoped, checkOf }) {
+    const check = checkOf(argument)
     return (value, run) => {
       if (scoped.draft < 6 || !isObject(value)) return null
       const invalidName = Object.keys(value).find(name => check(name, run, null) !== null)
@@ -97,12 +102,15 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   prefixItems: (argument, context) => (context.scoped.draft >= 2020 ? tupleCheck(argument, context) : null),
   items(argument, context) {
     if (isArray(argument)) return tupleCheck(argument, context)
-    return itemsAfter(context.scoped.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
+    return itemsAfter(
+      context.scoped.draft >= 2020 ? context.schema['prefixItems'] : undefined,
+      context.checkOf(argument)
+    )
   },
-  additionalItems: (argument, { schema, sub }) =>
-    isArray(schema['items']) ? itemsAfter(schema['items'], sub(argument)) : null,
-  contains(argument, { schema, scoped: { draft }, sub }) {
-    const check = sub(argument)
+  additionalItems: (argument, { schema, checkOf }) =>
+    isArray(schema['items']) ? itemsAfter(schema['items'], checkOf(argument)) : null,
+  contains(argument, { schema, scoped: { draft }, checkOf }) {
+    const check = checkOf(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
     return (value, run, evaluatedKeys) => {
@@ -116,14 +124,14 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   // The `unevaluated*` keywords come last: they apply to the members that no other keyword has evaluated.
-  unevaluatedProperties(argument, { scoped, sub }) {
-    const check = argument === false ? 'unevaluated' : sub(argument)
+  unevaluatedProperties(argument, { scoped, checkOf }) {
+    const check = argument === false ? 'unevaluated' : checkOf(argument)
     return scoped.draft < 2019
       ? null
       : eachProperty((name, _run, evaluatedKeys) => (evaluatedKeys?.has(name) ? null : check))
   },
-  unevaluatedItems(argument, { scoped, sub }) {
-    const check = sub(argument)
+  unevaluatedItems(argument, { scoped, checkOf }) {
+    const check = checkOf(argument)
     return scoped.draft < 2019 ? null : eachItem((index, evaluatedKeys) => (evaluatedKeys?.has(index) ? null : check))
   }
 }
@@ -132,8 +140,8 @@ function objectOf(json: Json | undefined): JsonObject {
   return isObject(json) ? json : {}
 }
 
-function checksOf(schemas: Json, { sub }: KeywordContext): Check[] {
-  return isArray(schemas) ? schemas.map(sub) : []
+function checksOf(schemas: Json, { checkOf }: KeywordContext): Check[] {
+  return isArray(schemas) ? schemas.map(checkOf) : []
 }
 
 /** A branch's result. `uncertain` means valid only on the assumption that patterns unsupported by RE2 match. */
@@ -189,10 +197,10 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
   return eachItem(index => (index >= first ? check : null))
 }
 
-function dependenciesCheck(argument: Json, { sub }: KeywordContext): Check {
+function dependenciesCheck(argument: Json, { checkOf }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
   const checks = new Map(
-    entries.map(([name, json]) => [name, isArray(json) ? requiredPropertiesCheck(json) : sub(json)])
+    entries.map(([name, json]) => [name, isArray(json) ? requiredPropertiesCheck(json) : checkOf(json)])
   )
   return (value, run, evaluatedKeys) => {
     const names = Object.keys(objectOf(value))
@@ -202,16 +210,16 @@ function dependenciesCheck(argument: Json, { sub }: KeywordContext): Check {
 }
 
 /** Resolves a dynamic reference: if its target has a dynamic anchor, the outermost such anchor in scope applies. */
-function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext): Check | null {
+function dynamicReference(uri: Json, { references, scoped, checkAt }: KeywordContext): Check | null {
   if (typeof uri !== 'string') return null
   const target = references.find(uri, scoped)
   const name = fragmentOf(uri)
   const [keyword, anchor] = scoped.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
   const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
-  if (!isDynamic(target.schema)) return at(target)
+  if (!isDynamic(target.schema)) return checkAt(target)
   return (value, run, evaluatedKeys) => {
     const base = run.scope.find(baseUri => isDynamic(references.anchor(baseUri, name)?.schema))
-    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluatedKeys)
+    return checkAt(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluatedKeys)
   }
 }
 
@@ -223,7 +231,7 @@ function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: 
   const byConstant = new Map<string, Check[]>()
   const otherChecks: Check[] = []
   for (const schema of isArray(schemas) ? schemas : []) {
-    const check = context.sub(schema)
+    const check = context.checkOf(schema)
     const constants = constantsOf(schema, context)
     if (constants === null) otherChecks.push(check)
     for (const key of new Set(constants?.map(constant => keyOf(constant, null)))) {

@@ -34,8 +34,8 @@ export interface KeywordContext {
   readonly references: References
   readonly patterns: Patterns
   /** The check of a subschema, built on first use. */
-  readonly sub: (schema: Json) => Check
-  readonly at: (scoped: ScopedSchema) => Check
+  readonly checkOf: (schema: Json) => Check
+  readonly checkAt: (scoped: ScopedSchema) => Check
 }
 
 /** Builds the check of a keyword from its value; null if the keyword constrains nothing. */

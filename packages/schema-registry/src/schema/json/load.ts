@@ -70,7 +70,7 @@ export class Loader {
     if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, scopedSchema), steps + 1))
     const [firstPart] = parts
     if (firstPart === undefined) return { kind: 'anything' }
-    return parts.length === 1 ? firstPart() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
+    return parts.length === 1 ? firstPart() : { kind: 'combined', combinator: 'allOf', parts, isSingle: false }
   }
 
   #parts(schema: JsonObject, scopedSchema: ScopedSchema): LazyNode[] {
@@ -79,10 +79,15 @@ export class Loader {
     const child = (json: Json): LazyNode => this.#child(json, scopedSchema)
     const enumValues = member(schema, 'enum')
     if (isArray(enumValues)) add({ kind: 'values', isConst: false, values: enumValues })
-    for (const how of COMBINATORS) {
-      const subschemas = member(schema, how)
+    for (const combinator of COMBINATORS) {
+      const subschemas = member(schema, combinator)
       if (isArray(subschemas))
-        add({ kind: 'combined', how, parts: deduplicate(subschemas).map(child), isSingle: subschemas.length === 1 })
+        add({
+          kind: 'combined',
+          combinator,
+          parts: deduplicate(subschemas).map(child),
+          isSingle: subschemas.length === 1
+        })
     }
     const negatedSchema = member(schema, 'not')
     if (negatedSchema !== undefined) add({ kind: 'not', inner: child(negatedSchema) })
@@ -92,7 +97,7 @@ export class Loader {
     const typeNames = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
       const typeNodes = typeNames.map(type => memoize(() => this.#nodeForType(type, schema, scopedSchema)))
-      add({ kind: 'combined', how: 'anyOf', parts: typeNodes, isSingle: typeNodes.length === 1 })
+      add({ kind: 'combined', combinator: 'anyOf', parts: typeNodes, isSingle: typeNodes.length === 1 })
     } else if (typeNames[0] !== undefined) add(this.#nodeForType(typeNames[0], schema, scopedSchema))
     for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
       const isNamed = typeNames.includes(type) || (type === 'number' && typeNames.includes('integer'))
@@ -151,16 +156,16 @@ export class Loader {
   #array(schema: JsonObject, scopedSchema: ScopedSchema): JsonArrayNode {
     const items = member(schema, 'items')
     const prefix = scopedSchema.draft >= 2020 ? member(schema, 'prefixItems') : items
-    const first = isArray(prefix) ? prefix.map(item => this.#child(item, scopedSchema)) : []
+    const prefixItems = isArray(prefix) ? prefix.map(item => this.#child(item, scopedSchema)) : []
     const additionalSchema = member(schema, scopedSchema.draft >= 2020 ? 'items' : 'additionalItems')
     // `items: false` forbids all items, and `items: true` constrains nothing.
     const constrainsItems = items !== undefined && items !== true && !(scopedSchema.draft >= 2020 && items === false)
-    const appliesToAllItems = constrainsItems && !isArray(items) && first.length === 0
+    const appliesToAllItems = constrainsItems && !isArray(items) && prefixItems.length === 0
     return {
       kind: 'array',
       keywords: schema,
-      all: appliesToAllItems ? this.#child(items, scopedSchema) : null,
-      first,
+      itemSchema: appliesToAllItems ? this.#child(items, scopedSchema) : null,
+      prefixItems,
       additional:
         (scopedSchema.draft >= 2020 && appliesToAllItems ? null : this.#contentModel(additionalSchema, scopedSchema)) ??
         'open',

@@ -17,7 +17,7 @@ export type LazyNode = () => JsonNode
 
 export interface CombinedNode {
   readonly kind: 'combined'
-  readonly how: 'allOf' | 'anyOf' | 'oneOf'
+  readonly combinator: 'allOf' | 'anyOf' | 'oneOf'
   /** The subschemas, without duplicates. */
   readonly parts: readonly LazyNode[]
   /** Whether there was exactly one subschema before deduplication. A `oneOf` of two duplicates accepts nothing. */
@@ -46,9 +46,9 @@ export interface JsonArrayNode {
   readonly kind: 'array'
   readonly keywords: JsonObject
   /** The schema of every item; null if it is absent or the array is a tuple. */
-  readonly all: LazyNode | null
+  readonly itemSchema: LazyNode | null
   /** The schemas of the tuple positions. */
-  readonly first: readonly LazyNode[]
+  readonly prefixItems: readonly LazyNode[]
   readonly additional: ContentModel
   readonly unevaluated: ContentModel | null
 }

@@ -58,14 +58,14 @@ export class Validator {
 
   #keywordsOf(schema: JsonObject, scoped: ScopedSchema): Check[] {
     const references = this.#references
-    const at = (target: ScopedSchema): Check => this.#checkAt(target)
+    const checkAt = (target: ScopedSchema): Check => this.#checkAt(target)
     const context: KeywordContext = {
       schema,
       scoped,
       references,
       patterns: this.#patterns,
-      at,
-      sub: json => at(references.scopedSchemaOf(json, scoped))
+      checkAt,
+      checkOf: json => checkAt(references.scopedSchemaOf(json, scoped))
     }
     const hidesSiblings = scoped.draft <= 7 && typeof schema['$ref'] === 'string'
     return KEYWORDS.flatMap(([name, build]) => {

@@ -52,7 +52,12 @@ function checkType({ name, type, map, group }: ProtoField, owner: string, types:
     throw new SchemaInvalid(`field '${name}' of ${owner}: ${map.key} cannot be the key of a map`)
   }
   const valueType = map?.value ?? type
-  if (SCALARS.includes(valueType) || types.find(valueType, owner) !== undefined || types.files.opaque.size > 0) return
+  if (
+    SCALARS.includes(valueType) ||
+    types.find(valueType, owner) !== undefined ||
+    types.files.unresolvedImports.size > 0
+  )
+    return
   throw new SchemaInvalid(
     `field '${name}' of ${owner} has the type '${valueType}', which neither the file nor its imports define`
   )

@@ -35,8 +35,8 @@ function samePackage({ reader, writer }: Pair<Scope>): Requirements {
 
 /** The reader must declare all of the writer's messages, because a record may hold any of them. */
 function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
-  const readerMessages = new Map(reader.nested().map(({ name, scope }) => [name, scope]))
-  return writer.nested().flatMap(({ name, isMapEntry, scope }): Requirements => {
+  const readerMessages = new Map(reader.nestedMessages().map(({ name, scope }) => [name, scope]))
+  return writer.nestedMessages().flatMap(({ name, isMapEntry, scope }): Requirements => {
     if (isMapEntry) return []
     const readerScope = readerMessages.get(name)
     if (readerScope !== undefined) return [{ anyOf: [{ reader: readerScope, writer: scope }], step: '' }]

@@ -53,7 +53,7 @@ export class ParsedProto implements ParsedSchema {
   identity(): string {
     const options = new OptionCodec(this.types)
     const descriptor = toDescriptor(normalizeProto(this.types, 'all'), this.types, options)
-    return [printProto(fromDescriptor(descriptor, options.decode)), ...options.dropped].join('\n')
+    return [printProto(fromDescriptor(descriptor, options.decode)), ...options.droppedOptions].join('\n')
   }
 
   /** Removes two differences between stored forms of a descriptor: explicit map entries and proto2's `optional`. */

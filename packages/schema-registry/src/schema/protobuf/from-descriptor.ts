@@ -35,7 +35,7 @@ export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null
 }
 
 export function fromDescriptor(file: wkt.FileDescriptorProto, options: ReadOptions): ProtoFile {
-  const reader = new Reader(options, file.syntax === '' || file.syntax === 'proto2')
+  const reader = new DescriptorReader(options, file.syntax === '' || file.syntax === 'proto2')
   const [publicImports, weakImports] = [new Set(file.publicDependency), new Set(file.weakDependency)]
   return {
     syntax:
@@ -62,7 +62,7 @@ export function fromDescriptor(file: wkt.FileDescriptorProto, options: ReadOptio
   }
 }
 
-class Reader {
+class DescriptorReader {
   readonly #options: ReadOptions
   readonly #isProto2: boolean
 

@@ -26,7 +26,7 @@ let descriptorTypes: ProtoTypes | null = null
 
 export class OptionCodec {
   /** The options that could not be encoded, because no import defines them or their value has the wrong type. */
-  readonly dropped: string[] = []
+  readonly droppedOptions: string[] = []
   readonly #types: ProtoTypes
   readonly #members = new Map<string, Members>()
 
@@ -47,7 +47,7 @@ export class OptionCodec {
       try {
         return [this.#write(this.#membersOf(typeName), [[first, value]], scope)]
       } catch {
-        this.dropped.push(`${scope} ${JSON.stringify(option)}`)
+        this.droppedOptions.push(`${scope} ${JSON.stringify(option)}`)
         return []
       }
     })

@@ -111,7 +111,7 @@ class Parser {
 
   #field(): ProtoField {
     const tokens = this.#tokens
-    const label = LABELS.includes(tokens.next.text) ? (tokens.take().text as Label) : ''
+    const label = LABELS.includes(tokens.next.text) ? (tokens.consume().text as Label) : ''
     if (tokens.skip('group')) return this.#group(label)
     const leadingDot = tokens.skip('.') ? '.' : ''
     const word = tokens.name('the type of a field')
@@ -285,13 +285,13 @@ class Parser {
     }
     const sign = tokens.skip('-') ? '-' : tokens.skip('+') ? '' : ''
     if (tokens.next.kind !== 'name' && tokens.next.kind !== 'number') tokens.fail('expected a value')
-    return { kind: 'word', word: `${sign}${tokens.take().text}` }
+    return { kind: 'word', word: `${sign}${tokens.consume().text}` }
   }
 
   /** Parses a message literal in the Protobuf text format: `{ doc: "x", tags: ["a"] inner { } }`. */
   #messageValue(): OptionValue {
     const tokens = this.#tokens
-    const end = tokens.take().text === '<' ? '>' : '}'
+    const end = tokens.consume().text === '<' ? '>' : '}'
     const entries: [string, OptionValue][] = []
     while (!tokens.skip(end)) {
       let name: string

@@ -91,7 +91,7 @@ function readMessage(
     }
     seenNumbers.add(number)
     const field = fields.get(number)
-    reader.within(field?.name ?? number, () => {
+    reader.withPath(field?.name ?? number, () => {
       if (field === undefined) skipValue(reader, wireType, number)
       else readField(field, { scope, wireType }, reader)
     })
@@ -167,6 +167,6 @@ function skipGroup(reader: PayloadReader, group: number): void {
     const number = Number(tag >> 3n)
     if ((tag & 7n) === BigInt(GROUP_END))
       return number === group ? undefined : reader.fail(`end tag of group ${number} without a start tag`)
-    reader.within(number, () => skipValue(reader, Number(tag & 7n), number))
+    reader.withPath(number, () => skipValue(reader, Number(tag & 7n), number))
   }
 }

@@ -67,7 +67,7 @@ export class Scope {
   }
 
   /** The messages that are declared directly in this scope. */
-  nested(): { readonly name: string; readonly isMapEntry: boolean; readonly scope: Scope }[] {
+  nestedMessages(): { readonly name: string; readonly isMapEntry: boolean; readonly scope: Scope }[] {
     return (this.message === null ? this.#types.file.messages : innerMessages(this.message)).map(message => ({
       name: message.name,
       isMapEntry: isMapEntry(message),

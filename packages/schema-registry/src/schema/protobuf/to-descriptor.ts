@@ -28,10 +28,10 @@ const { FieldDescriptorProto_Type: Type, FieldDescriptorProto_Label: Label } = w
 
 /** `file` is `types.file` or one of its imports. */
 export function toDescriptor(file: ProtoFile, types: ProtoTypes, options: OptionCodec): wkt.FileDescriptorProto {
-  return new Writer(file, types, options).file()
+  return new DescriptorWriter(file, types, options).file()
 }
 
-class Writer {
+class DescriptorWriter {
   readonly #file: ProtoFile
   readonly #types: ProtoTypes
   readonly #codec: OptionCodec

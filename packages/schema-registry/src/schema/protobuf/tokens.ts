@@ -39,7 +39,7 @@ export class Tokens {
     return this.#next
   }
 
-  take(): Token {
+  consume(): Token {
     const token = this.#next
     this.#next = this.#read()
     return token
@@ -48,7 +48,7 @@ export class Tokens {
   /** Consumes the next token if it is this symbol or word. */
   skip(text: string): boolean {
     const isNext = this.#next.text === text && (this.#next.kind === 'symbol' || this.#next.kind === 'name')
-    if (isNext) this.take()
+    if (isNext) this.consume()
     return isNext
   }
 
@@ -58,14 +58,14 @@ export class Tokens {
 
   name(description: string): string {
     if (this.#next.kind !== 'name') this.fail(`expected ${description}`)
-    return this.take().text
+    return this.consume().text
   }
 
   /** Reads a string. Adjacent string literals are concatenated. */
   string(description: string): string {
     if (this.#next.kind !== 'text') this.fail(`expected ${description} in quotation marks`)
     let text = ''
-    while (this.#next.kind === 'text') text += this.take().text
+    while (this.#next.kind === 'text') text += this.consume().text
     return text
   }
 
@@ -73,7 +73,7 @@ export class Tokens {
     const sign = this.skip('-') ? -1 : 1
     const value = this.#next.kind === 'number' ? integerOf(this.#next.text) : Number.NaN
     if (!Number.isSafeInteger(value)) this.fail(`expected ${description}`)
-    this.take()
+    this.consume()
     return sign * value
   }
 

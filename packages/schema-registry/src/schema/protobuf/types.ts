@@ -114,7 +114,7 @@ export type ProtoReferences = ReadonlyMap<string, ProtoReference>
 class SchemaFiles {
   readonly imported = new Map<string, ProtoReference>()
   /** Imports whose definitions are not available. */
-  readonly opaque = new Set<string>()
+  readonly unresolvedImports = new Set<string>()
 
   constructor(file: ProtoFile, references: ProtoReferences) {
     this.#addImports(file, references)
@@ -122,12 +122,12 @@ class SchemaFiles {
 
   #addImports({ imports }: ProtoFile, references: ProtoReferences): void {
     for (const { path, kind } of imports) {
-      if (this.imported.has(path) || this.opaque.has(path)) continue
+      if (this.imported.has(path) || this.unresolvedImports.has(path)) continue
       const reference = references.get(path) ?? wellKnownReference(path)
       if (reference !== undefined) {
         this.imported.set(path, reference)
         this.#addImports(reference.file, references)
-      } else if (isOpaqueFile(path) || kind === 'weak') this.opaque.add(path)
+      } else if (isOpaqueFile(path) || kind === 'weak') this.unresolvedImports.add(path)
       else throw new SchemaInvalid(`import "${path}": register that file and list it in "references"`)
     }
   }

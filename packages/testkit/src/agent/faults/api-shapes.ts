@@ -93,15 +93,15 @@ export function shapeOf(api: string, version: number): ApiShape {
   return typeof shape === 'function' ? shape(version) : shape
 }
 
-export function namesTopics(api: ApiName): boolean {
+export function hasTopicList(api: ApiName): boolean {
   return shapeOf(api, 0).topics !== undefined
 }
 
 /** Resolves a topic id; undefined if no topic has it. */
-export type TopicNames = (topicId: string) => string | undefined
+export type TopicNameResolver = (topicId: string) => string | undefined
 
 /** The topic of an entry in a request's list of topics; undefined for an unknown id or another kind of resource. */
-export function topicOf(entry: unknown, names: TopicNames): string | undefined {
+export function topicOf(entry: unknown, names: TopicNameResolver): string | undefined {
   if (typeof entry === 'string') return entry
   const { name, topic, topicName, topicId, resourceType, resourceName } = entry as Readonly<
     Record<string, string | undefined>

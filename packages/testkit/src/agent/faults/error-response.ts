@@ -2,7 +2,7 @@
 import { type AnyApi, type ErrorName, Errors, type FieldSpec } from '@streambus/protocol'
 import { type ApiShape, type Struct, shapeOf } from './api-shapes.ts'
 
-export interface Failure {
+export interface ErrorSpec {
   readonly api: AnyApi
   readonly version: number
   readonly error: ErrorName
@@ -57,7 +57,7 @@ export function isTopicError(api: string, error: ErrorName): boolean {
   return TOP_LEVEL_ERRORS[api]?.includes(error) === false
 }
 
-export function errorResponse(request: Struct, failure: Failure): Struct {
+export function errorResponse(request: Struct, failure: ErrorSpec): Struct {
   const { api, version } = failure
   return errorStruct(api.response.fields, request, { ...failure, lists: shapeOf(api.name, version).lists ?? {} })
 }
@@ -66,7 +66,7 @@ export function errorResponse(request: Struct, failure: Failure): Struct {
 function errorStruct(
   allFields: readonly FieldSpec[],
   source: unknown,
-  failure: Failure & { readonly lists: NonNullable<ApiShape['lists']> }
+  failure: ErrorSpec & { readonly lists: NonNullable<ApiShape['lists']> }
 ): Struct {
   const { version, error, isPerTopic, lists } = failure
   const fields = allFields.filter(({ versions }) => version >= versions.min && version <= versions.max)

@@ -1,19 +1,19 @@
 // Rejects a request, or one of its topics, with an injected error. The rejected part never reaches the handler.
 import { EncodedResponse, type HandlerResponse, NoResponse } from '@streambus/broker'
 import { type AnyApi, metadataApi, shareAcknowledgeApi, shareFetchApi } from '@streambus/protocol'
-import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
-import { errorResponse, type Failure, isTopicError } from './error-response.ts'
+import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNameResolver, topicOf } from './api-shapes.ts'
+import { type ErrorSpec, errorResponse, isTopicError } from './error-response.ts'
 
-export type Serve = (request: Struct) => Promise<HandlerResponse<object>>
+export type HandleRequest = (request: Struct) => Promise<HandlerResponse<object>>
 
-export interface Injection extends Omit<Failure, 'isPerTopic'> {
+export interface Injection extends Omit<ErrorSpec, 'isPerTopic'> {
   /** The topic to reject. If undefined, the whole request fails. */
   readonly topic: string | undefined
-  readonly names: TopicNames
+  readonly names: TopicNameResolver
 }
 
 /** Whether the error can apply. A topic error cannot if the request has no topic, such as an idle ShareFetch. */
-export function canInjectError(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
+export function canInjectError(request: Struct, { api, version, error }: Omit<ErrorSpec, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
 }
@@ -21,7 +21,7 @@ export function canInjectError(request: Struct, { api, version, error }: Omit<Fa
 export async function injectError(
   request: Struct,
   injection: Injection,
-  serve: Serve
+  serve: HandleRequest
 ): Promise<HandlerResponse<object>> {
   const body = await responseOf(request, injection, serve)
   // A producer with acks=0 learns of an error only from the closed connection.
@@ -32,7 +32,7 @@ export function bodyOf(response: HandlerResponse<object>): Struct {
   return (response instanceof EncodedResponse || response instanceof NoResponse ? response.body : response) as Struct
 }
 
-async function responseOf(request: Struct, injection: Injection, serve: Serve): Promise<Struct> {
+async function responseOf(request: Struct, injection: Injection, serve: HandleRequest): Promise<Struct> {
   const { api, version, error, topic, names } = injection
   const failure = { ...injection, isPerTopic: topic !== undefined || isTopicError(api.name, error) }
   const { topics: path = [], results = path } = shapeOf(api.name, version)

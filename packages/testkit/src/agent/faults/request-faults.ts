@@ -3,11 +3,11 @@ import type { Clock } from '@streambus/base'
 import { type HandlerResponse, type HookContext, type HookedHandler, NoResponse } from '@streambus/broker'
 import { type FetchRequest, fetchApi, type ProduceRequest, produceApi } from '@streambus/protocol'
 import type { ApiName } from '../../faults/api-names.ts'
-import { type FaultHost, matches, type Rule } from '../../faults/fault-state.ts'
+import { type FaultHost, type FaultRule, matches } from '../../faults/fault-state.ts'
 import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
-import { entriesAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
+import { entriesAt, type Struct, shapeOf, type TopicNameResolver, topicOf } from './api-shapes.ts'
 import { errorResponse } from './error-response.ts'
-import { bodyOf, canInjectError, injectError, type Serve } from './inject-error.ts'
+import { bodyOf, canInjectError, type HandleRequest, injectError } from './inject-error.ts'
 
 /** The client id of the testkit's own connections. */
 const TESTKIT_CLIENT_ID = 'streambus-testkit'
@@ -23,7 +23,7 @@ export interface RequestFaultsOptions {
   readonly nodeId: number
   readonly clock: Clock
   readonly host: FaultHost
-  readonly names: TopicNames
+  readonly names: TopicNameResolver
   /** Returns all topics of an incremental Fetch request's session, or null if the session is invalid. */
   readonly sessionTopics: (request: FetchRequest, context: HookContext) => readonly object[] | null
   readonly log: (entry: LoggedRequest) => void
@@ -38,7 +38,7 @@ interface HandlerCall {
 }
 
 export class RequestFaults {
-  rules: readonly Rule[] = NONE
+  rules: readonly FaultRule[] = NONE
   isIntercepted = false
   readonly #options: RequestFaultsOptions
   /** The function that ends each running delay, with the id of its rule. */
@@ -120,7 +120,7 @@ export class RequestFaults {
     }
   }
 
-  async #handleWithFaults(call: HandlerCall, entry: Entry, matchingRules: readonly Rule[]): Promise<Response> {
+  async #handleWithFaults(call: HandlerCall, entry: Entry, matchingRules: readonly FaultRule[]): Promise<Response> {
     const { context } = call
     const ids = matchingRules.map(({ id }) => id)
     // The call rejects only if the test process has exited, and then no faults apply.
@@ -136,7 +136,7 @@ export class RequestFaults {
     return new NoResponse(bodyOf(response), false)
   }
 
-  async #respond({ handler, request, failing, context }: HandlerCall, rules: readonly Rule[]): Promise<Response> {
+  async #respond({ handler, request, failing, context }: HandlerCall, rules: readonly FaultRule[]): Promise<Response> {
     const baseOptions = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
@@ -144,7 +144,7 @@ export class RequestFaults {
     }
     // With acks=1 the handler would return before the write is committed.
     const mustCommit = request['acks'] === 1 && rules.some(({ kind }) => kind === 'dropResponse')
-    let serve: Serve = async subrequest =>
+    let serve: HandleRequest = async subrequest =>
       handler.handle(mustCommit ? { ...subrequest, acks: -1 } : subrequest, context)
     for (const rule of rules.toReversed()) {
       if (rule.kind !== 'error') continue

@@ -2,7 +2,7 @@
 import { byId } from './assignor.ts'
 
 /** A set of topics with identical subscribers, whose partitions are balanced together. */
-export interface Pool {
+export interface TopicPool {
   /** The pool's topic ids, sorted. */
   readonly topicIds: readonly string[]
   /** The indexes of the subscribed members, ascending. Never empty. */
@@ -19,7 +19,7 @@ interface PoolSplit {
  * Groups topics into pools, ordered by topic id. `subscriptions` has one set per member index. The cost is the total
  * size of the distinct sets, so a set that thousands of members share is processed once.
  */
-export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): Pool[] {
+export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): TopicPool[] {
   const membersBySubscription = Map.groupBy(
     subscriptions.keys(),
     member => subscriptions[member] as ReadonlySet<string>

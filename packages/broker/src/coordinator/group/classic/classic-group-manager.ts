@@ -85,10 +85,10 @@ export class ClassicGroupManager {
       case 'CompletingRebalance':
         member.completeSync({ errorCode: Errors.REBALANCE_IN_PROGRESS.code, assignment: member.assignment })
         member.syncReply = reply
-        this.#rebalance.synced(group, member.memberId)
+        this.#rebalance.onMemberSynced(group, member.memberId)
         return group.isLeader(member.memberId) ? this.#storeAssignment(group, request.assignments, nowMs) : nothing()
       case 'Stable': {
-        this.#rebalance.synced(group, member.memberId)
+        this.#rebalance.onMemberSynced(group, member.memberId)
         const { protocolType, protocol: protocolName } = group
         reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment: member.assignment })
         return nothing()
@@ -102,7 +102,7 @@ export class ClassicGroupManager {
   heartbeat(group: ClassicGroup, { memberId, instanceId }: MemberIdentity, generation: number): void {
     const member = group.memberFor(memberId, instanceId)
     group.checkGeneration(generation)
-    this.#rebalance.touch(group, member)
+    this.#rebalance.restartSessionTimeout(group, member)
     if (group.state === 'PreparingRebalance') {
       throw new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
     }
@@ -111,7 +111,8 @@ export class ClassicGroupManager {
   /** An offset commit extends the member's session, like a heartbeat. */
   committed(group: ClassicGroup, memberId: string): void {
     const member = group.members.get(memberId)
-    if (member !== undefined && group.state !== 'CompletingRebalance') this.#rebalance.touch(group, member)
+    if (member !== undefined && group.state !== 'CompletingRebalance')
+      this.#rebalance.restartSessionTimeout(group, member)
   }
 
   /** Responds with one error code per member, in request order. */
@@ -138,7 +139,7 @@ export class ClassicGroupManager {
    * the consumer protocol, and must rebalance.
    */
   loaded(group: ClassicGroup, nowMs: number): void {
-    for (const member of group.members.values()) this.#rebalance.touch(group, member)
+    for (const member of group.members.values()) this.#rebalance.restartSessionTimeout(group, member)
     if (group.isEmpty || group.leaderId !== null) return
     const { records } = this.#rebalance.prepare(group, { reason: 'protocol_changed', nowMs })
     assert(records.length === 0, 'a group with members that have not joined waits for them')
@@ -146,7 +147,7 @@ export class ClassicGroupManager {
 
   /** Cancels the group's timers and fails its pending requests with `error`. */
   forget(group: ClassicGroup, error: ErrorName): void {
-    this.#rebalance.forget(group)
+    this.#rebalance.cancelTimers(group)
     for (const member of group.members.values()) {
       member.completeJoin(joinFailure(error, member.isNew ? '' : member.memberId))
       member.completeSync({ errorCode: Errors[error].code, assignment: Buffer.alloc(0) })
@@ -231,7 +232,7 @@ export class ClassicGroupManager {
     member.joinReply = reply
     if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.hasNewMember = true
     group.add(member, request.protocolType)
-    this.#rebalance.touch(group, member)
+    this.#rebalance.restartSessionTimeout(group, member)
     const { memberId } = member
     this.#report(group, 'joined', memberId)
     return this.#rebalance.memberChanged(group, { reason: 'member_joined', nowMs })
@@ -250,7 +251,7 @@ export class ClassicGroupManager {
     member.completeSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
     group.replaceStatic(member, memberId)
     this.#updateMember(member, request, reply)
-    this.#rebalance.touch(group, member)
+    this.#rebalance.restartSessionTimeout(group, member)
     this.#report(group, 'joined', memberId)
     const cause = { reason: 'static_member_replaced', nowMs } as const
     if (group.state === 'CompletingRebalance') return this.#rebalance.prepare(group, cause)
@@ -282,7 +283,7 @@ export class ClassicGroupManager {
       isApplied: true,
       committed: () => {
         group.isStored = true
-        if (isSameGeneration()) this.#rebalance.assigned(group, assignments, nowMs)
+        if (isSameGeneration()) this.#rebalance.onAssignmentStored(group, assignments, nowMs)
       },
       failed: error => {
         if (!isSameGeneration()) return

@@ -3,7 +3,7 @@
 import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { CONSUMER_PROTOCOL_TYPE, type Group, type OffsetCaller } from '../group.ts'
+import { CONSUMER_PROTOCOL_TYPE, type Group, type OffsetRequestMember } from '../group.ts'
 import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-member.ts'
 
 /**
@@ -208,7 +208,7 @@ export class ClassicGroup implements Group {
     return this.#topics?.has(topic) ?? true
   }
 
-  checkCommit({ memberId, instanceId, epoch, isTransactional = false }: OffsetCaller): null {
+  checkCommit({ memberId, instanceId, epoch, isTransactional = false }: OffsetRequestMember): null {
     // Admin clients and consumers with manual assignment commit without a generation.
     if (epoch < 0 && this.isEmpty) return null
     if (epoch >= 0 || memberId !== '' || instanceId !== null) {

@@ -25,13 +25,13 @@ export class Rebalance {
   }
 
   /** Starts or advances a rebalance after a member was added, updated or removed. */
-  memberChanged(group: ClassicGroup, cause: Cause): GroupResult {
+  memberChanged(group: ClassicGroup, cause: RebalanceCause): GroupResult {
     const canPrepare = group.state === 'Empty' || group.state === 'Stable' || group.state === 'CompletingRebalance'
     return canPrepare ? this.prepare(group, cause) : this.completeIfAllJoined(group, cause.nowMs)
   }
 
   /** Moves the group to PreparingRebalance, in which every member must rejoin. */
-  prepare(group: ClassicGroup, { reason, nowMs }: Cause): GroupResult {
+  prepare(group: ClassicGroup, { reason, nowMs }: RebalanceCause): GroupResult {
     const { timers, settings, probe } = this.#context
     if (group.state === 'CompletingRebalance') this.failSyncs(group, 'REBALANCE_IN_PROGRESS')
     group.pendingSync.clear()
@@ -58,7 +58,7 @@ export class Rebalance {
   }
 
   /** Completes the pending SyncGroup requests once the leader's assignment is stored. */
-  assigned(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): void {
+  onAssignmentStored(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): void {
     for (const member of group.members.values()) member.assignment = assignments.get(member.memberId) ?? EMPTY_BUFFER
     this.#completeSyncs(group, 'NONE')
     group.transitionTo('Stable', nowMs)
@@ -74,12 +74,12 @@ export class Rebalance {
     this.#completeSyncs(group, error)
   }
 
-  synced(group: ClassicGroup, memberId: string): void {
+  onMemberSynced(group: ClassicGroup, memberId: string): void {
     group.pendingSync.delete(memberId)
     if (group.pendingSync.size === 0) this.#context.timers.cancel(syncKey(group))
   }
 
-  touch(group: ClassicGroup, member: ClassicMember): void {
+  restartSessionTimeout(group: ClassicGroup, member: ClassicMember): void {
     this.#expectHeartbeat(group, member.memberId, member.isNew ? NEW_MEMBER_JOIN_MS : member.sessionTimeoutMs)
   }
 
@@ -103,7 +103,7 @@ export class Rebalance {
     this.#context.timers.cancel(sessionKey(group, memberId))
   }
 
-  forget(group: ClassicGroup): void {
+  cancelTimers(group: ClassicGroup): void {
     const { timers } = this.#context
     for (const memberId of [...group.members.keys(), ...group.pendingMembers])
       timers.cancel(sessionKey(group, memberId))
@@ -156,7 +156,7 @@ export class Rebalance {
     for (const member of group.members.values()) {
       member.isNew = false
       member.completeJoin(joinResponse(group, member))
-      this.touch(group, member)
+      this.restartSessionTimeout(group, member)
       group.pendingSync.add(member.memberId)
     }
     const { generation, groupId } = group
@@ -212,12 +212,12 @@ export class Rebalance {
       const { assignment } = member
       // Restart the session timeout, which was not enforced while the request was pending.
       if (member.completeSync({ errorCode: Errors[error].code, ...protocolFields, assignment }))
-        this.touch(group, member)
+        this.restartSessionTimeout(group, member)
     }
   }
 }
 
-export interface Cause {
+export interface RebalanceCause {
   readonly reason: RebalanceReason
   readonly nowMs: number
 }

@@ -58,7 +58,7 @@ interface LazyMembers {
  * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
  * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
-export function advance(context: GroupContext, group: ConsumerGroup, update: MemberUpdate): HeartbeatOutcome {
+export function applyMemberUpdate(context: GroupContext, group: ConsumerGroup, update: MemberUpdate): HeartbeatOutcome {
   const { before, after, replaced, nowMs } = update
   const { groupId } = group
   const records: GroupRecord[] = []

@@ -55,7 +55,7 @@ export class ClassicMembers {
     const { groupId, epoch } = group
     const classicRecords = replaced && downgrade(this.#context, group, [replaced], { replacement: member, nowMs })
     if (classicRecords === null) {
-      timeouts.touch(groupId, member)
+      timeouts.restartSessionTimeout(groupId, member)
       timeouts.expectSync(groupId, { ...member, rebalanceTimeoutMs })
     }
     const response = {
@@ -94,8 +94,8 @@ export class ClassicMembers {
       timeouts.expectJoin(group.groupId, member)
       throw rebalanceInProgressError(group)
     }
-    timeouts.synced(group.groupId, member.memberId)
-    timeouts.touch(group.groupId, member)
+    timeouts.onMemberSynced(group.groupId, member.memberId)
+    timeouts.restartSessionTimeout(group.groupId, member)
     const version =
       preferredProtocol === undefined ? 0 : readSubscription(preferredProtocol.metadata, member.memberId).version
     const assignment = encodeAssignment({ version, partitions: byTopicName(member.assigned, topics) })
@@ -107,7 +107,7 @@ export class ClassicMembers {
   heartbeat(group: ConsumerGroup, identity: MemberIdentity, generation: number): void {
     const { timeouts } = this.#context
     const { member } = classicMember(group, identity, generation)
-    timeouts.touch(group.groupId, member)
+    timeouts.restartSessionTimeout(group.groupId, member)
     const isBehind = member.memberEpoch < group.epoch
     const canReceivePartitions = member.state === 'unreleased' && !hasUnreleasedPartitions(group, member)
     if (!isBehind && member.state !== 'unrevoked' && !canReceivePartitions) return

@@ -4,7 +4,7 @@ import { randomUuid } from '../../../metadata/uuid.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { GroupResult } from '../group.ts'
 import type { GroupContext } from '../group-context.ts'
-import { advance, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
+import { applyMemberUpdate, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
 import { currentAssignmentRecord } from './consumer-records.ts'
@@ -49,7 +49,7 @@ export class ConsumerGroupManager {
       nowMs
     })
 
-    timeouts.touch(group.groupId, member)
+    timeouts.restartSessionTimeout(group.groupId, member)
     if (member.state === 'unrevoked' && !isSame(before.pendingRevocation, member.pendingRevocation)) {
       timeouts.expectRevocation(group.groupId, member)
     }
@@ -108,10 +108,10 @@ export function advanceMember(
   const { before, after, nowMs } = update
   const isSameRegex = before.subscribedRegex === after.subscribedRegex
   if (isSameRegex && context.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
-    return advance(context, group, { ...update, regexes: group.regexes, isMatchChanged: false })
+    return applyMemberUpdate(context, group, { ...update, regexes: group.regexes, isMatchChanged: false })
   }
   const { regexes, isChanged, records } = context.regexes.step(group, membersWith(group, update), update)
-  const outcome = advance(context, group, { ...update, regexes, isMatchChanged: isChanged })
+  const outcome = applyMemberUpdate(context, group, { ...update, regexes, isMatchChanged: isChanged })
   return { ...outcome, records: [...records, ...outcome.records] }
 }
 

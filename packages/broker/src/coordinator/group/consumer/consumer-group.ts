@@ -7,7 +7,7 @@ import type {
   ShareRecord
 } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { CommitPartitionValidator, Group, OffsetCaller } from '../group.ts'
+import type { CommitPartitionValidator, Group, OffsetRequestMember } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
@@ -175,7 +175,12 @@ export class ConsumerGroup implements Group {
    * Accepts an older member epoch for partitions that the member has owned since that epoch, because the epoch may have
    * been bumped while the commit was in flight (KIP-1251).
    */
-  checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitPartitionValidator | null {
+  checkCommit({
+    memberId,
+    epoch,
+    apiVersion,
+    isTransactional = false
+  }: OffsetRequestMember): CommitPartitionValidator | null {
     if (epoch < 0 && (this.isEmpty || (isTransactional && memberId === ''))) return null
     const member = this.memberFor(memberId)
     if (!isTransactional && member.classic === null && apiVersion < MEMBER_EPOCH_VERSION) {
@@ -194,7 +199,7 @@ export class ConsumerGroup implements Group {
     }
   }
 
-  checkFetch({ memberId, epoch }: OffsetCaller): void {
+  checkFetch({ memberId, epoch }: OffsetRequestMember): void {
     // Admin clients and consumers with manual assignment send no member id or epoch.
     if (memberId === '' && epoch < 0) return
     this.#checkEpoch(this.memberFor(memberId), epoch)

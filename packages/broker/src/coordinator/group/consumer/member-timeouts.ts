@@ -12,7 +12,7 @@ import { downgrade } from './migration.ts'
 import { subscribedRegexes, unusedRegexTombstones } from './regex-refresh.ts'
 import { metadataHash, subscribedNames } from './subscriptions.ts'
 
-export interface Removal {
+export interface RemovalCause {
   readonly event: MemberEvent
   readonly reason: RebalanceReason
   readonly nowMs: number
@@ -32,14 +32,14 @@ export class MemberTimeouts {
   }
 
   /** Restarts the timeouts of all members after the group was loaded or upgraded. */
-  loaded(group: ConsumerGroup): void {
+  onGroupLoaded(group: ConsumerGroup): void {
     for (const member of group.members.values()) {
       this.#cancelTimeouts(group.groupId, member.memberId)
       this.#restartTimeouts(group.groupId, member)
     }
   }
 
-  touch(groupId: string, member: ConsumerMember): void {
+  restartSessionTimeout(groupId: string, member: ConsumerMember): void {
     const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#context.timing(groupId).sessionTimeoutMs
     this.#startTimeout('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
   }
@@ -66,12 +66,16 @@ export class MemberTimeouts {
     this.#startTimeout('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
   }
 
-  synced(groupId: string, memberId: string): void {
+  onMemberSynced(groupId: string, memberId: string): void {
     this.#context.timers.cancel(timerKey('sync', groupId, memberId))
   }
 
   /** Removes the members, so that their partitions are reassigned. */
-  remove(group: ConsumerGroup, members: readonly ConsumerMember[], { event, reason, nowMs }: Removal): GroupResult {
+  remove(
+    group: ConsumerGroup,
+    members: readonly ConsumerMember[],
+    { event, reason, nowMs }: RemovalCause
+  ): GroupResult {
     const { probe } = this.#context
     const { groupId } = group
     const records =
@@ -112,7 +116,7 @@ export class MemberTimeouts {
   }
 
   #restartTimeouts(groupId: string, member: ConsumerMember): void {
-    this.touch(groupId, member)
+    this.restartSessionTimeout(groupId, member)
     if (member.classic === null && member.state === 'unrevoked') this.expectRevocation(groupId, member)
   }
 

@@ -16,7 +16,7 @@ export interface RegexOptions extends ProtocolContext<ConsumerGroup> {
 }
 
 /** The effect of one heartbeat on the group's resolved regexes. */
-export interface RegexStep {
+export interface RegexRefreshResult {
   readonly records: readonly GroupRecord[]
   /** The resolved regexes after `records` are applied. */
   readonly regexes: Regexes
@@ -29,7 +29,7 @@ const REFRESH_MIN_MS = 10_000
 const LOAD_POLL_MS = 20
 
 interface RefreshProgress {
-  readonly before: PatternMatching | null
+  readonly pendingMatching: PatternMatching | null
   readonly isVisible: IsVisible
   readonly nowMs: number
 }
@@ -58,7 +58,7 @@ export class RegexRefresh {
     group: ConsumerGroup,
     members: ReadonlyMap<string, ConsumerMember>,
     { nowMs, isVisible = () => true }: { readonly nowMs: number; readonly isVisible?: IsVisible | undefined }
-  ): RegexStep {
+  ): RegexRefreshResult {
     const regexTexts = subscribedRegexes(members)
     const records = unusedRegexTombstones(group, regexTexts)
     const skipsRefresh = this.#refreshingGroups.has(group.groupId) || !this.#isDue(group, regexTexts, nowMs)
@@ -110,15 +110,15 @@ export class RegexRefresh {
   #scheduleNextStep(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
     const delayMs = matching === null ? LOAD_POLL_MS : 0
     this.#options.timers.set(`regex ${groupId}`, delayMs, nowMs =>
-      this.#continueRefresh(groupId, { before: matching, isVisible, nowMs })
+      this.#continueRefresh(groupId, { pendingMatching: matching, isVisible, nowMs })
     )
   }
 
-  #continueRefresh(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
+  #continueRefresh(groupId: string, { pendingMatching, isVisible, nowMs }: RefreshProgress): GroupResult {
     const { find, onEpochBump, topics } = this.#options
     const group = find(groupId)
     const regexTexts = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
-    const matching = before ?? this.#startMatching(regexTexts, isVisible)
+    const matching = pendingMatching ?? this.#startMatching(regexTexts, isVisible)
     if (group !== undefined && (matching === null || !matching.advance())) {
       this.#scheduleNextStep(groupId, matching, isVisible)
       return nothing()
@@ -136,9 +136,13 @@ export class RegexRefresh {
   }
 
   /** Returns the regexes whose matching topics have changed. */
-  #resolve(group: ConsumerGroup, { found, version }: PatternMatching, nowMs: number): [string, ResolvedRegex][] {
+  #resolve(
+    group: ConsumerGroup,
+    { matchesByPattern, version }: PatternMatching,
+    nowMs: number
+  ): [string, ResolvedRegex][] {
     const changedRegexes: [string, ResolvedRegex][] = []
-    for (const [text, topics] of found) {
+    for (const [text, topics] of matchesByPattern) {
       const previousTopics = group.regexes.get(text)?.topics
       const isSame = previousTopics?.length === topics.length && previousTopics.every((name, i) => name === topics[i])
       if (!isSame) changedRegexes.push([text, { topics, version, resolvedMs: nowMs }])

@@ -81,7 +81,7 @@ export class PatternMatching {
   }
 
   /** The sorted matching topic names by pattern. Complete once `advance` has returned true. */
-  get found(): ReadonlyMap<string, readonly string[]> {
+  get matchesByPattern(): ReadonlyMap<string, readonly string[]> {
     return this.#matchesByPattern
   }
 

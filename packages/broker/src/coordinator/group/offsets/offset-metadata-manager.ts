@@ -6,7 +6,7 @@ import type { CommitPartitionValidator, Group, GroupResult } from '../group.ts'
 import type { GroupContext } from '../group-context.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
-import { Tombstones, tombstone } from './tombstones.ts'
+import { TombstoneBatch, tombstone } from './tombstones.ts'
 
 /** One partition of an offset commit. */
 export interface PartitionCommit extends TopicPartition {
@@ -87,16 +87,16 @@ export class OffsetMetadataManager {
   }
 
   /** One batch of tombstones for the group's offsets, including pending transactional ones. */
-  deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly hasMore: boolean } {
+  tombstoneBatch(groupId: string): { readonly records: readonly GroupRecord[]; readonly hasMore: boolean } {
     const { store, pending } = this.#options
-    const tombstones = new Tombstones()
+    const tombstones = new TombstoneBatch()
     const { records } = tombstones
     for (const [topic, partitions] of store.of(groupId)) {
       for (const partition of partitions.keys()) {
         if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
       }
     }
-    for (const { topic, partition, groupId: pendingGroupId } of pending.open()) {
+    for (const { topic, partition, groupId: pendingGroupId } of pending.pendingRecords()) {
       if (pendingGroupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
       if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
     }
@@ -104,7 +104,7 @@ export class OffsetMetadataManager {
   }
 
   /** Adds tombstones for the group's expired offsets (KIP-211). */
-  expire(group: Group, nowMs: number, tombstones: Tombstones): ExpiryResult {
+  expire(group: Group, nowMs: number, tombstones: TombstoneBatch): ExpiryResult {
     const { store, pending } = this.#options
     const { groupId } = group
     let expiredCount = 0

@@ -5,7 +5,7 @@ import { nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
-import { Tombstones } from './tombstones.ts'
+import { TombstoneBatch } from './tombstones.ts'
 
 /** The backoff after tombstones could not be written, for example on a full disk. */
 const RETRY_MS = 500
@@ -42,7 +42,7 @@ export class OrphanedOffsets {
         for (const [partition, committed] of partitions) this.#orphans.push({ groupId, topic, partition, committed })
       }
     }
-    for (const record of this.#pendingOffsets.open()) {
+    for (const record of this.#pendingOffsets.pendingRecords()) {
       const { groupId, topic, partition } = record
       if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record })
     }
@@ -52,14 +52,14 @@ export class OrphanedOffsets {
   /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
   #writeTombstones(): GroupResult {
     const pendingRecords = new Set<OrphanedOffset['committed']>(
-      this.#orphans.length === 0 ? [] : this.#pendingOffsets.open()
+      this.#orphans.length === 0 ? [] : this.#pendingOffsets.pendingRecords()
     )
     this.#orphans = this.#orphans.filter(
       ({ groupId, topic, partition, committed }) =>
         this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed)
     )
     if (this.#orphans.length === 0) return nothing()
-    const tombstones = new Tombstones()
+    const tombstones = new TombstoneBatch()
     const { records } = tombstones
     for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
     this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () =>

@@ -41,7 +41,7 @@ export class PendingOffsets {
   }
 
   /** The pending offsets that take effect if their transactions commit. */
-  *open(): Generator<OffsetRecord, void> {
+  *pendingRecords(): Generator<OffsetRecord, void> {
     for (const pendingOffsets of this.#offsetsByProducer.values()) {
       for (const [key, { record, order }] of pendingOffsets) if (!this.#isSuperseded(key, order)) yield record
     }

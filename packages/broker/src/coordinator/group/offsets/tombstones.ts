@@ -8,7 +8,7 @@ const BYTES_MAX = 128 * 1024
 const OVERHEAD_BYTES = 32
 const BYTES_PER_CODE_UNIT = 3
 
-export class Tombstones {
+export class TombstoneBatch {
   readonly records: GroupRecord[] = []
   #bytes = 0
 

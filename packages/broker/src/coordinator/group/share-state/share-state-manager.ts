@@ -6,7 +6,7 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { ShareLoad, ShareLoadResponse, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
 import { nothing, respondIfLeader, type ShardTimers } from '../../runtime/shard.ts'
 import type { Group, GroupResult } from '../group.ts'
-import { Tombstones } from '../offsets/tombstones.ts'
+import { TombstoneBatch } from '../offsets/tombstones.ts'
 import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
 
 /** The size limit of a load response. The response ends with the page of in-flight records that reaches the limit. */
@@ -189,7 +189,7 @@ function firstBatch(candidates: Iterable<ShareProgressRecord | SharePageRecord>)
   readonly records: readonly GroupRecord[]
   readonly hasMore: boolean
 } {
-  const tombstones = new Tombstones()
+  const tombstones = new TombstoneBatch()
   const { records } = tombstones
   for (const record of candidates) if (!tombstones.addRecord(record, record.topicId)) return { records, hasMore: true }
   return { records, hasMore: false }

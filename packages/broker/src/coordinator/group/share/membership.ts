@@ -23,15 +23,15 @@ export type ShareHeartbeat = Pick<
   'memberId' | 'memberEpoch' | 'clientId' | 'clientHost' | 'rackId' | 'subscribedTopics'
 >
 
-export interface MembershipOptions extends ProtocolContext<ShareGroup> {
+export interface ShareMembershipOptions extends ProtocolContext<ShareGroup> {
   readonly states: ShareStateManager
 }
 
 /** Methods throw CoordinatorError. */
-export class Membership {
-  readonly #options: MembershipOptions
+export class ShareMembership {
+  readonly #options: ShareMembershipOptions
 
-  constructor(options: MembershipOptions) {
+  constructor(options: ShareMembershipOptions) {
     this.#options = options
   }
 

@@ -8,7 +8,7 @@ import type { Group, GroupResult } from '../group.ts'
 import type { GroupContext } from '../group-context.ts'
 import { ShareStateManager, type StartOffsets } from '../share-state/share-state-manager.ts'
 import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
-import { checkShareHeartbeat, Membership, type ShareHeartbeat } from './membership.ts'
+import { checkShareHeartbeat, type ShareHeartbeat, ShareMembership } from './membership.ts'
 import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
 
 export interface ShareShardOptions extends GroupContext {
@@ -31,12 +31,12 @@ export class ShareShard {
   readonly store = new ShareStateStore()
   readonly states: ShareStateManager
   readonly #options: ShareShardOptions
-  readonly #membership: Membership
+  readonly #membership: ShareMembership
 
   constructor(options: ShareShardOptions) {
     this.#options = options
     this.states = new ShareStateManager({ ...options, store: this.store })
-    this.#membership = new Membership({ ...options, states: this.states, find: groupId => this.find(groupId) })
+    this.#membership = new ShareMembership({ ...options, states: this.states, find: groupId => this.find(groupId) })
   }
 
   find(groupId: string): ShareGroup | undefined {

@@ -4,10 +4,10 @@ import type { CompatibilityPolicy, Finding } from '../../parsed-schema.ts'
 import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
-import { combinations, hasCompatiblePart } from './logic.ts'
-import { compareArrays, loadItems, objects } from './members.ts'
+import { compareCombinations, hasCompatiblePart } from './logic.ts'
+import { compareArrays, compareObjects, loadItems } from './members.ts'
 import { finding, type Rule, Solver } from './solver.ts'
-import { assertions, values } from './validation.ts'
+import { compareAssertions, compareValues } from './validation.ts'
 
 /** The error codes that each policy ignores. */
 const IGNORED_CODES: Record<CompatibilityPolicy, ReadonlySet<string>> = {
@@ -35,7 +35,7 @@ export function compareSchemas(root: Pair<JsonNode>, policy: CompatibilityPolicy
 function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   if (reader.kind === 'anything' || writer.kind === 'nothing') return
-  if (areBoth(pair, 'combined')) return yield* combinations(pair, budget)
+  if (areBoth(pair, 'combined')) return yield* compareCombinations(pair, budget)
   if (nameOf(reader) !== nameOf(writer)) {
     if (isBytes(reader) && isBytes(writer)) return
     if (!(yield* hasCompatiblePart(pair, budget)))
@@ -43,9 +43,9 @@ function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
     return
   }
   if (areBoth(pair, 'array')) loadItems(pair, budget)
-  if ('keywords' in reader && 'keywords' in writer) yield* assertions({ reader, writer }, budget)
-  if (areBoth(pair, 'values')) yield* values(pair, budget)
-  if (areBoth(pair, 'object')) yield* objects(pair, budget)
+  if ('keywords' in reader && 'keywords' in writer) yield* compareAssertions({ reader, writer }, budget)
+  if (areBoth(pair, 'values')) yield* compareValues(pair, budget)
+  if (areBoth(pair, 'object')) yield* compareObjects(pair, budget)
   if (areBoth(pair, 'array')) yield* compareArrays(pair, budget)
   if (areBoth(pair, 'number') && pair.reader.isInteger && !pair.writer.isInteger)
     yield finding('TYPE_NARROWED', '', 'allows only integers')
@@ -73,5 +73,5 @@ function labelOf(node: JsonNode): string {
 
 function nameOf(node: JsonNode): string {
   if (node.kind === 'values') return node.isConst ? 'const' : 'enum'
-  return node.kind === 'combined' ? node.how : node.kind
+  return node.kind === 'combined' ? node.combinator : node.kind
 }

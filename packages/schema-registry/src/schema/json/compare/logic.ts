@@ -6,10 +6,10 @@ import { finding, type Rule } from './solver.ts'
 
 /** If only one schema is an `allOf`, `anyOf` or `oneOf`: whether one of its subschemas makes the pair compatible. */
 export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: Budget): Rule<boolean> {
-  if (reader.kind === 'combined' && (reader.isSingle || reader.how !== 'allOf')) {
+  if (reader.kind === 'combined' && (reader.isSingle || reader.combinator !== 'allOf')) {
     for (const part of partsOf(reader, budget)) if (yield { reader: part, writer }) return true
   }
-  if (writer.kind === 'combined' && (writer.isSingle || writer.how === 'allOf')) {
+  if (writer.kind === 'combined' && (writer.isSingle || writer.combinator === 'allOf')) {
     for (const part of partsOf(writer, budget)) if (yield { reader, writer: part }) return true
   }
   return false
@@ -23,26 +23,28 @@ function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
 }
 
 /** Compares two combined schemas. Each subschema of the shorter needs a distinct compatible one in the other. */
-export function* combinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
+export function* compareCombinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
   if (!canReplace(reader, writer)) {
-    yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.how}`, `has ${writer.how}`)
+    yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.combinator}`, `has ${writer.combinator}`)
     return
   }
   const [readerCount, writerCount] = [reader.parts.length, writer.parts.length]
-  if (reader.how === 'allOf' && readerCount > writerCount)
+  if (reader.combinator === 'allOf' && readerCount > writerCount)
     yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
-  if (writer.how !== 'allOf' && readerCount < writerCount)
+  if (writer.combinator !== 'allOf' && readerCount < writerCount)
     yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${writerCount}`)
   if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(readerCount, writerCount)) {
     const inWriter = 'has subschemas that cannot be paired with compatible ones in it'
-    yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.how}`, inWriter)
+    yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.combinator}`, inWriter)
   }
 }
 
 /** Whether a change between `allOf`, `anyOf` and `oneOf` is allowed. With one subschema, they are equivalent. */
 function canReplace(reader: CombinedNode, writer: CombinedNode): boolean {
-  if (reader.how === writer.how || reader.how === 'anyOf') return true
-  return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
+  if (reader.combinator === writer.combinator || reader.combinator === 'anyOf') return true
+  return reader.isSingle
+    ? writer.isSingle || writer.combinator === 'allOf'
+    : writer.isSingle && reader.combinator === 'oneOf'
 }
 
 /** A node of the augmenting-path search: a writer subschema to match with a reader subschema. */

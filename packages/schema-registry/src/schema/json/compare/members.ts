@@ -19,31 +19,31 @@ interface Member {
 
 /** Loads the schema of each tuple position, so that an invalid one is rejected even if the comparison stops early. */
 export function loadItems({ reader, writer }: Pair<JsonArrayNode>, budget: Budget): void {
-  budget.spend(reader.first.length + writer.first.length)
-  for (const item of [...reader.first, ...writer.first]) item()
-  if (reader.first.length === writer.first.length) return
-  const model = contentModel(reader.first.length < writer.first.length ? reader : writer)
+  budget.spend(reader.prefixItems.length + writer.prefixItems.length)
+  for (const item of [...reader.prefixItems, ...writer.prefixItems]) item()
+  if (reader.prefixItems.length === writer.prefixItems.length) return
+  const model = contentModel(reader.prefixItems.length < writer.prefixItems.length ? reader : writer)
   if (typeof model === 'function') model()
 }
 
 export function* compareArrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
   const { reader, writer } = pair
-  if (reader.all !== null) {
-    if (writer.all === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
-    else yield { reader: reader.all(), writer: writer.all(), path: '/items' }
+  if (reader.itemSchema !== null) {
+    if (writer.itemSchema === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
+    else yield { reader: reader.itemSchema(), writer: writer.itemSchema(), path: '/items' }
   }
   yield* checkUndeclared(pair, 'Items')
-  for (let index = 0; index < Math.max(reader.first.length, writer.first.length); index++) {
+  for (let index = 0; index < Math.max(reader.prefixItems.length, writer.prefixItems.length); index++) {
     budget.spend(MEMBER_STEPS)
     const item: Member = { code: 'ITEM', label: `item ${index}`, path: `/items/${index}` }
-    const [readerItem, writerItem] = [reader.first[index], writer.first[index]]
+    const [readerItem, writerItem] = [reader.prefixItems[index], writer.prefixItems[index]]
     if (readerItem && writerItem) yield { reader: readerItem(), writer: writerItem(), path: item.path }
     else if (writerItem) yield* checkRemoved(item, writerItem(), contentModel(reader))
     else if (readerItem) yield* checkAdded(item, readerItem(), contentModel(writer), 'ITEM')
   }
 }
 
-export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
+export function* compareObjects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   yield* compareDependencies(pair, budget)
   yield* checkUndeclared(pair, 'Properties')

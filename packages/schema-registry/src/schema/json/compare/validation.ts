@@ -53,7 +53,10 @@ function boundRule(suffix: string, isTighter: (reader: number, writer: number) =
   }
 }
 
-export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keywords: unknown }>>, budget: Budget): Rule {
+export function* compareAssertions(
+  { reader, writer }: Pair<Extract<JsonNode, { keywords: unknown }>>,
+  budget: Budget
+): Rule {
   for (const { keyword, code, change } of ASSERTIONS[reader.kind]) {
     const readerValue = reader.keywords[keyword] ?? false
     const writerValue = writer.keywords[keyword] ?? false
@@ -74,7 +77,7 @@ export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keyword
 }
 
 /** `enum` and `const`: the reader must list every value of the writer. */
-export function* values({ reader, writer }: Pair<Values>, budget: Budget): Rule {
+export function* compareValues({ reader, writer }: Pair<Values>, budget: Budget): Rule {
   const [readerTexts, writerTexts] = [textsOf(reader, budget), textsOf(writer, budget)]
   const missingValues: string[] = []
   for (const text of writerTexts) {
