@@ -1,13 +1,13 @@
-// How clients in other languages are had, and how their programs are started.
+// Installs Java, Python and Go clients, and builds the commands that start their programs.
 import fs from 'node:fs'
 import path from 'node:path'
 import { NO_PYTHON_CLIENTS, pythonWithClients } from './compat/groups/python-clients.ts'
 import { installed, isOnPath, step } from './installed.ts'
 
-/** Before the arguments of the program; or why it cannot run here. */
+/** Resolves with the command without the program's arguments, or with the reason why it cannot run here. */
 export type ClientCommand = () => Promise<readonly string[] | string>
 
-/** Logs go nowhere. */
+/** A logger that discards all output. */
 export const SLF4J = 'org.slf4j:slf4j-nop:1.7.36'
 export const KAFKA = 'org.apache.kafka'
 export const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.4'

@@ -13,7 +13,7 @@ import {
 const GRAFANA = '{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/'
 
 export interface ShownBoard {
-  /** Names of the series that its panels ask for, and of those that recorded ones are made of. */
+  /** The series that the panels query, with recording rules expanded to their source series. */
   readonly series: ReadonlySet<string>
   readonly variables: ReadonlySet<string>
 }
@@ -23,46 +23,45 @@ export function shownBoards(records: readonly RecordingRule[]): ReadonlyMap<stri
   return new Map(
     boards.map(dashboardOf).map(dashboard => {
       const targets = panelsOf(dashboard).flatMap(panel => panel.targets)
-      const asked = targets.filter(({ datasource }) => datasource.type === 'prometheus').map(({ expr }) => expr)
-      const series = new Set(asked.flatMap(expr => [...seriesBehind(expr, records)]))
+      const queries = targets.filter(({ datasource }) => datasource.type === 'prometheus').map(({ expr }) => expr)
+      const series = new Set(queries.flatMap(expr => [...sourceSeries(expr, records)]))
       return [dashboard.uid, { series, variables: new Set(dashboard.templating.list.map(({ name }) => name)) }]
     })
   )
 }
 
-/** Names that an expression asks for; a recorded one stands for those it is made of. */
-function seriesBehind(expr: string, records: readonly RecordingRule[]): ReadonlySet<string> {
+/** The series that an expression queries, with recording rules expanded to their source series. */
+function sourceSeries(expr: string, records: readonly RecordingRule[]): ReadonlySet<string> {
   return new Set(
     [...namesIn(expr)].flatMap(name => {
       const sources = records.filter(({ record }) => record === name)
-      return sources.length === 0 ? [name] : sources.flatMap(rule => [...seriesBehind(rule.expr, records)])
+      return sources.length === 0 ? [name] : sources.flatMap(rule => [...sourceSeries(rule.expr, records)])
     })
   )
 }
 
-/** What an alert's link to a dashboard must be seen against. */
 export interface LinkSurroundings {
   readonly known: SeriesTable
   readonly records: readonly RecordingRule[]
   readonly boards: ReadonlyMap<string, ShownBoard>
 }
 
-/** What is wrong with the `dashboard_url` of an alert whose expression can be read. */
+/** Returns the problems of an alert's `dashboard_url`. The alert's expression must be valid. */
 export function linkProblems({ expr, annotations }: AlertRule, surroundings: LinkSurroundings): string[] {
   const url = annotations['dashboard_url'] ?? ''
   const [address = '', query = ''] = url.split('?')
   const { known, records } = surroundings
   const board = surroundings.boards.get(address.slice(GRAFANA.length))
   if (!address.startsWith(GRAFANA) || board === undefined) return [`dashboard_url is ${GRAFANA} and the uid of one`]
-  const found: string[] = []
-  const asked = seriesBehind(expr, records)
-  if (asked.size > 0 && ![...asked].some(name => board.series.has(name)))
-    found.push(`no panel of ${address} shows its metrics`)
-  // A label that both have narrows what is shown to what the alert is about; encoded, as it may be any text.
+  const problems: string[] = []
+  const alertSeries = sourceSeries(expr, records)
+  if (alertSeries.size > 0 && ![...alertSeries].some(name => board.series.has(name)))
+    problems.push(`no panel of ${address} shows its metrics`)
+  // The link must set each dashboard variable that is also an alert label, with the value URL-encoded.
   const labels = [...resultLabels(parsePromql(expr), known)].filter(label => board.variables.has(label))
   const wanted = labels.map(label => `var-${label}={{ $labels.${label} | urlquery }}`)
   const given = query === '' ? [] : query.split('&')
   if (wanted.toSorted().join('&') !== given.toSorted().join('&'))
-    found.push(`dashboard_url ends with ?${wanted.join('&')}`)
-  return found
+    problems.push(`dashboard_url ends with ?${wanted.join('&')}`)
+  return problems
 }

@@ -1,15 +1,15 @@
 // Runs Prometheus' own tools for tests, and tells whether `promtool` and `amtool` are installed.
 import { spawnSync } from 'node:child_process'
 
-/** Prometheus' own tools. Where they are missing, tests that need them are skipped and say so. */
-export const hasPromtool = isThere('promtool')
-export const hasAmtool = isThere('amtool')
+/** Tests that need a missing tool are reported as skipped. */
+export const hasPromtool = isInstalled('promtool')
+export const hasAmtool = isInstalled('amtool')
 
-function isThere(command: string): boolean {
+function isInstalled(command: string): boolean {
   return spawnSync(command, ['--version']).status === 0
 }
 
-/** Everything that a command printed, and how it ended. */
+/** Returns a command's stdout and stderr, and its exit code. */
 export function run(
   command: string,
   args: readonly string[]

@@ -27,7 +27,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     return (await fetch(`${broker.adminUrl}/metrics`)).text()
   }
 
-  /** The sum of all series that begin so. */
+  /** The sum of all series with this prefix. */
   async function total(start: string): Promise<number> {
     const lines = (await scrape()).split('\n').filter(line => line.startsWith(start))
     return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
@@ -123,16 +123,16 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     const { bootstrap, adminUrl } = broker
     const args = ['lag', '--bootstrap', bootstrap, '--admin', adminUrl]
     const child = spawn(process.execPath, [SCRIPT, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
-    let said = ''
+    let output = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      said += text
+      output += text
       if (!text.includes('nobody reads')) return
       child.kill('SIGINT')
-      // Of another kind: two alike may arrive as one, and later the process may be at its end.
+      // Use a different signal now: identical signals may be merged, and later the process may have exited.
       child.kill('SIGTERM')
     })
     expect(await new Promise(resolve => child.once('exit', (code, signal) => resolve(signal ?? code)))).toBe(0)
-    expect(said.trimEnd()).toMatch(/are deleted$/)
+    expect(output.trimEnd()).toMatch(/are deleted$/)
     expect(await scrape()).not.toContain('alert-drill"')
   })
 
@@ -145,16 +145,16 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
 
 describe('with a Prometheus', () => {
   let prometheus: http.Server
-  /** States of the alert A, one answer after the other; the last one again and again. */
-  let answers: (readonly string[])[]
-  let said: string[]
-  const say = (text: string): void => void said.push(text)
+  /** The states of alert A in successive Prometheus responses. The last response repeats. */
+  let responses: (readonly string[])[]
+  let output: string[]
+  const say = (text: string): void => void output.push(text)
   const url = (): string => `http://127.0.0.1:${(prometheus.address() as AddressInfo).port}`
 
   beforeEach(async () => {
-    said = []
+    output = []
     prometheus = http.createServer((_, response) => {
-      const now = (answers.length > 1 ? answers.shift() : answers[0]) ?? []
+      const now = (responses.length > 1 ? responses.shift() : responses[0]) ?? []
       const alerts = now.map(state => ({ labels: { alertname: 'A' }, state }))
       response.end(JSON.stringify({ data: { alerts } }))
     })
@@ -163,13 +163,13 @@ describe('with a Prometheus', () => {
   afterEach(() => prometheus.close())
 
   test('what becomes of alerts is told as it happens', async () => {
-    answers = [[], ['pending'], ['pending', 'firing']]
+    responses = [[], ['pending'], ['pending', 'firing']]
     const { signal } = new AbortController()
     expect(await watchAlerts({ prometheusUrl: url(), alerts: ['A'], signal, everyMs: 1, say })).toEqual([])
-    expect(said).toEqual(['A: inactive → pending', 'A: pending → firing'])
+    expect(output).toEqual(['A: inactive → pending', 'A: pending → firing'])
   })
 
-  /** Of two alerts, A and B; until `end`. */
+  /** Runs a drill with the alerts A and B, until `end` is aborted. */
   function play(end: AbortSignal, run: Scenario['run'] = stage => untilAborted(stage.signal)): Promise<number> {
     const scenario: Scenario = { name: 'x', alerts: ['A', 'B'], does: 'does it', needs: [], minutes: 1, run }
     const stage = { bootstrap: '', adminUrl: '', pid: null, fill: null, signal: end, say }
@@ -177,18 +177,18 @@ describe('with a Prometheus', () => {
   }
 
   test('those that did not fire are named: in time, and at an interrupt', async () => {
-    answers = [['firing']]
+    responses = [['firing']]
     expect(await play(new AbortController().signal)).toBe(1)
-    expect(said.at(-1)).toBe('1 of 2 did not fire within 0 minutes: B')
+    expect(output.at(-1)).toBe('1 of 2 did not fire within 0 minutes: B')
     const end = new AbortController()
     const playing = play(end.signal)
     end.abort()
     expect(await playing).toBe(1)
-    expect(said.at(-1)).toMatch(/ did not fire when it was interrupted: .*B$/)
+    expect(output.at(-1)).toMatch(/ did not fire when it was interrupted: .*B$/)
   })
 
   test('a drill that cannot be played says why, and so does a Prometheus that is none', async () => {
-    answers = [[]]
+    responses = [[]]
     const failing = play(new AbortController().signal, () => Promise.reject(new DrillError('no disk')))
     await expect(failing).rejects.toThrow('no disk')
     prometheus.removeAllListeners('request').on('request', (_, response) => response.end('{}'))

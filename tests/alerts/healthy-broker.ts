@@ -1,8 +1,8 @@
 // Turns a scrape of a healthy broker into a `promtool` unit test in which no alert may fire.
 import type { AlertRule } from '../../tools/promql/index.ts'
 
-/** What hangs on the machine of the test, as a machine with room has it. */
-const ROOMY: Readonly<Record<string, string>> = {
+/** Replaces the metrics that depend on the test machine's resources. */
+const AMPLE_RESOURCES: Readonly<Record<string, string>> = {
   streambus_log_dir_free_bytes: '1e12',
   streambus_log_dir_total_bytes: '1e12',
   streambus_log_dir_free_inodes: '1e9',
@@ -14,8 +14,8 @@ const ROOMY: Readonly<Record<string, string>> = {
 const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)$/
 
 /**
- * A unit test for promtool: the series of a scrape stay as they are for two hours, and no alert fires. As long as
- * nothing happens, ratios divide zero by zero.
+ * Builds a promtool test in which the scraped series stay constant for two hours, and no alert may fire. This covers
+ * ratios that divide zero by zero on an idle broker.
  */
 export function healthyBrokerTest(options: {
   readonly text: string
@@ -41,5 +41,5 @@ function seriesOf(line: string): { readonly series: string; readonly values: str
   const [, name, labels, value] = LINE.exec(line) ?? []
   if (name === undefined || value === undefined || value === 'NaN') return []
   const all = ['job="streambus"', 'instance="b1:8080"', ...(labels === undefined ? [] : [labels])].join(',')
-  return [{ series: `${name}{${all}}`, values: `${ROOMY[name] ?? value}+0x130` }]
+  return [{ series: `${name}{${all}}`, values: `${AMPLE_RESOURCES[name] ?? value}+0x130` }]
 }

@@ -6,12 +6,12 @@ import { tempDir } from '@streambus/testkit'
 const COMMAND = 'prometheus-alertmanager'
 const START_MS = 20_000
 const SETTLE_MS = 10_000
-const LOOK_MS = 20
+const POLL_MS = 20
 export const hasAlertmanager = spawnSync(COMMAND, ['--version']).status === 0
 
 export type AlertLabels = Readonly<Record<string, string>>
 
-/** An Alertmanager of its own, on a port of its own. */
+/** An Alertmanager process on an ephemeral port. */
 export class LiveAlertmanager {
   readonly url: string
   readonly #process: ChildProcess
@@ -23,7 +23,7 @@ export class LiveAlertmanager {
     this.#storage = storage
   }
 
-  /** Rejects with what it said when it does not begin to listen. */
+  /** Rejects with Alertmanager's output if it does not start listening. */
   static async start(configFile: string): Promise<LiveAlertmanager> {
     const storage = tempDir('alertmanager')
     const child = spawn(
@@ -34,14 +34,14 @@ export class LiveAlertmanager {
       { stdio: ['ignore', 'ignore', 'pipe'] }
     )
     const { promise, resolve, reject } = Promise.withResolvers<string>()
-    let said = ''
+    let output = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said += text
-      const [, address] = /msg="Listening on" address=(\S+)/.exec(said) ?? []
+      output += text
+      const [, address] = /msg="Listening on" address=(\S+)/.exec(output) ?? []
       if (address !== undefined) resolve(`http://${address}`)
     })
-    child.once('exit', () => reject(new Error(said)))
-    const timer = setTimeout(() => reject(new Error(`Alertmanager does not listen: ${said}`)), START_MS)
+    child.once('exit', () => reject(new Error(output)))
+    const timer = setTimeout(() => reject(new Error(`Alertmanager does not listen: ${output}`)), START_MS)
     try {
       return new LiveAlertmanager(await promise, child, storage)
     } catch (error) {
@@ -54,8 +54,8 @@ export class LiveAlertmanager {
   }
 
   /**
-   * Sends alerts that fire from now on, and tells which of them are muted by another one. Alertmanager takes them in
-   * one by one after it has answered: looks until all are there and `count` are muted, or says what is so after 10 s.
+   * Fires the alerts, and returns the inhibited ones. Alertmanager processes alerts asynchronously, so this polls for
+   * up to 10 s, until all are listed and `count` are inhibited.
    */
   async muted(alerts: readonly AlertLabels[], count: number): Promise<AlertLabels[]> {
     const at = `${this.url}/api/v2/alerts`
@@ -67,13 +67,13 @@ export class LiveAlertmanager {
       const present = (await (await fetch(at)).json()) as { labels: AlertLabels; status: { inhibitedBy: string[] } }[]
       const muted = present.filter(({ status }) => status.inhibitedBy.length > 0).map(({ labels }) => labels)
       if ((present.length >= alerts.length && muted.length === count) || Date.now() > deadline) return muted
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     }
   }
 
   async stop(): Promise<void> {
     const ended = new Promise(done => this.#process.once('exit', done))
-    // Ctrl-C may have ended it already.
+    // Ctrl-C may have killed the process already.
     if (this.#process.kill('SIGTERM')) await ended
     this.#storage.remove()
   }

@@ -15,53 +15,52 @@ const SEVERITIES: readonly (string | undefined)[] = ['critical', 'warning', 'inf
 const RUNBOOKS = '{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/'
 /** These alerts have no `component` label; adding one would change their identity. */
 const CORE_GROUP = 'streambus'
-/** Names of other exporters, which have counters of their own. */
+/** Recording rules that imitate other exporters' metrics, and may therefore expose raw counters. */
 const COMPAT = /^kafka_/
 
 export interface Context extends LinkSurroundings {
-  /** Names of the files in docs/runbooks, without their ending. */
+  /** The file names in docs/runbooks, without the extension. */
   readonly runbooks: ReadonlySet<string>
-  /** Alerts that a unit test expects, as name and severity, and those that one expects to be silent, by name. */
+  /** The alerts that unit tests expect to fire (by name and severity), and not to fire (by name). */
   readonly firing: ReadonlySet<string>
   readonly silent: ReadonlySet<string>
-  /** What unit tests ask for. */
+  /** The series that unit tests query. */
   readonly asked: ReadonlySet<string>
 }
 
-/** What is wrong with an alert; empty when nothing is. */
 export function alertProblems(rule: AlertRule, context: Context): string[] {
-  const found = [
+  const problems = [
     ...checkPromql(rule.expr, { known: context.known }),
     ...formProblems(rule),
     ...testProblems(rule, context)
   ]
-  if (!context.runbooks.has(rule.alert)) found.push(`there is no docs/runbooks/${rule.alert}.md`)
-  // Labels of an expression that cannot be read are not known.
-  if (found.length === 0) {
-    found.push(...templateProblems(rule, context.known))
-    found.push(...linkProblems(rule, context), ...identityProblems(rule, context.known))
+  if (!context.runbooks.has(rule.alert)) problems.push(`there is no docs/runbooks/${rule.alert}.md`)
+  // These checks need the result labels, which only a valid expression has.
+  if (problems.length === 0) {
+    problems.push(...templateProblems(rule, context.known))
+    problems.push(...linkProblems(rule, context), ...identityProblems(rule, context.known))
   }
-  return found.map(problem => `${rule.alert}: ${problem}`)
+  return problems.map(problem => `${rule.alert}: ${problem}`)
 }
 
-/** What is wrong with a recording rule. */
 export function recordProblems({ record, expr }: RecordingRule, { known, asked }: Context): string[] {
-  const found = checkPromql(expr, { known, bareCounters: COMPAT.test(record) })
-  if (!COMPAT.test(record) && record.split(':').length !== 3) found.push('a name is level:metric:operation')
-  if (!asked.has(record)) found.push('no unit test asks for it')
-  return found.map(problem => `${record}: ${problem}`)
+  const problems = checkPromql(expr, { known, bareCounters: COMPAT.test(record) })
+  if (!COMPAT.test(record) && record.split(':').length !== 3) problems.push('a name is level:metric:operation')
+  if (!asked.has(record)) problems.push('no unit test asks for it')
+  return problems.map(problem => `${record}: ${problem}`)
 }
 
 function formProblems({ alert, group, expr, for: waits, labels, annotations }: AlertRule): string[] {
-  const found: string[] = []
-  if (!SEVERITIES.includes(labels['severity'])) found.push('severity is critical, warning or info')
-  if (labels['component'] === undefined && group !== CORE_GROUP) found.push('no component')
-  if (waits === null || (waits !== '0m' && parseDuration(waits) === 0)) found.push('no for (0m where one event counts)')
-  for (const text of ['summary', 'description']) if (annotations[text] === undefined) found.push(`no ${text}`)
-  if (annotations['description']?.includes('. First step: ') === false) found.push('no first step')
-  if (annotations['runbook_url'] !== RUNBOOKS + alert) found.push(`runbook_url is ${RUNBOOKS}${alert}`)
-  if (!isCondition(expr)) found.push('compares nothing: it fires for every series')
-  return found
+  const problems: string[] = []
+  if (!SEVERITIES.includes(labels['severity'])) problems.push('severity is critical, warning or info')
+  if (labels['component'] === undefined && group !== CORE_GROUP) problems.push('no component')
+  if (waits === null || (waits !== '0m' && parseDuration(waits) === 0))
+    problems.push('no for (0m where one event counts)')
+  for (const text of ['summary', 'description']) if (annotations[text] === undefined) problems.push(`no ${text}`)
+  if (annotations['description']?.includes('. First step: ') === false) problems.push('no first step')
+  if (annotations['runbook_url'] !== RUNBOOKS + alert) problems.push(`runbook_url is ${RUNBOOKS}${alert}`)
+  if (!isCondition(expr)) problems.push('compares nothing: it fires for every series')
+  return problems
 }
 
 /** A consumer group moves with its coordinator, so a broker label would restart the alert at each failover. */
@@ -72,7 +71,7 @@ function identityProblems({ expr }: AlertRule, known: SeriesTable): string[] {
 }
 
 function isCondition(expr: string): boolean {
-  const nodes = [...walk(parsePromqlOr(expr))]
+  const nodes = [...walk(parseOrDefault(expr))]
   return nodes.some(
     node =>
       (node.kind === 'binary' && ['==', '!=', '<', '<=', '>', '>='].includes(node.op)) ||
@@ -80,8 +79,8 @@ function isCondition(expr: string): boolean {
   )
 }
 
-/** A broken expression is a problem of its own, and told elsewhere. */
-function parsePromqlOr(expr: string): ReturnType<typeof parsePromql> {
+/** Ignores syntax errors, which another check reports. */
+function parseOrDefault(expr: string): ReturnType<typeof parsePromql> {
   try {
     return parsePromql(expr)
   } catch {
@@ -89,18 +88,20 @@ function parsePromqlOr(expr: string): ReturnType<typeof parsePromql> {
   }
 }
 
-/** Of a label that has not survived the expression a template prints nothing. */
+/** Finds templates that use a label that the expression drops, and would print an empty string. */
 function templateProblems({ expr, labels, annotations }: AlertRule, known: SeriesTable): string[] {
   const left = resultLabels(parsePromql(expr), known)
-  const asked = Object.values({ ...labels, ...annotations }).flatMap(text =>
+  const usedLabels = Object.values({ ...labels, ...annotations }).flatMap(text =>
     [...text.matchAll(/\$labels\.(\w+)/g)].map(([, label = '']) => label)
   )
-  return asked.filter(label => !left.has(label)).map(label => `its text has {{ $labels.${label} }}, its result has not`)
+  return usedLabels
+    .filter(label => !left.has(label))
+    .map(label => `its text has {{ $labels.${label} }}, its result has not`)
 }
 
 function testProblems({ alert, labels }: AlertRule, { firing, silent }: Context): string[] {
-  const found: string[] = []
-  if (!firing.has(`${alert} ${labels['severity']}`)) found.push(`no unit test sees it fire as ${labels['severity']}`)
-  if (!silent.has(alert) && alert !== 'Watchdog') found.push('no unit test sees it silent')
-  return found
+  const problems: string[] = []
+  if (!firing.has(`${alert} ${labels['severity']}`)) problems.push(`no unit test sees it fire as ${labels['severity']}`)
+  if (!silent.has(alert) && alert !== 'Watchdog') problems.push('no unit test sees it silent')
+  return problems
 }

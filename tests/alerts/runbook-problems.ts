@@ -10,7 +10,7 @@ const FENCE = /```(\w+)\n(.*?)\n```/gs
 export interface Runbook {
   readonly name: string
   readonly text: string
-  /** Of the alert of that name: one for each severity. */
+  /** The rules of the runbook's alert, one per severity. */
   readonly rules: readonly AlertRule[]
 }
 
@@ -18,28 +18,28 @@ export interface Surroundings {
   readonly known: SeriesTable
   readonly events: ReadonlySet<string>
   readonly drills: readonly Pick<Scenario, 'name' | 'needs'>[]
-  /** Names of files beside it. */
+  /** The file names in the runbook's directory. */
   readonly files: ReadonlySet<string>
 }
 
-/** What a runbook says that is not so. Its commands and addresses are tried, not read: see runbooks.test.ts. */
+/** Checks a runbook's text. runbooks.test.ts also runs its commands and requests its URLs. */
 export function runbookProblems(runbook: Runbook, { known, events, drills, files }: Surroundings): string[] {
   const { name, text } = runbook
-  const found = [...formProblems(runbook)]
+  const problems = [...formProblems(runbook)]
   for (const line of fences(text, 'promql')) {
-    found.push(...checkPromql(line, { known, bareCounters: true }).map(problem => `${line}: ${problem}`))
+    problems.push(...checkPromql(line, { known, bareCounters: true }).map(problem => `${line}: ${problem}`))
   }
   const missing = (what: string, pattern: RegExp, have: ReadonlySet<string>): void => {
     const named = [...text.matchAll(pattern)].map(([, word = '']) => word)
-    found.push(...named.filter(word => !have.has(word)).map(word => `there is no ${what} ${word}`))
+    problems.push(...named.filter(word => !have.has(word)).map(word => `there is no ${what} ${word}`))
   }
   missing('event', /event="(\w+)"/g, events)
-  found.push(...drillProblems(text, drills))
+  problems.push(...drillProblems(text, drills))
   missing('file', /\]\(([\w.]+\.md)/g, files)
-  return found.map(problem => `${name}: ${problem}`)
+  return problems.map(problem => `${name}: ${problem}`)
 }
 
-/** Drills that there are not, and drills without the options that they need. */
+/** Finds commands that name an unknown drill or lack a required option. */
 export function drillProblems(text: string, drills: Surroundings['drills']): string[] {
   return [...text.matchAll(/npm run drill -- ([\w-]+)([^`\n]*)/g)].flatMap(([command, name = '', options = '']) => {
     if (name === 'list') return []
@@ -50,18 +50,18 @@ export function drillProblems(text: string, drills: Surroundings['drills']): str
   })
 }
 
-/** The lines of all blocks of one kind. */
+/** The lines of all fenced code blocks in the language `kind`. */
 export function fences(text: string, kind: string): string[] {
   return [...text.matchAll(FENCE)].filter(([, of]) => of === kind).flatMap(([, , code = '']) => code.split('\n'))
 }
 
 function formProblems({ name, text, rules }: Runbook): string[] {
-  const found: string[] = []
+  const problems: string[] = []
   const severities = rules.map(({ labels, for: waits }) => `**${labels['severity']}** after ${waits}`).join(', ')
-  if (!text.startsWith(`# ${name}\n\n${severities}\n`)) found.push(`begins with its name and '${severities}'`)
+  if (!text.startsWith(`# ${name}\n\n${severities}\n`)) problems.push(`begins with its name and '${severities}'`)
   const sections = [...text.matchAll(/^## (.*)$/gm)].map(([, title]) => title)
-  if (sections.join() !== SECTIONS.join()) found.push(`has the sections ${sections.join(', ')}`)
-  return found
+  if (sections.join() !== SECTIONS.join()) problems.push(`has the sections ${sections.join(', ')}`)
+  return problems
 }
 
 /** Names of events that the broker can log: `event: 'x'` somewhere below packages. */

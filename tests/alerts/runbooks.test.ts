@@ -98,8 +98,8 @@ describe('on a running broker', () => {
   test('every command of the runbooks does what it is for', async () => {
     const failed: string[] = []
     for (const line of commandsOf(runbooks)) {
-      const isAsking = /^streambus (group delete|queues delete|txn abort)/.test(line)
-      const { exitCode, output } = await streambus(isAsking ? `${line} --yes` : line)
+      const needsYes = /^streambus (group delete|queues delete|txn abort)/.test(line)
+      const { exitCode, output } = await streambus(needsYes ? `${line} --yes` : line)
       if (exitCode !== 0) failed.push(`${line}: ${output}`)
     }
     expect(failed).toEqual([])
@@ -109,11 +109,13 @@ describe('on a running broker', () => {
     const addresses = runbooks.flatMap(({ text }) =>
       [...text.matchAll(/localhost:8080(\/[^\s"'`]*)/g)].map(([, at]) => at)
     )
-    const answers = await Promise.all([...new Set(addresses)].map(async at => [at, await statusOf(at ?? '')] as const))
-    expect(answers.filter(answer => answer[1] !== 200)).toEqual([])
+    const responses = await Promise.all(
+      [...new Set(addresses)].map(async at => [at, await statusOf(at ?? '')] as const)
+    )
+    expect(responses.filter(response => response[1] !== 200)).toEqual([])
 
     async function statusOf(at: string): Promise<number> {
-      // The group may be deleted by the commands before.
+      // Recreate the group, which earlier commands may have deleted.
       await streambus('streambus group reset-offsets billing --topic orders --to-earliest --execute')
       const body = JSON.stringify({ logger: 'net', level: 'fatal' })
       const put = { method: 'PUT', headers: { 'content-type': 'application/json' }, body }
@@ -134,7 +136,7 @@ describe('on a running broker', () => {
   })
 })
 
-/** Those that delete come last, so that the others find what they ask for. */
+/** Delete commands come last, so that the other commands still find their resources. */
 function commandsOf(books: readonly Runbook[]): string[] {
   const lines = books.flatMap(({ text }) => [
     ...fences(text, 'bash').filter(line => line.startsWith('streambus ')),

@@ -12,7 +12,6 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 export const rules = shippedRules(root)
 export const runbookFolder = path.join(root, 'docs/runbooks')
 
-/** The rules as they are shipped, among the metrics, runbooks and unit tests that there are. */
 export const context: Context = {
   known: allSeries(root, Object.values(catalogue), buckets),
   records: rules.records,

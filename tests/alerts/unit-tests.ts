@@ -25,7 +25,7 @@ export function unitTestFiles(root: string): string[] {
   return fs.readdirSync(folder).map(name => path.join(folder, name))
 }
 
-/** What those tests look at. Whether they pass is for promtool. */
+/** The alerts and series that the unit tests cover. Does not run the tests. */
 export function testedRules(root: string): Pick<Context, 'firing' | 'silent' | 'asked'> {
   const firing = new Set<string>()
   const silent = new Set<string>()

@@ -12,7 +12,7 @@ const USAGE = `usage: npm run test:long applications -- [options]
   --only TEXT  only the bugs whose name contains TEXT
   --verbose    prints the report of each bug that is found`
 
-/** Including the shrinking. */
+/** The time limit for finding a bug, including shrinking. */
 const FIND_MS_MAX = 60_000
 
 const { values } = parseOptions(USAGE, {

@@ -16,7 +16,7 @@ export interface Campaign {
   readonly needs?: readonly string[]
   /** Matches the skipped parts that a release does not need. Any other skip makes the result `partial`. */
   readonly optional?: RegExp
-  /** The arguments of a few seconds that need only Node. Default: those of the shortest run, if it needs no tool. */
+  /** The arguments of a brief smoke run that needs only Node. Default: the shortest run, if it needs no tool. */
   readonly smoke?: string
   /** Installs libraries, and returns the arguments that name them. */
   readonly install?: () => Promise<readonly string[]>

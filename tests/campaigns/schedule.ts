@@ -6,7 +6,7 @@ const HANG_FACTOR = 4
 const DOWNLOAD_SECONDS = 300
 
 export interface Result {
-  /** `partial`: it has skipped a part that is not optional. */
+  /** `partial` means that the campaign skipped a required part. */
   readonly status: 'passed' | 'partial' | 'failed' | 'not run'
   readonly seconds: number
   /** Why it failed or did not run. */
@@ -26,7 +26,7 @@ export interface Exit {
 export interface Host {
   readonly env: NodeJS.ProcessEnv
   nowSeconds(): number
-  /** For one alternative of `Campaign.needs`. */
+  /** Whether one alternative of an entry in `Campaign.needs` is available. */
   has(tool: string): boolean
   run(name: string, words: readonly string[], secondsMax: number): Promise<Exit>
   onResult(name: string, result: Result): void
@@ -57,7 +57,7 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
   const endSeconds = host.nowSeconds() + budgetSeconds
   const pending: Campaign[] = []
   const skip = ({ name }: Campaign, reason: string, words = earlier[name]?.words): void => {
-    // Only a run that passes takes back a failure.
+    // A skip must not overwrite an earlier failure.
     if (earlier[name]?.status !== 'failed')
       host.onResult(name, { status: 'not run', seconds: 0, reason, ...(words && { words }) })
   }
@@ -69,15 +69,15 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
   for (const [at, campaign] of pending.entries()) {
     const leftSeconds = endSeconds - host.nowSeconds()
     const extraSeconds = campaign.size === undefined ? 0 : spareSeconds(pending.slice(at), leftSeconds)
-    // A run is repeated with its own size, because a shorter one might not reach a seed that has failed or hung.
+    // A resumed campaign keeps its size, because a shorter run might not reach the seed that failed or hung.
     const last = earlier[campaign.name]
     const hangSeconds = DOWNLOAD_SECONDS + HANG_FACTOR * Math.max(campaign.seconds + extraSeconds, last?.seconds ?? 0)
     const prepare = async (): Promise<readonly string[]> => {
       const words = last?.words ?? [
-        ...wordsOf(campaign, { seed, extraSeconds }, host.env),
+        ...argsOf(campaign, { seed, extraSeconds }, host.env),
         ...((await campaign.install?.()) ?? [])
       ]
-      // This result stands unless the run ends by itself.
+      // A provisional result, which is replaced when the run finishes.
       skip(campaign, 'stopped before its end', words)
       return words
     }
@@ -86,13 +86,13 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
   }
 }
 
-/** The share of each campaign with a size. A third of the time is held back, because the estimates are rough. */
+/** The extra time per campaign that has a `size`. A third of the time is reserved, because estimates are rough. */
 function spareSeconds(campaigns: readonly Campaign[], leftSeconds: number): number {
   const shortest = campaigns.reduce((sum, { seconds }) => sum + seconds, 0)
   return Math.max(0, leftSeconds / 1.5 - shortest) / campaigns.filter(({ size }) => size !== undefined).length
 }
 
-function wordsOf(
+function argsOf(
   { name, args = '', size: [min, perMinute] = [0, 0] }: Campaign,
   { seed, extraSeconds }: { readonly seed: number; readonly extraSeconds: number },
   env: NodeJS.ProcessEnv

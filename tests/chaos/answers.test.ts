@@ -7,7 +7,7 @@ import { SHAPES, wellFormed } from '../fuzz/frames.ts'
 import { Lane } from '../fuzz/lane.ts'
 import type { Vocabulary } from '../fuzz/values.ts'
 
-// Apache Kafka never answers Produce v3–8 with a null records field: the client waits for its timeout.
+// Apache Kafka never responds to Produce v3–8 with a null records field, so the client times out.
 
 const VALUES_PER_SHAPE = 12
 
@@ -44,8 +44,8 @@ describe('every well-formed request is answered', () => {
         for (let count = 0; count < VALUES_PER_SHAPE; count++) {
           const frame = wellFormed(shape, prng, vocabulary)
           const outcome = await lane.send(frame, false)
-          // Nobody waits for acks=0; it closes the connection when it has an error to tell.
-          if (asksForNoAnswer(shape, frame)) continue
+          // acks=0 gets no response. On an error, the broker closes the connection.
+          if (isAcksZero(shape, frame)) continue
           expect(outcome, frame.toString('hex')).toBe('answered')
           expect(lane.answered).toEqual([frame.readInt32BE(FRAME_LENGTH_BYTES + 4)])
         }
@@ -55,7 +55,7 @@ describe('every well-formed request is answered', () => {
   )
 })
 
-function asksForNoAnswer({ api, version }: (typeof SHAPES)[number], frame: Buffer): boolean {
+function isAcksZero({ api, version }: (typeof SHAPES)[number], frame: Buffer): boolean {
   if (api.name !== 'Produce') return false
   const clientIdBytes = Math.max(frame.readInt16BE(FRAME_LENGTH_BYTES + 8), 0)
   let at = FRAME_LENGTH_BYTES + 10 + clientIdBytes
@@ -63,7 +63,7 @@ function asksForNoAnswer({ api, version }: (typeof SHAPES)[number], frame: Buffe
   return acksAt(frame, at, version >= api.request.flexibleFrom) === 0
 }
 
-/** `acks` stands behind the transactional id. */
+/** `acks` follows the transactional id. */
 function acksAt(frame: Buffer, at: number, isCompact: boolean): number {
   if (!isCompact) return frame.readInt16BE(at + 2 + Math.max(frame.readInt16BE(at), 0))
   let length = 0

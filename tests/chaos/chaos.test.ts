@@ -6,7 +6,7 @@ describe('hostile clients', () => {
   test('200 connections that announce 90 MB each do not starve the others', async () => {
     const outcome = await bigAnnouncements({ connections: 200, sentBytes: 64 * 1024, watchMs: 1000 })
     expect(outcome).toMatchObject({ isAlive: true, servesNewcomers: true })
-    // What was sent is 12.5 MiB; what was announced would be 17 GiB.
+    // The clients sent 12.5 MiB, but their frame lengths total 17 GiB.
     expect(outcome.residentGrowthBytes).toBeLessThan(128 * 2 ** 20)
   })
 

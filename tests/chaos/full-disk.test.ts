@@ -64,8 +64,8 @@ class Session {
     const builder = new RecordBatchBuilder()
     builder.append({ key: null, value: Buffer.alloc(valueBytes), headers: [], timestamp: this.clock.wallMs() })
     const topicData = [{ name, partitionData: [{ index: 0, records: builder.build() }] }]
-    const answer = await this.to.send(produceApi, { acks: -1, timeoutMs: 1000, topicData }, { version: 9 })
-    return answer.responses[0]?.partitionResponses[0]?.errorCode
+    const response = await this.to.send(produceApi, { acks: -1, timeoutMs: 1000, topicData }, { version: 9 })
+    return response.responses[0]?.partitionResponses[0]?.errorCode
   }
 
   async fill(name: string): Promise<void> {
@@ -77,13 +77,13 @@ class Session {
     return (await this.to.send(listOffsetsApi, { replicaId: -1, topics })).topics[0]?.partitions[0]?.offset
   }
 
-  /** Of `streambus_log_dir_writes_refused` for a full disk. */
+  /** The value of `streambus_log_dir_writes_refused{reason="full"}`. */
   async refusesAsFull(): Promise<string | undefined> {
     let text = ''
-    const asked = fetch(`${this.broker?.adminUrl}/metrics`).then(async answer => (text = await answer.text()))
-    // A scrape takes turns, and these are timers.
+    const scrape = fetch(`${this.broker?.adminUrl}/metrics`).then(async response => (text = await response.text()))
+    // A scrape is time-sliced with timers, so the clock must advance.
     for (; text === ''; this.clock.advance(1)) await nextTurn()
-    await asked
+    await scrape
     return /^streambus_log_dir_writes_refused\{log_dir="[^"]*",reason="full"\} (\d)$/m.exec(text)?.[1]
   }
 
@@ -111,8 +111,8 @@ const REMEDIES: Readonly<Record<string, (session: Session) => Promise<number | u
     return (await to.send(deleteRecordsApi, { topics, timeoutMs: 1000 })).topics[0]?.partitions[0]?.errorCode
   },
   async DeleteTopics({ to }) {
-    const answer = await to.send(deleteTopicsApi, { topicNames: ['filler'], timeoutMs: 1000 }, { version: 5 })
-    return answer.responses[0]?.errorCode
+    const response = await to.send(deleteTopicsApi, { topicNames: ['filler'], timeoutMs: 1000 }, { version: 5 })
+    return response.responses[0]?.errorCode
   },
   async 'shorter retention'({ to }) {
     const configs = [{ name: 'retention.bytes', configOperation: 0, value: '200000' }]
@@ -149,7 +149,7 @@ test.each(Object.entries(REMEDIES))('so it is after any number of stops and kill
     await session.end(how)
     await session.start()
     expect([how, await session.endOffset('filler'), await session.endOffset('kept')]).toEqual([how, endOffset, 10])
-    // What is left of the room is not for producers.
+    // Producers may not use the remaining free space.
     expect(await session.produce('filler', 1000)).toBe(Errors.KAFKA_STORAGE_ERROR.code)
     expect(await session.create('new')).toBe(Errors.KAFKA_STORAGE_ERROR.code)
     expect(session.freeBytes).toBeGreaterThan(MIB / 2)
@@ -169,7 +169,7 @@ test('a minute’s checkpoint is written on a full disk, and producers are kept 
   expect(session.disk.exists('/data/.ballast')).toBe(false)
   for (let i = 0; i < 50; i++) expect(await session.produce('kept', 60_000)).toBe(Errors.KAFKA_STORAGE_ERROR.code)
   expect(session.freeBytes).toBeGreaterThan(MIB / 2)
-  // More than new partitions need, and not enough to keep as much back.
+  // This frees enough space for new partitions, but not enough to keep the reserve as well.
   session.disk.unlink('/foreign')
   session.clock.advance(5_000)
   expect(session.freeBytes).toBeGreaterThan(MIB)

@@ -7,11 +7,11 @@ export interface Address {
   readonly port: number
 }
 
-/** Connections that behave badly together. */
+/** A set of misbehaving connections. */
 export class Crowd {
   readonly #sockets: net.Socket[] = []
 
-  /** Opens `count` connections at once; returns how many were taken and not closed again within `settleMs`. */
+  /** Opens `count` connections concurrently, and returns how many are still open after `settleMs`. */
   async arrive(address: Address, count: number, settleMs = 500): Promise<number> {
     const arriving = Array.from({ length: count }, async () => {
       const socket = net.connect(address)
@@ -32,7 +32,7 @@ export class Crowd {
   announce(announcedBytes: number, sentBytes: number): void {
     const frame = Buffer.alloc(sentBytes)
     frame.writeInt32BE(announcedBytes, 0)
-    // Produce v8, so that it looks like a big batch under way.
+    // Use Produce v8, so that the frame looks like the start of a large batch.
     frame.writeInt16BE(8, 6)
     for (const socket of this.#sockets) if (!socket.destroyed) socket.write(frame)
   }

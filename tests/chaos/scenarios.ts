@@ -7,12 +7,12 @@ import { type Address, Crowd, latencies } from './hostile.ts'
 
 export interface Outcome {
   readonly isAlive: boolean
-  /** Of the well-behaved clients' requests while the others misbehaved, ascending. */
+  /** The request latencies of the well-behaved clients during the scenario, ascending. */
   readonly latenciesMs: readonly number[]
   readonly residentGrowthBytes: number
-  /** Connections of the crowd that the broker kept. */
+  /** The misbehaving connections that the broker kept open. */
   readonly keptConnections: number
-  /** A client that came afterwards was served. */
+  /** Whether the broker served a new client afterwards. */
   readonly servesNewcomers: boolean
 }
 
@@ -24,9 +24,7 @@ export interface AnnounceOptions {
   readonly watchMs: number
 }
 
-/**
- * Connections that announce 90 MB each and send a little of it, beside a client that goes on. Kafka's heap goes here.
- */
+/** Each connection sends the start of a 90 MB frame, while a normal client runs. This exhausts Kafka's heap. */
 export async function bigAnnouncements(options: AnnounceOptions): Promise<Outcome> {
   return withBroker({}, async (broker, control, crowd) => {
     const residentBytes = broker.residentBytes
@@ -43,7 +41,7 @@ export interface DescriptorOptions {
   readonly watchMs: number
 }
 
-/** More connections than descriptors, beside a client that was there before. Kafka ends itself here. */
+/** Opens more connections than there are file descriptors, while a normal client runs. This makes Kafka exit. */
 export async function scarceDescriptors(options: DescriptorOptions): Promise<Outcome> {
   return withBroker({ descriptorsMax: options.descriptors }, async (broker, control, crowd) => {
     const residentBytes = broker.residentBytes
@@ -78,7 +76,7 @@ async function withBroker(
       latenciesMs,
       residentGrowthBytes,
       keptConnections: kept,
-      servesNewcomers: await servesNewcomer(addressOf(broker))
+      servesNewcomers: await servesNewClient(addressOf(broker))
     }
   } finally {
     crowd.leave()
@@ -92,18 +90,18 @@ async function produceAndRead(control: ControlClient): Promise<void> {
   await control.ping()
 }
 
-/** Places are free again as soon as the broker has noticed who left. */
-async function servesNewcomer(address: Address): Promise<boolean> {
+/** Retries, because the broker accepts new connections only after it has noticed the closed ones. */
+async function servesNewClient(address: Address): Promise<boolean> {
   const deadlineMs = performance.now() + 5000
   while (performance.now() < deadlineMs) {
-    const newcomer = new ControlClient(address)
+    const client = new ControlClient(address)
     try {
-      await newcomer.ping()
+      await client.ping()
       return true
     } catch {
       await sleep(50)
     } finally {
-      newcomer.close()
+      client.close()
     }
   }
   return false

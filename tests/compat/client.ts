@@ -8,7 +8,7 @@ export interface CompatRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly (readonly [name: string, value: Buffer | null])[]
-  /** Null: the client's own clock. */
+  /** Null to use the client's clock. */
   readonly timestampMs: number | null
 }
 
@@ -38,7 +38,7 @@ export interface StreamOptions {
   /** Values are `prefix-0`, `prefix-1`, …. */
   readonly prefix: string
   readonly count: number
-  /** Time over which they are spread. */
+  /** The duration over which the records are sent. */
   readonly spreadMs: number
 }
 
@@ -49,19 +49,16 @@ export interface TopicPartition {
   readonly isr: readonly number[]
 }
 
-/**
- * What the scenarios ask of a client. A client that cannot do something leaves the method out, and the scenarios
- * that need it are skipped with that reason.
- */
+/** A client under test. It omits the methods that it does not support, and their scenarios are skipped. */
 export interface CompatClient {
-  /** Name and version, as it says. */
+  /** The name and version that the client reports. */
   readonly version: string
   readonly codecs: readonly Codec[]
   /** False for a client that drops empty lines or cannot send an empty value. */
   readonly sendsEmptyValues: boolean
-  /** Absent: it does. */
+  /** Default: true. */
   readonly sendsTombstones?: boolean
-  /** To where it may read, when it asked for an offset that is not there. Absent: it does. */
+  /** Whether the client can reset an out-of-range offset automatically. Default: true. */
   readonly resetsItself?: boolean
   /** 'ascending': a record older than the first of its batch gets a wrong time. */
   readonly sendsTimestamps: boolean | 'ascending'

@@ -8,9 +8,9 @@ import { type LineFile, writeText } from './text.ts'
 declare module 'vitest' {
   interface ProvidedContext {
     readonly bootstrap: string
-    /** Empty when the broker is another one's. */
+    /** Empty for an external broker. */
     readonly dataDir: string
-    /** Ends every topic's name, so that a broker that lives on can be tested again. */
+    /** A suffix for topic names, so that the same broker can be tested repeatedly. */
     readonly run: string
     readonly text: LineFile
   }

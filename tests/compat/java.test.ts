@@ -13,7 +13,7 @@ test.skipIf(classpath === null)('topics by id, by a pattern, and by a name that 
   const program = path.join(import.meta.dirname, 'clients', 'Subscriptions.java')
   const topic = `compat-subscriptions-${inject('run')}`
   const printed = await runOk('java', ['-cp', classpath ?? '', program, inject('bootstrap'), topic])
-  // The client's own log, which begins with the time, is in between.
+  // Skip the client's log lines, which start with a timestamp.
   const lines = printed.toString().match(/^[a-z].*/gm)
   expect(lines).toEqual([
     `described by id: ${topic}`,

@@ -156,7 +156,7 @@ describe.skipIf(noTools !== null)(`Kafka's own tools${noTools === null ? '' : ` 
     expect(payloads).toHaveLength(text.lines + 3)
     expect(printed).toContain('compresscodec: lz4')
     expect(printed).not.toContain('isvalid: false')
-    // Of the segment that is closed: a broker may keep the newest one's indexes in memory.
+    // Check a closed segment, because a broker may keep the active segment's indexes in memory.
     const indexes = ['.index', '.timeindex'].map(suffix => (files[0] ?? '').replace(/\.log$/, suffix))
     const checked = await tool('dump-log', ['--index-sanity-check', '--files', indexes.join(',')])
     expect(checked.match(/passed sanity check/g)).toHaveLength(2)

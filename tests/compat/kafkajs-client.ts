@@ -16,7 +16,7 @@ import { producePaced } from './paced-stream.ts'
 const CODEC_TYPES: Readonly<Partial<Record<Codec, number>>> = { none: 0, gzip: 1 }
 const LINES_PER_SEND = 5000
 
-/** Producer and admin only: its consumer needs groups. Of the codecs it brings gzip. */
+/** Omits the consumer, which cannot read without a group. KafkaJS includes only the gzip codec. */
 class KafkaJsClient implements CompatClient {
   readonly version = 'KafkaJS 2.2.4'
   readonly codecs: readonly Codec[] = ['none', 'gzip']
@@ -32,7 +32,7 @@ class KafkaJsClient implements CompatClient {
       logLevel: kafkajs.logLevel.NOTHING,
       retry: { initialRetryTime: 100, maxRetryTime: 1000, retries: 30 }
     })
-    // Its admin tries again even where nothing will change, such as a topic that does not exist.
+    // The admin client retries even permanent errors, such as an unknown topic.
     this.#admin = this.#kafka.admin({ retry: { initialRetryTime: 100, maxRetryTime: 500, retries: 8 } })
   }
 
@@ -76,7 +76,7 @@ class KafkaJsClient implements CompatClient {
     }
   }
 
-  /** One request at a time: its idempotent producer keeps no more than that in order. */
+  /** KafkaJS's idempotent producer preserves order only with one request in flight. */
   async produceStream(place: Place, options: StreamOptions): Promise<string[]> {
     const producer = this.#kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
     await producer.connect()
@@ -96,7 +96,7 @@ class KafkaJsClient implements CompatClient {
   async offset({ topic, partition }: Place, at: number | 'earliest' | 'latest'): Promise<number | null> {
     if (typeof at === 'number') {
       const rows = await this.#admin.fetchTopicOffsetsByTimestamp(topic, at)
-      // KafkaJS answers with the end of the log where no record is young enough.
+      // KafkaJS returns the end offset if all records are older than the timestamp.
       const found = Number(rows.find(row => row.partition === partition)?.offset)
       return found === (await this.offset({ topic, partition }, 'latest')) ? null : found
     }
@@ -135,11 +135,11 @@ class KafkaJsClient implements CompatClient {
   }
 
   async describeConfigs(topic: string): Promise<Record<string, string | null>> {
-    const answer = await this.#admin.describeConfigs({
+    const response = await this.#admin.describeConfigs({
       includeSynonyms: false,
       resources: [{ type: kafkajs.ConfigResourceTypes.TOPIC, name: topic }]
     })
-    const entries = answer.resources[0]?.configEntries ?? []
+    const entries = response.resources[0]?.configEntries ?? []
     return Object.fromEntries(entries.map(({ configName, configValue }) => [configName, configValue]))
   }
 
@@ -152,7 +152,7 @@ class KafkaJsClient implements CompatClient {
   }
 
   async deleteRecords({ topic, partition }: Place, before: number): Promise<number> {
-    // It knows leaders only of topics that it has worked with.
+    // The admin client knows the leaders only of topics that it has already used.
     await this.#admin.fetchTopicOffsets(topic)
     await this.#admin.deleteTopicRecords({ topic, partitions: [{ partition, offset: String(before) }] })
     return before

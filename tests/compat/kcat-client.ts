@@ -58,7 +58,7 @@ class KcatClient implements CompatClient {
     for (const { key, value, headers } of records) {
       const args = this.#producer(place, options)
       for (const [name, content] of headers) args.push('-H', content === null ? name : `${name}=${content.toString()}`)
-      // With a key and -Z, nothing behind the delimiter is a null value.
+      // With a key and -Z, kcat sends an empty value as null.
       if (value === null) await runOk('kcat', [...args, '-K', '\t', '-Z'], { input: `${key?.toString() ?? ''}\t\n` })
       else {
         if (key !== null) args.push('-k', key.toString())

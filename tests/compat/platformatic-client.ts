@@ -26,7 +26,7 @@ import { producePaced } from './paced-stream.ts'
 const LINES_PER_SEND = 5000
 const AT = { earliest: -2n, latest: -1n } as const
 
-/** Fetches by hand from a partition's leader, as manual assignment does: its stream joins a group. */
+/** Sends Fetch requests directly to the leader, because the client's stream API always joins a group. */
 class PlatformaticClient implements CompatClient {
   readonly version = '@platformatic/kafka 2.12.1'
   readonly codecs = CODECS
@@ -124,12 +124,12 @@ class PlatformaticClient implements CompatClient {
     if (known === undefined || leader === undefined) throw new Error(`platformatic: no leader of ${topic}-${partition}`)
     this.#consumer.topics.track(topic)
     const where = { currentLeaderEpoch: leader.leaderEpoch, lastFetchedEpoch: -1, partitionMaxBytes: 8 << 20 }
-    const answer = await this.#consumer.fetch({
+    const response = await this.#consumer.fetch({
       node: leader.leader,
       maxBytes: 32 << 20,
       topics: [{ topicId: known.id, partitions: [{ partition, fetchOffset: BigInt(from), ...where }] }]
     })
-    const batches = answer.responses[0]?.partitions[0]?.records ?? []
+    const batches = response.responses[0]?.partitions[0]?.records ?? []
     return batches
       .flatMap(batch =>
         batch.records.map(({ key, value, headers, offsetDelta, timestampDelta }) => ({
@@ -203,7 +203,7 @@ class PlatformaticClient implements CompatClient {
   }
 }
 
-/** Given with each send: what the producer is made with does not reach it. */
+/** These options are passed to each send, which ignores those of the producer's constructor. */
 function sendOptions({ acks = 'all', codec = 'none' }: SendOptions): {
   readonly acks: number
   readonly compression: Codec

@@ -1,4 +1,4 @@
-// What clients say when they cannot come in is what the docs explain.
+// Checks that the docs quote the errors that clients print when TLS or authentication fails.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type CertificateOptions, makeCertificate } from '@streambus/base/certificates'
@@ -17,17 +17,17 @@ interface Visit {
   readonly password: string
 }
 
-/** What a client says when it lists topics, or why it cannot be asked here. */
-type Say = (visit: Visit) => Promise<string | { readonly skip: string }>
+/** Returns a client's output when it lists topics, or the reason to skip the client. */
+type RunClient = (visit: Visit) => Promise<string | { readonly skip: string }>
 
-const kcat: Say = async ({ bootstrap, ca, password }) => {
+const kcat: RunClient = async ({ bootstrap, ca, password }) => {
   if ((await run('kcat', ['-V'])).code !== 0) return { skip: 'kcat is not on the PATH' }
   const settings = ['security.protocol=SASL_SSL', `ssl.ca.location=${ca}`, 'sasl.mechanism=PLAIN', 'sasl.username=ann']
   const options = [...settings, `sasl.password=${password}`].flatMap(text => ['-X', text])
   return (await run('kcat', ['-b', bootstrap, ...options, '-L', '-m', '3'])).stderr
 }
 
-const kafkaJs: Say = async ({ bootstrap, ca, password }) => {
+const kafkaJs: RunClient = async ({ bootstrap, ca, password }) => {
   const admin = new Kafka({
     brokers: [bootstrap],
     logLevel: logLevel.NOTHING,
@@ -35,15 +35,15 @@ const kafkaJs: Say = async ({ bootstrap, ca, password }) => {
     ssl: { ca: readFileSync(ca, 'utf8') },
     sasl: { mechanism: 'plain', username: 'ann', password }
   }).admin()
-  const said = await admin.connect().then(
+  const output = await admin.connect().then(
     () => 'connected',
     (error: Error) => error.message
   )
   await admin.disconnect()
-  return said
+  return output
 }
 
-const java: Say = async ({ bootstrap, ca, password }) => {
+const java: RunClient = async ({ bootstrap, ca, password }) => {
   const classpath = await kafkaClasspath()
   if (classpath === null || !(await hasJava())) return { skip: NO_KAFKA }
   const settings = `${ca}.properties`
@@ -74,7 +74,7 @@ beforeAll(() => {
 })
 afterAll(() => directory.remove())
 
-/** What the docs quote of clients for a cause. */
+/** The client errors that the docs quote for a cause. */
 function quoted(why: string): readonly string[] {
   const row = readFileSync(DOCS, 'utf8')
     .split('\n')
@@ -92,14 +92,14 @@ const CAUSES: readonly (readonly [string, Partial<CertificateOptions>, Partial<V
 
 test.each(CAUSES)(
   '%s',
-  async (why, wish, { ca = 'ca.pem', password = PASSWORD }) => {
+  async (why, overrides, { ca = 'ca.pem', password = PASSWORD }) => {
     const own = makeCertificate({
       commonName: 'b',
       authority,
       hosts: ['127.0.0.1', 'localhost'],
       fromMs,
       days: 10,
-      ...wish
+      ...overrides
     })
     const broker = await startBroker({
       memory: true,
@@ -112,13 +112,13 @@ test.each(CAUSES)(
       }
     })
     try {
-      for (const [name, say] of Object.entries({ kcat, kafkaJs, java })) {
-        const said = await say({ bootstrap: broker.bootstrap, ca: fileOf(ca), password })
-        if (typeof said === 'object') console.log(`SKIP ${name}: ${said.skip}`)
+      for (const [name, runClient] of Object.entries({ kcat, kafkaJs, java })) {
+        const output = await runClient({ bootstrap: broker.bootstrap, ca: fileOf(ca), password })
+        if (typeof output === 'object') console.log(`SKIP ${name}: ${output.skip}`)
         else
           expect(
-            quoted(why).some(text => said.includes(text)),
-            `${name}: ${said}`
+            quoted(why).some(text => output.includes(text)),
+            `${name}: ${output}`
           ).toBe(true)
       }
     } finally {

@@ -72,14 +72,14 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
   test.each(Object.keys(OPENERS))('%s: nothing lost, doubled or reordered', async name => {
     const reason = skipped.get(name)
     if (reason !== undefined) return console.log(`SKIPPED ${name}: ${reason}`)
-    const answered = acknowledged.get(name)
-    if (!Array.isArray(answered)) throw answered ?? new Error('the stream did not run')
+    const ackedValues = acknowledged.get(name)
+    if (!Array.isArray(ackedValues)) throw ackedValues ?? new Error('the stream did not run')
     let end = 0
     await eventually(async () => void (end = (await steward.offset?.(place(name), 'latest')) ?? 0))
     const records = (await steward.consume?.(place(name), { from: 'earliest', count: end })) ?? []
     const read = records.map(({ value }) => value?.toString() ?? '')
-    expect(historyFaults({ sent, acknowledged: answered as string[], read })).toEqual(NO_FAULTS)
-    expect(answered).toHaveLength(RECORDS)
+    expect(historyFaults({ sent, acknowledged: ackedValues as string[], read })).toEqual(NO_FAULTS)
+    expect(ackedValues).toHaveLength(RECORDS)
   })
 
   test('the text comes back after kill −9, in each codec', async () => {

@@ -2,18 +2,17 @@
 import { startBroker } from './groups/broker.ts'
 import { runOk } from './run.ts'
 
-/** Something that can be stopped in two ways and started again on its data. */
 export interface Restartable {
   readonly bootstrap: string
   killAndStart(): Promise<void>
-  /** Null when only kill −9 is at hand. */
+  /** Null if the broker cannot be shut down gracefully. */
   readonly stopAndStart: (() => Promise<void>) | null
   close(): Promise<void>
 }
 
 /**
- * Ours; or, with STREAMBUS_COMPAT_BOOTSTRAP, that one, and STREAMBUS_COMPAT_RESTART is the command that kills and
- * starts it, STREAMBUS_COMPAT_RESTART_ORDERLY the one that stops it first.
+ * Starts StreamBus, or uses the broker at STREAMBUS_COMPAT_BOOTSTRAP. For that broker, STREAMBUS_COMPAT_RESTART is the
+ * command that kills and restarts it, and STREAMBUS_COMPAT_RESTART_ORDERLY restarts it gracefully.
  */
 export async function openRestartable(): Promise<Restartable | string> {
   const command = process.env['STREAMBUS_COMPAT_RESTART']

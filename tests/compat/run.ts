@@ -42,7 +42,7 @@ export async function run(command: string, args: readonly string[], options: Run
   return { code, stdout: Buffer.concat(out), stderr: Buffer.concat(err).toString() }
 }
 
-/** `run`, and throws with what the command said when its code is not 0. */
+/** Like `run`, but throws with the command's output if the exit code is not 0. */
 export async function runOk(command: string, args: readonly string[], options: RunOptions = {}): Promise<Buffer> {
   const { code, stdout, stderr } = await run(command, args, options)
   if (code !== 0)

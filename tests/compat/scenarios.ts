@@ -15,9 +15,9 @@ interface Stage {
   readonly reader: CompatClient
   /** Creates topics where the client under test cannot. */
   readonly steward: CompatClient
-  /** The text, as far as this client can send it. */
+  /** The test text, without the lines that this client cannot send. */
   readonly text: LineFile
-  /** A name that nobody else uses. */
+  /** Returns a unique topic name. */
   topic(name: string): string
 }
 
@@ -68,7 +68,7 @@ const textScenarios = (client: CompatClient): Scenario[] =>
         await stage.client.produceLines(place, stage.text.path, { codec, acks })
         const reader = stage.client.consumeLines === undefined ? stage.reader : stage.client
         expect(await must(reader.consumeLines).call(reader, place, stage.text.lines)).toBe(stage.text.sha256)
-        // acks=0 tells nobody, so this comes after everything was read.
+        // acks=0 has no response, so check the end offset only after all records were read.
         expect(await must(stage.steward.offset).call(stage.steward, place, 'latest')).toBe(stage.text.lines)
       }
     }))
@@ -76,7 +76,7 @@ const textScenarios = (client: CompatClient): Scenario[] =>
 
 const BASE_MS = 1_700_000_000_000
 
-/** The later one first: its batch then holds a negative delta. */
+/** The newer record comes first, so that the batch has a negative timestamp delta. */
 function timestamped(client: CompatClient): CompatRecord[] {
   if (client.sendsTimestamps === false) return []
   const records = [record('old', { timestampMs: BASE_MS }), record('older', { timestampMs: 1 })]

@@ -18,15 +18,15 @@ test('each of several brokers lets in who has the name and the authority of all,
   const listeners = ['--listeners', `127.0.0.1:${port}`, '--admin-listener', `127.0.0.1:${admin}`]
   const args = [CLI, 'start', '--brokers', '3', '--secure', ...listeners, '--log-dirs', `${data.path}/all`]
   const brokers = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-  let said = ''
-  brokers.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()))
+  let output = ''
+  brokers.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()))
   const ended = once(brokers, 'exit')
   try {
     const [line] = (await Promise.race([once(brokers.stdout, 'data'), ended])) as [unknown]
-    expect(String(line), said).toContain('streambus ready')
+    expect(String(line), output).toContain('streambus ready')
     const secure = `${data.path}/all/.secure`
     const password = readFileSync(`${secure}/admin.password`, 'utf8')
-    expect(said).not.toContain(password)
+    expect(output).not.toContain(password)
     const login = { mechanism: 'SCRAM-SHA-512', username: 'admin', password } as const
     const written: string[] = []
     for (const [i, step] of [0, 100, 200].entries()) {

@@ -6,7 +6,7 @@ import { SeededPrng } from '@streambus/testkit'
 export interface LineFile {
   readonly path: string
   readonly lines: number
-  /** Of the whole file, in hex. */
+  /** The hash of the whole file, in hex. */
   readonly sha256: string
 }
 

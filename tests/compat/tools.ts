@@ -31,22 +31,22 @@ const TOOLS = {
 } as const
 export type ToolName = keyof typeof TOOLS
 
-/** Why they cannot run here; null when they can. */
+/** The reason why the tools cannot run here, or null if they can. */
 export const noTools: string | null =
   classpath === null ? NO_KAFKA : (await hasJava()) ? null : 'java is not on the PATH'
 
-/** Of the `java` command. */
+/** The arguments of the `java` command that runs the tool. */
 export function toolArguments(name: ToolName, rest: readonly string[]): string[] {
   return ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classpath ?? '', TOOLS[name], ...rest]
 }
 
-/** What it prints; throws when its code is not 0. */
+/** Runs the tool and returns its stdout. Throws if the exit code is not 0. */
 export async function tool(name: ToolName, rest: readonly string[], input?: Buffer): Promise<string> {
   const printed = await runOk('java', toolArguments(name, rest), input === undefined ? {} : { input })
   return printed.toString()
 }
 
-/** All that it prints, whatever its code is. */
+/** Runs the tool and returns its stdout and stderr, regardless of the exit code. */
 export async function toolSays(name: ToolName, rest: readonly string[]): Promise<string> {
   const { stdout, stderr } = await run('java', toolArguments(name, rest))
   return stdout.toString() + stderr

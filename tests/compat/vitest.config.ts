@@ -1,7 +1,6 @@
 // Configures vitest for `npm run test:long compat`: real clients against one broker, one test file at a time.
 import { defineConfig } from 'vitest/config'
 
-// Run by `npm run test:long compat`: real clients against one broker, one after the other.
 export default defineConfig({
   test: {
     root: import.meta.dirname,

@@ -21,7 +21,7 @@ interface WireRecord {
   readonly timestampMs: number | null
 }
 
-type Answer = { readonly error?: string } & Readonly<Record<string, unknown>>
+type WorkerResponse = { readonly error?: string } & Readonly<Record<string, unknown>>
 
 /**
  * A client in another language, in a process that answers one line of JSON with one line of JSON
@@ -36,59 +36,59 @@ export class WorkerClient implements CompatClient {
   readonly #child: ChildProcessWithoutNullStreams
   readonly #lines: AsyncIterator<string>
 
-  private constructor(child: ChildProcessWithoutNullStreams, lines: AsyncIterator<string>, hello: Answer) {
+  private constructor(child: ChildProcessWithoutNullStreams, lines: AsyncIterator<string>, hello: WorkerResponse) {
     this.#child = child
     this.#lines = lines
     this.version = String(hello['version'])
     if (hello['deletesRecords'] === true) {
       this.deleteRecords = async (place, before) =>
-        Number((await this.#ask('deleteRecords', { ...place, before }))['lowWatermark'])
+        Number((await this.#request('deleteRecords', { ...place, before }))['lowWatermark'])
     }
   }
 
-  /** Null when the process does not come up: its library is missing. */
+  /** Returns null if the process fails to start because its library is missing. */
   static async open(command: string, args: readonly string[]): Promise<WorkerClient | null> {
     const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'] })
-    // Nobody reads it, and a full pipe would stop the process.
+    // Drain stderr, because a full pipe would block the process.
     child.stderr.resume()
     child.on('error', () => undefined)
     const lines = readline.createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     const first = await lines.next()
     if (first.done === true) return null
-    return new WorkerClient(child, lines, JSON.parse(first.value) as Answer)
+    return new WorkerClient(child, lines, JSON.parse(first.value) as WorkerResponse)
   }
 
-  /** One question at a time. */
-  async #ask(operation: string, request: object): Promise<Answer> {
+  /** Only one request may be in flight. */
+  async #request(operation: string, request: object): Promise<WorkerResponse> {
     this.#child.stdin.write(`${JSON.stringify({ operation, ...request })}\n`)
     const line = await this.#lines.next()
     if (line.done === true) throw new Error(`${this.version} ended during ${operation}`)
-    const answer = JSON.parse(line.value) as Answer
-    if (answer.error !== undefined) throw new Error(`${this.version}, ${operation}: ${answer.error}`)
-    return answer
+    const response = JSON.parse(line.value) as WorkerResponse
+    if (response.error !== undefined) throw new Error(`${this.version}, ${operation}: ${response.error}`)
+    return response
   }
 
   async produceLines(place: Place, path: string, options: SendOptions): Promise<void> {
-    await this.#ask('produceLines', { ...place, ...options, path })
+    await this.#request('produceLines', { ...place, ...options, path })
   }
 
   async produce(place: Place, records: readonly CompatRecord[], options: SendOptions): Promise<(number | null)[]> {
-    const answer = await this.#ask('produce', { ...place, ...options, records: records.map(toWire) })
-    return answer['offsets'] as (number | null)[]
+    const response = await this.#request('produce', { ...place, ...options, records: records.map(toWire) })
+    return response['offsets'] as (number | null)[]
   }
 
   async produceStream(place: Place, options: StreamOptions): Promise<string[]> {
-    const answer = await this.#ask('produceStream', { ...place, ...options, acks: 'all', idempotent: true })
-    return answer['acknowledged'] as string[]
+    const response = await this.#request('produceStream', { ...place, ...options, acks: 'all', idempotent: true })
+    return response['acknowledged'] as string[]
   }
 
   async consumeLines(place: Place, count: number): Promise<string> {
-    return String((await this.#ask('consumeLines', { ...place, count, from: 'earliest' }))['sha256'])
+    return String((await this.#request('consumeLines', { ...place, count, from: 'earliest' }))['sha256'])
   }
 
   async consume(place: Place, options: ReadOptions): Promise<ReadRecord[]> {
-    const answer = await this.#ask('consume', { ...place, ...options })
-    return (answer['records'] as (WireRecord & { offset: number })[]).map(row => ({
+    const response = await this.#request('consume', { ...place, ...options })
+    return (response['records'] as (WireRecord & { offset: number })[]).map(row => ({
       offset: row.offset,
       timestampMs: row.timestampMs,
       key: bytes(row.key),
@@ -98,35 +98,35 @@ export class WorkerClient implements CompatClient {
   }
 
   async offset(place: Place, at: number | 'earliest' | 'latest'): Promise<number | null> {
-    return (await this.#ask('offset', { ...place, at }))['offset'] as number | null
+    return (await this.#request('offset', { ...place, at }))['offset'] as number | null
   }
 
   async listTopics(): Promise<string[]> {
-    return (await this.#ask('listTopics', {}))['topics'] as string[]
+    return (await this.#request('listTopics', {}))['topics'] as string[]
   }
 
   async describeTopic(topic: string): Promise<TopicPartition[]> {
-    return (await this.#ask('describeTopic', { topic }))['partitions'] as TopicPartition[]
+    return (await this.#request('describeTopic', { topic }))['partitions'] as TopicPartition[]
   }
 
   async createTopic(topic: string, partitions: number, configs: Readonly<Record<string, string>>): Promise<void> {
-    await this.#ask('createTopic', { topic, partitions, configs })
+    await this.#request('createTopic', { topic, partitions, configs })
   }
 
   async deleteTopic(topic: string): Promise<void> {
-    await this.#ask('deleteTopic', { topic })
+    await this.#request('deleteTopic', { topic })
   }
 
   async createPartitions(topic: string, total: number): Promise<void> {
-    await this.#ask('createPartitions', { topic, total })
+    await this.#request('createPartitions', { topic, total })
   }
 
   async describeConfigs(topic: string): Promise<Record<string, string | null>> {
-    return (await this.#ask('describeConfigs', { topic }))['configs'] as Record<string, string | null>
+    return (await this.#request('describeConfigs', { topic }))['configs'] as Record<string, string | null>
   }
 
   async alterConfigs(topic: string, set: Readonly<Record<string, string>>): Promise<void> {
-    await this.#ask('alterConfigs', { topic, set })
+    await this.#request('alterConfigs', { topic, set })
   }
 
   async close(): Promise<void> {

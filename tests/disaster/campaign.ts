@@ -19,7 +19,7 @@ const SETTINGS = {
   'offsets.topic.num.partitions': 3,
   'transaction.state.log.num.partitions': 3
 }
-/** Longer than the default interval between cuts, so a kill can hit every phase of one. */
+/** Longer than the default backup interval, so that a kill can hit every phase of a backup. */
 const KILL_MS_MAX = 22_000
 const WAIT_MS_MAX = 90_000
 const VALUES_PER_RUN = 1_000_000
@@ -75,7 +75,7 @@ export class Campaign {
     const beganMs = Date.now()
     const hasCopied = (): boolean => pipeline.acknowledged.some(({ topic }) => topic === PLAIN)
     await until(hasCopied, 'the group has committed', WAIT_MS_MAX)
-    // The cut at the startup has nothing of this run.
+    // Wait for a new backup, because the backup at startup has no records of this run.
     await this.#untilCut(Date.now() + 1_000)
     await sleep(this.#random.between(0, KILL_MS_MAX))
     this.#cluster?.checkRunning()

@@ -25,7 +25,7 @@ export interface Contents {
 }
 
 export interface Loss {
-  /** From the first missing acknowledgement to the kill. */
+  /** The time from the first lost acknowledged commit to the kill. */
   readonly lostMs: number
   readonly lostTransactions: number
 }

@@ -27,15 +27,15 @@ const parts: readonly Part[] = page
 const MAPS: ReadonlySet<string> = new Set(['configs', 'loggers', 'active_resources', 'assignment', 'partitions'])
 
 /** Lists differing fields and types. Arrays are compared by their first element, and null matches any type. */
-function differences(told: unknown, real: unknown, at = ''): string[] {
-  if (told === null || real === null) return []
-  if (Array.isArray(told) && Array.isArray(real)) {
-    return told.length === 0 || real.length === 0 ? [] : differences(told[0], real[0], `${at}[0]`)
+function differences(documented: unknown, real: unknown, at = ''): string[] {
+  if (documented === null || real === null) return []
+  if (Array.isArray(documented) && Array.isArray(real)) {
+    return documented.length === 0 || real.length === 0 ? [] : differences(documented[0], real[0], `${at}[0]`)
   }
-  if (typeof told !== 'object' || typeof real !== 'object') {
-    return typeof told === typeof real ? [] : [`${at}: ${typeof told} is ${typeof real}`]
+  if (typeof documented !== 'object' || typeof real !== 'object') {
+    return typeof documented === typeof real ? [] : [`${at}: ${typeof documented} is ${typeof real}`]
   }
-  const [left, right] = [new Map(Object.entries(told)), new Map(Object.entries(real))]
+  const [left, right] = [new Map(Object.entries(documented)), new Map(Object.entries(real))]
   if (MAPS.has(at.split('.').at(-1) ?? '')) return []
   const missing = [...left.keys(), ...right.keys()].filter(key => !left.has(key) || !right.has(key))
   return [
@@ -72,7 +72,7 @@ describe('docs/API.md', () => {
     await broker.stop()
   })
 
-  const ask = (route: string): Promise<Response> => {
+  const request = (route: string): Promise<Response> => {
     const target = route
       .replace(':name', 'orders')
       .replace('queues/:id', 'queues/mailers')
@@ -82,30 +82,30 @@ describe('docs/API.md', () => {
   }
 
   test('lists every route with its access level', async () => {
-    const { endpoints } = (await (await ask('/')).json()) as {
+    const { endpoints } = (await (await request('/')).json()) as {
       endpoints: { method: string; path: string; access: string }[]
     }
     const served = endpoints.map(({ method, path: route, access }) => `${method} ${route} ${access}`)
-    const told = parts.map(({ route, text }) => {
+    const documented = parts.map(({ route, text }) => {
       const [, access = ''] = /^[^\n]+\n\n(open|token, if one is set|token)\./.exec(text) ?? []
       return `${route} ${access.replace('token, if one is set', 'token-if-set')}`
     })
-    expect(told.sort()).toEqual(served.sort())
+    expect(documented.sort()).toEqual(served.sort())
   })
 
   const shown = parts.filter(({ route, text }) => route.startsWith('GET') && text.includes('```json'))
   test.each(shown.map(part => [part.route, part] as const))('shows the response of %s', async (_, { route, text }) => {
     const [block] = blocksOf(text)
-    const real: unknown = await (await ask(route.split(' ')[1] ?? '')).json()
+    const real: unknown = await (await request(route.split(' ')[1] ?? '')).json()
     expect(differences(JSON.parse(block?.text ?? 'null'), real)).toEqual([])
   })
 
   test('shows the fields of group timeline events', async () => {
-    const { timeline } = (await (await ask('/api/v1/groups/billing')).json()) as { timeline: { kind: string }[] }
+    const { timeline } = (await (await request('/api/v1/groups/billing')).json()) as { timeline: { kind: string }[] }
     const text = parts.find(({ route }) => route.endsWith('/groups/:id'))?.text ?? ''
-    const told = (JSON.parse(blocksOf(text)[0]?.text ?? '{}') as { timeline: { kind: string }[] }).timeline
-    const real = told.map(({ kind }) => timeline.find(event => event.kind === kind))
-    expect(told.map((event, at) => differences(event, real[at] ?? 'none'))).toEqual([[], []])
+    const documented = (JSON.parse(blocksOf(text)[0]?.text ?? '{}') as { timeline: { kind: string }[] }).timeline
+    const real = documented.map(({ kind }) => timeline.find(event => event.kind === kind))
+    expect(documented.map((event, at) => differences(event, real[at] ?? 'none'))).toEqual([[], []])
   })
 
   test('has a table of contents that matches its sections', () => {
@@ -114,10 +114,10 @@ describe('docs/API.md', () => {
   })
 
   test('lists every error code with its HTTP status', () => {
-    const told = rowsBelow(page, 'Status').flatMap(([status = '', codes = '']) =>
+    const documented = rowsBelow(page, 'Status').flatMap(([status = '', codes = '']) =>
       codes.split(', ').map(code => `${status} ${code.replaceAll('`', '')}`)
     )
-    expect(told.sort()).toEqual(errorsInCode().sort())
+    expect(documented.sort()).toEqual(errorsInCode().sort())
   })
 })
 

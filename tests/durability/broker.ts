@@ -2,14 +2,14 @@
 import { SpawnedBroker, type SpawnOptions } from '@streambus/testkit'
 import type { Cleanup } from './cleanup.ts'
 
-/** A broker that does not outlive its rig, however the rig ends. The second function ends it early. */
+/** Starts a broker that never outlives its test. The returned function kills the broker early. */
 export async function startBroker(
   cleanup: Cleanup,
   options: SpawnOptions
 ): Promise<[broker: SpawnedBroker, end: () => Promise<void>]> {
   cleanup.throwIfOver()
   const broker = await SpawnedBroker.start(options)
-  // A rig that is being cleaned up may start it once more before it notices.
+  // The test may restart the broker before it notices that cleanup has begun.
   const onExit = (): void => {
     if (broker.isRunning) process.kill(broker.pid, 'SIGKILL')
   }

@@ -6,7 +6,7 @@ import { until } from '../../tools/wait.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
 
-// The whole rig must be able to fail: a data directory that is an older copy of itself is loss, and must be called so.
+// Proves that the durability tests can fail: rolling back the data directory must be reported as data loss.
 
 const MORE = 500
 
@@ -40,7 +40,7 @@ async function sendAndKill(): Promise<void> {
   await until(() => load.acknowledgedCount >= before + MORE, `${MORE} more records acknowledged`, 20_000)
   await broker.kill()
   load.gate.close()
-  // Answers that were under way belong to this round.
+  // Wait for in-flight responses, which belong to this round.
   await sleep(50)
 }
 

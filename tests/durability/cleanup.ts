@@ -1,14 +1,11 @@
 // Undoes what a test has set up, such as processes and mounts, also after a failure or a signal.
-/**
- * What must be undone, whatever happens: processes, mounts, directories. Undone in reverse order, at the end of a rig,
- * after a failure and on a signal; each only once.
- */
+/** Runs each cleanup step once, in reverse order: at the end of a test, after a failure or on a signal. */
 export class Cleanup {
   readonly #steps = new Map<symbol, { readonly what: string; readonly undo: () => void | Promise<void> }>()
   #running: Promise<void> | null = null
   #isInterrupted = false
 
-  /** Returns the step, to be run early. After a signal it undoes at once and throws: the rig is over. */
+  /** Returns a function that runs the step early. After a signal, runs `undo` immediately and throws. */
   add(what: string, undo: () => void | Promise<void>): () => Promise<void> {
     if (this.#isInterrupted) {
       void undo()
@@ -23,12 +20,12 @@ export class Cleanup {
     return this.#isInterrupted
   }
 
-  /** To be asked before something is begun that takes long and cannot be undone meanwhile. */
+  /** Throws after a signal. Call this before a long operation that cannot be undone midway. */
   throwIfOver(): void {
     if (this.#isInterrupted) throw new Error('interrupted')
   }
 
-  /** Ends the process with 130 on SIGINT and SIGTERM, after everything was undone. Returns how to stop listening. */
+  /** On SIGINT or SIGTERM, cleans up and exits with 130. Returns a function that removes the listeners. */
   onSignals(): () => void {
     const onSignal = (): void => {
       this.#isInterrupted = true
@@ -42,7 +39,7 @@ export class Cleanup {
     }
   }
 
-  /** Never throws: says what could not be undone, and goes on. After a signal it does not return either. */
+  /** Reports failed steps and continues, without throwing. Never resolves after a signal. */
   async run(): Promise<void> {
     await this.#runOnce()
     if (this.#isInterrupted) await new Promise<never>(() => undefined)
@@ -54,7 +51,7 @@ export class Cleanup {
   }
 
   async #undoAll(): Promise<void> {
-    // What is added meanwhile, by a rig that does not know yet that it is over, is undone too.
+    // Also runs the steps that the interrupted test adds during cleanup.
     for (let key = this.#last(); key !== undefined; key = this.#last()) await this.#undo(key)
   }
 

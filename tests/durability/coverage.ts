@@ -1,7 +1,7 @@
 // Finds produce requests that were acknowledged before a successful sync had covered their data.
 import type { FileCall } from './strace.ts'
 
-/** An acknowledgement as the client saw it, and the bytes it vouches for. */
+/** An acknowledgement that the client received, and the location of its batch on disk. */
 export interface Acknowledgement {
   readonly file: string
   /** Where the batch ends in its file. */
@@ -15,24 +15,24 @@ export interface Acknowledgement {
 
 interface Sync {
   readonly endedMs: number
-  /** Bytes of the file written before it began. */
+  /** The bytes written to the file before the fsync began. */
   readonly covers: number
 }
 
-/** The clock of the one who looks counts whole milliseconds. */
+/** The resolution of the client's clock. */
 const CLOCK_MS = 1
 const NEVER = Number.POSITIVE_INFINITY
 
 /**
- * Acknowledgements that came before a sync had covered their bytes: one that succeeded, had begun after the bytes were
- * written, and had ended. It may be an fsync of their copy in the journal. Each as a sentence.
+ * Describes each acknowledgement that arrived before its batch was durable. A batch is durable once an fsync of its
+ * segment or journal file has begun after the write, and has succeeded.
  */
 export function earlyAcknowledgements(calls: readonly FileCall[], acknowledged: readonly Acknowledgement[]): string[] {
   const files = new Map<string, Sync[]>()
   for (const file of new Set(acknowledged.map(({ file: name }) => name))) files.set(file, syncsOf(file, calls))
   return acknowledged.flatMap(({ file, endPosition, atMs, what, copy }) => {
-    const own = files.get(file)?.find(({ covers }) => covers >= endPosition)
-    const durableMs = Math.min(own?.endedMs ?? NEVER, copy === undefined ? NEVER : journalSyncedMs(copy, calls))
+    const fileCalls = files.get(file)?.find(({ covers }) => covers >= endPosition)
+    const durableMs = Math.min(fileCalls?.endedMs ?? NEVER, copy === undefined ? NEVER : journalSyncedMs(copy, calls))
     if (durableMs <= atMs + CLOCK_MS) return []
     const when =
       durableMs === NEVER ? 'no sync ever covered it' : `${(durableMs - atMs).toFixed(1)} ms before its sync ended`
@@ -42,20 +42,20 @@ export function earlyAcknowledgements(calls: readonly FileCall[], acknowledged: 
 
 /** The end of the first successful fsync after the copy was written. Earlier writes there are preallocated zeros. */
 function journalSyncedMs(copy: NonNullable<Acknowledgement['copy']>, calls: readonly FileCall[]): number {
-  const own = calls.filter(({ file, result }) => file === copy.file && result >= 0)
-  const write = own.findLast(
+  const fileCalls = calls.filter(({ file, result }) => file === copy.file && result >= 0)
+  const write = fileCalls.findLast(
     ({ name, position, result }) =>
       name.startsWith('pwrite') && position < copy.endPosition && copy.endPosition <= position + result
   )
   const writtenMs = write?.endedMs ?? NEVER
-  return own.find(({ name, beganMs }) => name.endsWith('sync') && beganMs >= writtenMs)?.endedMs ?? NEVER
+  return fileCalls.find(({ name, beganMs }) => name.endsWith('sync') && beganMs >= writtenMs)?.endedMs ?? NEVER
 }
 
-/** Completed syncs by their end; `calls` are in the order of beginning. */
+/** The successful fsyncs, by end time. `calls` must be sorted by start time. */
 function syncsOf(file: string, calls: readonly FileCall[]): Sync[] {
-  const own = calls.filter(call => call.file === file && call.result >= 0)
-  const writes = own.filter(({ name }) => name.startsWith('pwrite'))
-  const syncs = own.filter(({ name }) => name === 'fdatasync' || name === 'fsync')
+  const fileCalls = calls.filter(call => call.file === file && call.result >= 0)
+  const writes = fileCalls.filter(({ name }) => name.startsWith('pwrite'))
+  const syncs = fileCalls.filter(({ name }) => name === 'fdatasync' || name === 'fsync')
   let written = 0
   let next = 0
   const found = syncs.map(({ beganMs, endedMs }) => {
@@ -67,7 +67,7 @@ function syncsOf(file: string, calls: readonly FileCall[]): Sync[] {
   return found.sort((a, b) => a.endedMs - b.endedMs)
 }
 
-/** Syncs of a file after one of it had failed: the page cache calls the lost pages clean, so they prove nothing. */
+/** Finds fsyncs after a failed fsync of the same file. They prove nothing: the lost pages are marked clean. */
 export function syncsAfterFailure(calls: readonly FileCall[]): string[] {
   const failed = new Map<string, number>()
   const found: string[] = []

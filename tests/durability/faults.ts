@@ -1,5 +1,4 @@
 // Collects the faults that a durability test finds: counts each kind and describes the first few.
-/** What must not be. The first few of each kind are kept in words, the others are counted. */
 export type FaultKind =
   | 'lost'
   | 'duplicated'
@@ -38,7 +37,7 @@ export class Faults {
     return [...this.#kinds.keys()].sort()
   }
 
-  /** Forgets one kind: for runs in which it is expected. */
+  /** Removes and counts the faults of one kind, for runs that expect them. */
   take(kind: FaultKind): number {
     const { count = 0 } = this.#kinds.get(kind) ?? {}
     this.#kinds.delete(kind)

@@ -9,15 +9,15 @@ import { Load, type TopicPlan } from './load.ts'
 import { mountTmpfs, obstacle } from './mounts.ts'
 import { type Rig, type RigOptions, seconds, spread } from './rig.ts'
 
-/** Every remedy with the watch of free space, and without it. */
+/** Each remedy runs with and without the free-space thresholds. */
 const CYCLES = 6
 const DISK_BYTES = 32 << 20
-/** Belongs to the rig, as any other file on the disk would. */
+/** The size of a file on the disk that does not belong to the broker. */
 const FOREIGN_BYTES = 8 << 20
 const FILL_MS_MAX = 60_000
 const BACK_MS_MAX = 30_000
-const REFUSALS = 30
-/** Records that show that service is back. */
+const REJECTIONS = 30
+/** The number of records that prove that writes have resumed. */
 const BACK_RECORDS = 500
 const STORAGE_ERROR = 'KAFKA_STORAGE_ERROR'
 const CONFIG = {
@@ -25,17 +25,17 @@ const CONFIG = {
   'log.segment.delete.delay.ms': '50',
   'log.level': 'warn'
 }
-/** Producers are refused by the disk itself, not before it is full. */
-const UNWATCHED = { ...CONFIG, 'log.dir.free.refuse.bytes': '0', 'log.dir.free.warn.bytes': '0' }
+/** Disables the free-space thresholds, so that writes fail only when the disk is full. */
+const NO_THRESHOLDS = { ...CONFIG, 'log.dir.free.refuse.bytes': '0', 'log.dir.free.warn.bytes': '0' }
 
-/** How room is made again; each cycle takes the next. */
+/** The ways to free disk space, one per cycle. */
 const REMEDIES = ['a foreign file goes', 'DeleteRecords', 'a topic is deleted'] as const
 type Remedy = (typeof REMEDIES)[number]
 
 interface System {
   readonly broker: SpawnedBroker
   readonly load: Load
-  /** Fills the disk beside the others when its topic is to be deleted. */
+  /** A second load, whose topic is deleted to free space. */
   readonly filler: Load
   readonly foreignFile: string
 }
@@ -45,7 +45,7 @@ function topic(name: string): TopicPlan {
   return { name, partitions: 2, configs, retentionBytes: -1, trimAbove: 0 }
 }
 
-/** A tmpfs that fills up: writes are refused by name, reads go on, and room brings service back. */
+/** Fills a tmpfs. Writes must get KAFKA_STORAGE_ERROR until space is freed, and reads must continue. */
 export const fullDiskRig: Rig = async options => {
   const reason = obstacle(['mount', 'umount'], true)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
@@ -53,7 +53,7 @@ export const fullDiskRig: Rig = async options => {
   const lines: string[] = []
   const backMs: number[] = []
   let acknowledged = 0
-  let refused = 0
+  let rejected = 0
   const cycles = options.cycles ?? CYCLES
   for (let cycle = 0; cycle < cycles; cycle++) {
     const remedy = REMEDIES[cycle % REMEDIES.length] as Remedy
@@ -62,14 +62,14 @@ export const fullDiskRig: Rig = async options => {
     const name = isWatched ? remedy : `${remedy}, to the last byte`
     lines.push(...found.faults.map(text => `cycle ${cycle + 1}, ${name}: ${text}`))
     acknowledged += found.acknowledgedCount
-    refused += found.refusedCount
+    rejected += found.refusedCount
     if (!Number.isNaN(found.backMs)) backMs.push(found.backMs)
     if (found.faults.length === 0) options.say(`full-disk: ${name}: back after ${found.backMs.toFixed(0)} ms`)
   }
   lines.push(...(await fillOneOfTwo(options)).map(text => `one of two log.dirs: ${text}`))
   const verdict = lines.length > 0 ? 'failed' : 'passed'
   lines.unshift(
-    `${cycles} disks filled, ${acknowledged} records acknowledged, ${refused} times ${STORAGE_ERROR}, ${seconds(beganMs)}`,
+    `${cycles} disks filled, ${acknowledged} records acknowledged, ${rejected} times ${STORAGE_ERROR}, ${seconds(beganMs)}`,
     `room until ${BACK_RECORDS} records more: ${spread(backMs)}`
   )
   return { verdict, lines }
@@ -90,7 +90,7 @@ async function fillOnce(remedy: Remedy, isWatched: boolean, options: RigOptions)
   const home = mountTmpfs(DISK_BYTES, cleanup)
   const foreignFile = `${home}/foreign`
   fs.writeFileSync(foreignFile, Buffer.alloc(FOREIGN_BYTES))
-  const [broker] = await startBroker(cleanup, { config: isWatched ? CONFIG : UNWATCHED, dataDir: `${home}/data` })
+  const [broker] = await startBroker(cleanup, { config: isWatched ? CONFIG : NO_THRESHOLDS, dataDir: `${home}/data` })
   const loads = ['kept', 'filler'].map((name, index) => {
     const load = new Load({
       bootstrap: broker.bootstrap,
@@ -112,7 +112,7 @@ async function fillOnce(remedy: Remedy, isWatched: boolean, options: RigOptions)
   try {
     await fill(system, remedy)
     await readWhileFull(system, seed)
-    backMs = await makeRoom(system, remedy)
+    backMs = await freeSpace(system, remedy)
     await lastCheck(system)
   } catch (error) {
     load.faults.add(
@@ -127,13 +127,13 @@ async function fillOnce(remedy: Remedy, isWatched: boolean, options: RigOptions)
   return { faults, acknowledgedCount, refusedCount, backMs }
 }
 
-/** Something else fills one log directory, the one with the metadata: the other stays in service, and then both are. */
+/** Fills the log directory that has the metadata. The other must stay available, and finally both must be. */
 async function fillOneOfTwo({ seed, cleanup: outer }: RigOptions): Promise<readonly string[]> {
   const cleanup = new Cleanup()
   outer.throwIfOver()
   const undo = outer.add('one of two full disks', () => cleanup.run())
   const homes = [mountTmpfs(DISK_BYTES, cleanup), mountTmpfs(8 * DISK_BYTES, cleanup)]
-  const config = { ...UNWATCHED, 'log.dirs': homes.map(home => `${home}/data`).join(',') }
+  const config = { ...NO_THRESHOLDS, 'log.dirs': homes.map(home => `${home}/data`).join(',') }
   const [broker] = await startBroker(cleanup, { config })
   const load = new Load({
     bootstrap: broker.bootstrap,
@@ -163,23 +163,23 @@ async function serveBeside(broker: SpawnedBroker, load: Load, foreignFile: strin
   load.gate.open()
   await isServed('both directories are served')
   fillUp(foreignFile)
-  await until(() => refusalsOf(load) >= REFUSALS || !broker.isRunning, 'the full directory refuses', FILL_MS_MAX)
+  await until(() => rejectionsOf(load) >= REJECTIONS || !broker.isRunning, 'the full directory refuses', FILL_MS_MAX)
   await isServed('the other directory is served')
-  await hold(load)
+  await pauseLoads(load)
   await load.check()
   await broker.kill()
   await broker.start()
   load.gate.open()
   await isServed('the other directory is served after a kill')
-  await hold(load)
+  await pauseLoads(load)
   await load.check()
   fs.rmSync(foreignFile)
   await load.drain()
-  await hold(load)
+  await pauseLoads(load)
   await load.check()
 }
 
-/** Nothing is left of the disk that the file is on. */
+/** Writes to the file until its disk is full. */
 function fillUp(file: string): void {
   const fd = fs.openSync(file, 'w')
   try {
@@ -195,29 +195,29 @@ function fillUp(file: string): void {
   }
 }
 
-const refusalsOf = (load: Load): number => load.refusals.get(STORAGE_ERROR) ?? 0
+const rejectionsOf = (load: Load): number => load.refusals.get(STORAGE_ERROR) ?? 0
 
 async function fill({ broker, load, filler }: System, remedy: Remedy): Promise<void> {
   load.gate.open()
   if (remedy === 'a topic is deleted') filler.gate.open()
   await until(
-    () => refusalsOf(load) >= REFUSALS || !broker.isRunning,
-    `${REFUSALS} times ${STORAGE_ERROR}`,
+    () => rejectionsOf(load) >= REJECTIONS || !broker.isRunning,
+    `${REJECTIONS} times ${STORAGE_ERROR}`,
     FILL_MS_MAX
   )
   if (!broker.isRunning) throw new Error('the broker ended on the full disk')
   if (!broker.output.includes('"event":"disk_full"'))
     load.faults.add('broker', 'the log does not say that the disk is full')
-  await hold(load, filler)
+  await pauseLoads(load, filler)
 }
 
-/** No producer sends; what was under way is answered. */
-async function hold(...loads: readonly Load[]): Promise<void> {
+/** Pauses the producers, and waits for in-flight responses. */
+async function pauseLoads(...loads: readonly Load[]): Promise<void> {
   for (const { gate } of loads) gate.close()
   await sleep(300)
 }
 
-/** Readers are served on the full disk, also by a broker that was killed on it and one that was stopped. */
+/** Checks that reads work on the full disk, also after a kill or a graceful shutdown. */
 async function readWhileFull({ broker, load }: System, seed: number): Promise<void> {
   await load.check()
   if (seed % 2 === 0) await broker.kill()
@@ -227,19 +227,19 @@ async function readWhileFull({ broker, load }: System, seed: number): Promise<vo
   }
   await broker.start()
   await load.check()
-  const before = refusalsOf(load)
+  const before = rejectionsOf(load)
   load.gate.open()
-  await until(() => refusalsOf(load) > before || !broker.isRunning, 'the full disk refuses again', FILL_MS_MAX)
+  await until(() => rejectionsOf(load) > before || !broker.isRunning, 'the full disk refuses again', FILL_MS_MAX)
   if (!broker.isRunning) throw new Error('the broker ended on the full disk after its restart')
-  await hold(load)
+  await pauseLoads(load)
   await load.check()
   await broker.kill()
   await broker.start()
   await load.check()
 }
 
-/** Milliseconds until records are taken again. */
-async function makeRoom({ load, filler, foreignFile }: System, remedy: Remedy): Promise<number> {
+/** Returns the milliseconds until the broker accepts writes again. */
+async function freeSpace({ load, filler, foreignFile }: System, remedy: Remedy): Promise<number> {
   const beganMs = performance.now()
   const before = load.acknowledgedCount
   load.gate.open()
@@ -255,7 +255,7 @@ async function makeRoom({ load, filler, foreignFile }: System, remedy: Remedy): 
 
 async function lastCheck({ broker, load }: System): Promise<void> {
   await load.drain()
-  await hold(load)
+  await pauseLoads(load)
   await load.check()
   const code = await broker.terminate()
   if (code !== 0) load.faults.add('broker', `an orderly stop ended with ${code}`)

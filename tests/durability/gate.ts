@@ -1,5 +1,4 @@
 // Pauses and resumes the producers of a durability test while it reads everything back.
-/** Lets producers run, or holds them while the rig reads everything back. */
 export class Gate {
   #opened = Promise.withResolvers<void>()
   #isOpen = false

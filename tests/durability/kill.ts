@@ -9,10 +9,10 @@ import { type Rig, type RigOptions, type RigReport, seconds, spread } from './ri
 const CYCLES = 10
 const LOAD_MS_MAX = 600
 const SPAWN_MS_MAX = 500
-/** About as long as an orderly stop of this load takes. */
+/** About the duration of a graceful shutdown under this load. */
 const STOP_MS_MAX = 80
 
-/** kill −9 leaves the page cache alone, so the relaxed flush policy promises as much here as the default. */
+/** The page cache survives SIGKILL, so flush.policy=os must be as durable here as the default policy. */
 export const KILL_TOPICS: readonly TopicPlan[] = [
   {
     name: 'trimmed',
@@ -48,11 +48,10 @@ type Moment = 'load' | 'spawn' | 'stop'
 interface Tally {
   readonly recoveryMs: number[]
   readonly moments: Record<Moment, number>
-  /** Orderly stops that ended before the kill came. */
+  /** The number of graceful shutdowns that completed before the kill. */
   stopsEnded: number
 }
 
-/** kill −9 at random moments under load, everything read back after each start. */
 export const killRig: Rig = async options => {
   const beganMs = performance.now()
   const cycles = options.cycles ?? CYCLES
@@ -81,9 +80,9 @@ export const killRig: Rig = async options => {
   try {
     if (load.faults.isEmpty) await lastCheck(broker, load)
   } catch (error) {
-    const refused = JSON.stringify([...load.refusals])
-    const said = `${(error as Error).message}; refused: ${refused}; the broker printed:\n${broker.output.slice(-2000)}`
-    load.faults.add('broker', said)
+    const rejections = JSON.stringify([...load.refusals])
+    const detail = `${(error as Error).message}; refused: ${rejections}; the broker printed:\n${broker.output.slice(-2000)}`
+    load.faults.add('broker', detail)
   }
   return report({ options, load, tally, cycle, beganMs, output: broker.output })
 }
@@ -106,7 +105,7 @@ async function killOnce(
   } else await broker.kill()
   await trimming
   if (moment === 'spawn') {
-    // Producers find whatever part of it is there already.
+    // The producers keep sending to the partly started broker.
     const starting = broker.start().catch(() => undefined)
     await sleep(prng.below(SPAWN_MS_MAX))
     if (broker.isRunning) await broker.kill()
@@ -131,7 +130,7 @@ async function checkAfterStart(broker: SpawnedBroker, load: Load, tally: Tally):
   }
 }
 
-/** Everything owed is delivered, and is there after an orderly stop. */
+/** Delivers all pending records, and checks that they survive a graceful shutdown. */
 async function lastCheck(broker: SpawnedBroker, load: Load): Promise<void> {
   await load.drain()
   load.gate.close()

@@ -5,12 +5,12 @@ import { Faults } from './faults.ts'
 import { PartitionLedger, type PartitionRead, type ReadRecord } from './ledger.ts'
 import { makeValue, readValue } from './values.ts'
 
-// The checker itself must be able to fail: each kind of damage is planted once into a history that is fine.
+// Proves that the checker can fail: each kind of fault is injected into a valid history.
 
 const A = 1
 const B = 2
 
-/** Offsets from `logStartOffset` on, 'A0' is record 0 of producer A, '!' one whose bytes are wrong. */
+/** Parses one word per offset: 'A0' is record 0 of producer A, and '!' is a corrupt record. */
 function reading(text: string, logStartOffset = 0): PartitionRead {
   const records = text.split(' ').map((word, index): ReadRecord => {
     const offset = logStartOffset + index
@@ -22,7 +22,7 @@ function reading(text: string, logStartOffset = 0): PartitionRead {
 
 let ledger: PartitionLedger
 
-/** A sent 0 … 3 in two batches and has both acknowledged, B sent 0 … 2, of which 2 was not answered. */
+/** A sent records 0 … 3 in two acknowledged batches. B sent 0 … 2, and got no response for 2. */
 beforeEach(() => {
   ledger = new PartitionLedger('t-0')
   ledger.join(A, 'idempotent')
@@ -117,9 +117,9 @@ test('any single record taken away, doubled or exchanged is noticed', () => {
       const at = prng.below(count)
       const other = (at + 1 + prng.below(count - 1)) % count
       const taken = words[at] as string
-      const damage = prng.below(3)
-      if (damage === 0) words.splice(at, 1)
-      else if (damage === 1) words.splice(at, 0, taken)
+      const faultKind = prng.below(3)
+      if (faultKind === 0) words.splice(at, 1)
+      else if (faultKind === 1) words.splice(at, 0, taken)
       else {
         words[at] = words[other] as string
         words[other] = taken

@@ -3,9 +3,8 @@ import { historyFaults } from '@streambus/testkit'
 import type { Faults } from './faults.ts'
 
 /**
- * How a producer behaves, which decides what may be in the log besides what was acknowledged:
- * `idempotent` sends again what was not answered and never appears twice; `retrying` sends one batch at a time, and a
- * batch that it sent again may be there as often as it was sent; `once` never sends anything again.
+ * A producer's retry policy, which determines the duplicates allowed in the log. `idempotent` retries without
+ * duplicates. `retrying` has one batch in flight, which may appear once per attempt. `once` never retries.
  */
 export type Discipline = 'idempotent' | 'retrying' | 'once'
 
@@ -15,7 +14,7 @@ export interface Entry {
   readonly batchStart: number
   attempts: number
   isAcknowledged: boolean
-  /** −1 until the answer names it. */
+  /** The record's offset, or −1 until a response reports it. */
   offset: number
 }
 
@@ -32,7 +31,7 @@ export interface PartitionRead {
   readonly logStartOffset: number
   readonly endOffset: number
   readonly records: readonly ReadRecord[]
-  /** Of the batches that were fetched. */
+  /** The total size of the fetched batches. */
   readonly sizeBytes: number
 }
 
@@ -46,7 +45,7 @@ class ProducerEntries {
     this.discipline = discipline
   }
 
-  /** Entries are contiguous in sequence: what is forgotten is forgotten from the front. */
+  /** Sequences are contiguous, because entries are removed only from the front. */
   at(sequence: number): Entry | undefined {
     const first = this.entries[0]
     return first === undefined ? undefined : this.entries[sequence - first.sequence]
@@ -60,15 +59,15 @@ class ProducerEntries {
 }
 
 /**
- * What one partition owes: written by the producers of the rig in the rig's own process, so that it survives whatever
- * happens to the broker. `check` judges a complete read against it.
+ * The records that a partition must contain. The ledger lives in the test's process, so it survives broker crashes.
+ * `check` compares a complete read with it.
  */
 export class PartitionLedger {
   readonly name: string
   acknowledgedCount = 0
   readonly #retentionBytes: number
   readonly #producers = new Map<number, ProducerEntries>()
-  /** What was acknowledged or once read at an offset must be there for ever. */
+  /** The record that was acknowledged or read at each offset, which must never change. */
   readonly #expected = new Map<number, string>()
   #deletionRequested = 0
   #deletionAcknowledged = 0
@@ -85,26 +84,26 @@ export class PartitionLedger {
 
   /** The next `count` records of a producer, about to be sent for the first time. */
   sent(producer: number, batchStart: number, count: number): void {
-    const { entries } = this.#of(producer)
+    const { entries } = this.#historyOf(producer)
     for (let index = 0; index < count; index++) {
       entries.push({ sequence: batchStart + index, batchStart, attempts: 1, isAcknowledged: false, offset: -1 })
     }
   }
 
   sentAgain(producer: number, batchStart: number, count: number): void {
-    const of = this.#of(producer)
+    const history = this.#historyOf(producer)
     for (let index = 0; index < count; index++) {
-      const entry = of.at(batchStart + index)
+      const entry = history.at(batchStart + index)
       if (entry !== undefined) entry.attempts++
     }
   }
 
-  /** `baseOffset` −1: the broker had it already and did not say where. */
+  /** `baseOffset` is −1 if the broker reported a duplicate without its offset. */
   acknowledged(producer: number, batchStart: number, count: number, baseOffset: number): void {
-    const of = this.#of(producer)
+    const history = this.#historyOf(producer)
     this.acknowledgedCount += count
     for (let index = 0; index < count; index++) {
-      const entry = of.at(batchStart + index)
+      const entry = history.at(batchStart + index)
       if (entry === undefined) continue
       entry.isAcknowledged = true
       if (baseOffset < 0) continue
@@ -121,27 +120,27 @@ export class PartitionLedger {
     this.#deletionAcknowledged = Math.max(this.#deletionAcknowledged, offset)
   }
 
-  /** Adds what is wrong to `faults`, remembers what was read, forgets what was rightly deleted. */
+  /** Adds violations to `faults`, remembers the records read, and drops legitimately deleted ones. */
   check(read: PartitionRead, faults: Faults): void {
     this.#checkLogStart(read, faults)
-    for (const of of this.#producers.values()) of.forgetBelow(read.logStartOffset)
+    for (const history of this.#producers.values()) history.forgetBelow(read.logStartOffset)
     for (const offset of this.#expected.keys()) if (offset < read.logStartOffset) this.#expected.delete(offset)
     this.#checkOffsets(read, faults)
-    for (const [producer, of] of this.#producers) this.#checkProducer(producer, of, { read, faults })
+    for (const [producer, history] of this.#producers) this.#checkProducer(producer, history, { read, faults })
     for (const { offset, producer, sequence } of read.records) this.#expected.set(offset, keyOf(producer, sequence))
   }
 
-  /** Acknowledged records at or above the log start of the last check; what a reader must find. */
+  /** The number of acknowledged records at or above the last check's log start offset. */
   get owed(): number {
     let count = 0
     for (const { entries } of this.#producers.values()) for (const entry of entries) if (entry.isAcknowledged) count++
     return count
   }
 
-  #of(producer: number): ProducerEntries {
-    const of = this.#producers.get(producer)
-    if (of === undefined) throw new Error(`${this.name}: producer ${producer} did not join`)
-    return of
+  #historyOf(producer: number): ProducerEntries {
+    const history = this.#producers.get(producer)
+    if (history === undefined) throw new Error(`${this.name}: producer ${producer} did not join`)
+    return history
   }
 
   #checkLogStart({ logStartOffset, sizeBytes }: PartitionRead, faults: Faults): void {
@@ -152,7 +151,7 @@ export class PartitionLedger {
       )
     }
     if (logStartOffset <= this.#deletionRequested) return
-    // Retention counts what was written; the end that nobody was promised may have gone since.
+    // Retention also counted the unacknowledged tail, which may have been lost since.
     const slackBytes = 256 * 1024
     if (this.#retentionBytes >= 0 && sizeBytes + slackBytes >= this.#retentionBytes) return
     faults.add(
@@ -179,65 +178,67 @@ export class PartitionLedger {
         kind,
         `${this.name}: offset ${offset} held ${key} and now ${present ?? `is beyond the end, ${endOffset}`}`
       )
-      // Said once: the next check judges what is written from here on.
+      // Report the fault only once.
       this.#expected.delete(offset)
     }
   }
 
   #checkProducer(
     producer: number,
-    of: ProducerEntries,
+    history: ProducerEntries,
     { read, faults }: { readonly read: PartitionRead; readonly faults: Faults }
   ): void {
     const seen = firstCopies(
-      of,
+      history,
       read.records.filter(record => record.isIntact && record.producer === producer)
     )
     const found = historyFaults({
-      sent: of.entries.map(({ sequence }) => String(sequence)),
-      acknowledged: of.entries.filter(({ isAcknowledged }) => isAcknowledged).map(({ sequence }) => String(sequence)),
+      sent: history.entries.map(({ sequence }) => String(sequence)),
+      acknowledged: history.entries
+        .filter(({ isAcknowledged }) => isAcknowledged)
+        .map(({ sequence }) => String(sequence)),
       read: seen.map(String)
     })
     for (const kind of ['lost', 'duplicated', 'reordered', 'unknown'] as const) {
       for (const value of found[kind])
-        faults.add(kind, `${this.name}: record ${value} of producer ${producer} (${of.discipline})`)
+        faults.add(kind, `${this.name}: record ${value} of producer ${producer} (${history.discipline})`)
     }
-    // Said once, as for offsets.
-    for (const value of found.lost) (of.at(Number(value)) as Entry).isAcknowledged = false
-    if (of.discipline === 'once') return
+    // Report each lost record only once.
+    for (const value of found.lost) (history.at(Number(value)) as Entry).isAcknowledged = false
+    if (history.discipline === 'once') return
     seen.forEach((sequence, index) => {
       const before = seen[index - 1]
       if (before === undefined || sequence <= before + 1) return
-      faults.add('gap', `${this.name}: producer ${producer} (${of.discipline}): ${sequence} follows ${before}`)
+      faults.add('gap', `${this.name}: producer ${producer} (${history.discipline}): ${sequence} follows ${before}`)
     })
   }
 }
 
-/** Sequences in the order of their offsets, without the copies that a retrying producer has a right to. */
-function firstCopies(of: ProducerEntries, records: readonly ReadRecord[]): number[] {
-  if (of.discipline !== 'retrying') return records.map(({ sequence }) => sequence)
+/** The sequences in offset order, without the duplicates that a `retrying` producer may cause. */
+function firstCopies(history: ProducerEntries, records: readonly ReadRecord[]): number[] {
+  if (history.discipline !== 'retrying') return records.map(({ sequence }) => sequence)
   const copies = new Map<number, number>()
   const kept: number[] = []
-  for (const { sequence } of withoutHalfCopy(of, records)) {
-    const entry = of.at(sequence)
+  for (const { sequence } of withoutPartialBatch(history, records)) {
+    const entry = history.at(sequence)
     const earlier = copies.get(sequence) ?? 0
     copies.set(sequence, earlier + 1)
     const latest = kept.at(-1)
-    // One batch at a time: a copy comes right after the batch itself, before anything that was sent later.
-    const isInPlace = latest !== undefined && entry !== undefined && of.at(latest)?.batchStart === entry.batchStart
+    // With one batch in flight, a duplicate directly follows its original.
+    const isInPlace = latest !== undefined && entry !== undefined && history.at(latest)?.batchStart === entry.batchStart
     if (earlier > 0 && isInPlace && earlier < entry.attempts) continue
     kept.push(sequence)
   }
   return kept
 }
 
-/** The log start may lie within a copy; when a whole one follows, the order is to be judged by that. */
-function withoutHalfCopy(of: ProducerEntries, records: readonly ReadRecord[]): readonly ReadRecord[] {
+/** Drops a partial batch at the log start if a complete duplicate follows it. */
+function withoutPartialBatch(history: ProducerEntries, records: readonly ReadRecord[]): readonly ReadRecord[] {
   const first = records[0]
-  const batchStart = first === undefined ? undefined : of.at(first.sequence)?.batchStart
+  const batchStart = first === undefined ? undefined : history.at(first.sequence)?.batchStart
   if (first === undefined || batchStart === undefined || first.sequence === batchStart) return records
   const whole = records.findIndex(({ sequence }) => sequence === batchStart)
   const isCopy =
-    whole > 0 && records.slice(0, whole).every(({ sequence }) => of.at(sequence)?.batchStart === batchStart)
+    whole > 0 && records.slice(0, whole).every(({ sequence }) => history.at(sequence)?.batchStart === batchStart)
   return isCopy ? records.slice(whole) : records
 }

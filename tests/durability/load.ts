@@ -16,7 +16,7 @@ export interface TopicPlan {
   readonly configs: Readonly<Record<string, string>>
   /** As in `configs`; −1 without retention by size. */
   readonly retentionBytes: number
-  /** DeleteRecords is called once a partition keeps more records than this; 0: never. */
+  /** DeleteRecords is called once a partition has more records than this. 0 disables it. */
   readonly trimAbove: number
 }
 
@@ -38,10 +38,10 @@ interface Part {
 const CODECS: readonly CodecName[] = ['none', 'none', 'lz4', 'zstd']
 const DRAIN_MS_MAX = 30_000
 const REQUEST_MS = 30_000
-/** The rig's own answer may go with the broker that it kills. */
+/** The timeout of deletions, whose response is lost if the broker is killed. */
 const TRIM_MS = 5000
 
-/** All producers of a run, the ledgers they write, and the reader that judges. */
+/** The producers of a run, with the ledger of each partition. */
 export class Load {
   readonly faults = new Faults()
   readonly gate = new Gate()
@@ -72,7 +72,7 @@ export class Load {
     return this.#parts.reduce((sum, { ledger }) => sum + ledger.acknowledgedCount, 0)
   }
 
-  /** Refusals of all producers, by name. */
+  /** The error responses of all producers, counted by error name. */
   get refusals(): ReadonlyMap<string, number> {
     const all = new Map<string, number>()
     for (const { refusals } of this.#producers)
@@ -82,7 +82,7 @@ export class Load {
 
   /** Creates the topics. */
   async prepare(): Promise<void> {
-    await this.#with(async connection => {
+    await this.#withConnection(async connection => {
       const topics = this.#options.topics.map(({ name, partitions, configs }) => ({
         name,
         numPartitions: partitions,
@@ -90,8 +90,8 @@ export class Load {
         assignments: [],
         configs: Object.entries(configs).map(([key, value]) => ({ name: key, value }))
       }))
-      const answer = await connection.send(createTopicsApi, { topics })
-      for (const { name, errorCode, errorMessage } of answer.topics) {
+      const response = await connection.send(createTopicsApi, { topics })
+      for (const { name, errorCode, errorMessage } of response.topics) {
         if (errorCode !== 0) throw new Error(`topic ${name}: ${errorByCode(errorCode).name}: ${errorMessage ?? ''}`)
       }
     })
@@ -99,7 +99,7 @@ export class Load {
 
   /** Deletes the topics. The broker must run. */
   async remove(): Promise<void> {
-    await this.#with(async connection => {
+    await this.#withConnection(async connection => {
       const topicNames = this.#options.topics.map(({ name }) => name)
       const { responses } = await connection.send(deleteTopicsApi, { topicNames, timeoutMs: TRIM_MS }, { version: 5 })
       for (const { name, errorCode } of responses) {
@@ -118,7 +118,7 @@ export class Load {
     await this.#running
   }
 
-  /** Nothing new is sent, everything owed is sent again until it is acknowledged. The broker must run. */
+  /** Stops new records, and retries pending ones until they are acknowledged. The broker must be running. */
   async drain(): Promise<void> {
     this.gate.open()
     for (const producer of this.#producers) producer.drain()
@@ -130,9 +130,9 @@ export class Load {
     for (const producer of this.#producers) producer.resume()
   }
 
-  /** Reads every partition back and judges it. Producers must be held. */
+  /** Reads every partition and checks it against its ledger. The producers must be paused. */
   async check(): Promise<Faults> {
-    await this.#with(async connection => {
+    await this.#withConnection(async connection => {
       for (const { place, ledger } of this.#parts) {
         const read = await readPartition(connection, place)
         this.readCount += read.records.length
@@ -147,16 +147,16 @@ export class Load {
     for (const part of this.#parts) {
       if (part.trimAbove === 0 || part.ledger.owed < part.trimAbove) continue
       try {
-        await this.#with(connection => this.#trimOne(connection, part), TRIM_MS)
+        await this.#withConnection(connection => this.#trimOne(connection, part), TRIM_MS)
       } catch {
-        // Killed meanwhile: requested and not acknowledged, which the ledger knows.
+        // The broker was killed. The ledger allows for an unacknowledged deletion.
       }
     }
   }
 
   /** Deletes all records there are. Throws when it cannot. */
   async clear(): Promise<void> {
-    await this.#with(async connection => {
+    await this.#withConnection(async connection => {
       for (const part of this.#parts) {
         const errorCode = await this.#deleteBefore(connection, part, await offsetAt(connection, part.place, LATEST))
         if (errorCode !== 0) throw new Error(`DeleteRecords of ${part.ledger.name}: ${errorByCode(errorCode).name}`)
@@ -173,11 +173,11 @@ export class Load {
   async #deleteBefore(connection: Connection, { place, ledger }: Part, offset: number): Promise<number> {
     ledger.deletionRequested(offset)
     const partitions = [{ partitionIndex: place.partition, offset }]
-    const answer = await connection.send(deleteRecordsApi, {
+    const response = await connection.send(deleteRecordsApi, {
       topics: [{ name: place.topic, partitions }],
       timeoutMs: TRIM_MS
     })
-    const { errorCode = -1, lowWatermark = -1 } = answer.topics[0]?.partitions[0] ?? {}
+    const { errorCode = -1, lowWatermark = -1 } = response.topics[0]?.partitions[0] ?? {}
     if (errorCode === Errors.NONE.code) ledger.deletionAcknowledged(lowWatermark)
     return errorCode
   }
@@ -202,7 +202,7 @@ export class Load {
     })
   }
 
-  async #with<T>(run: (connection: Connection) => Promise<T>, requestTimeoutMs = REQUEST_MS): Promise<T> {
+  async #withConnection<T>(run: (connection: Connection) => Promise<T>, requestTimeoutMs = REQUEST_MS): Promise<T> {
     const connection = await Connection.open({ address: this.#address, clientId: 'durability-rig', requestTimeoutMs })
     try {
       return await run(connection)

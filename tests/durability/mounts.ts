@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from './cleanup.ts'
 
-/** Why a rig cannot run here, in a sentence; null when all its tools are there and it may mount, if it must. */
+/** Returns why a test cannot run here, or null if it has its tools and permissions. */
 export function obstacle(tools: readonly string[], mustMount: boolean): string | null {
   if (process.platform !== 'linux') return `this rig needs Linux, not ${process.platform}`
   if (mustMount && process.getuid?.() !== 0) return 'only root may mount'
@@ -20,7 +20,7 @@ function run(command: string, ...rest: readonly string[]): void {
   execFileSync(command, rest, { stdio: ['ignore', 'ignore', 'pipe'], env })
 }
 
-/** A tmpfs of `sizeBytes`, for so many `files`, mounted until `cleanup` runs. Throws what mount(8) says. */
+/** Mounts a tmpfs until `cleanup` runs. `files` limits the inodes. Throws the error of mount(8). */
 export function mountTmpfs(sizeBytes: number, cleanup: Cleanup, files?: number): string {
   const home = tempDir('tmpfs')
   cleanup.add('mount point', () => home.remove())
@@ -31,17 +31,16 @@ export function mountTmpfs(sizeBytes: number, cleanup: Cleanup, files?: number):
 }
 
 /**
- * ext4 on a loop device whose power can be cut. What that models: the file system's shutdown call refuses every
- * write-back from that moment on, so whatever was only in the page cache, or in a journal transaction without its
- * commit record, is gone after the next mount. What it does not model: a device that loses or reorders what it had
- * confirmed. The image below the loop device keeps all that reached it, flushed or not.
+ * ext4 on a loop device, with simulated power loss. Shutting down the file system stops all write-back, so data that is
+ * only in the page cache or in an uncommitted journal transaction is lost. A device that loses or reorders completed
+ * writes is not modeled: the image keeps every write that reached it, flushed or not.
  */
 export class LoopDisk {
   readonly path: string
   readonly #image: string
   #isMounted = false
 
-  /** Made and mounted; gone when `cleanup` runs. Throws what mkfs(8) or mount(8) says. */
+  /** Creates and mounts the file system until `cleanup` runs. Throws the error of mkfs(8) or mount(8). */
   constructor(sizeBytes: number, cleanup: Cleanup) {
     const home = tempDir('loop')
     cleanup.add('loop image', () => home.remove())
@@ -56,14 +55,14 @@ export class LoopDisk {
   }
 
   /**
-   * From here on nothing reaches the device. With `commitsJournal` the running transaction is still written, as if the
-   * cut came right after a commit; data=ordered then writes what new sizes of files cover.
+   * Simulates a power loss. With `commitsJournal`, ext4 first commits its running transaction, and data=ordered then
+   * also writes the data up to the new file sizes.
    */
   cut(options: { readonly commitsJournal: boolean }): void {
     run('xfs_io', '-x', '-c', options.commitsJournal ? 'shutdown -f' : 'shutdown', this.path)
   }
 
-  /** What the machine finds after the power is back. Nobody may have a file open. */
+  /** Simulates the reboot after a power loss. No file may be open. */
   remount(): void {
     this.#unmount()
     this.#mount()
@@ -83,7 +82,7 @@ export class LoopDisk {
 
 /** Writes only these bytes of a file back, as the kernel may at any time, in any order. */
 export function writeBack(file: string, ranges: readonly { readonly at: number; readonly bytes: number }[]): void {
-  // One flag at a time: of several xfs_io (6.1) takes the last and forgets the others.
+  // Pass one flag per command, because xfs_io 6.1 uses only the last flag.
   const steps = ['-w', '-a'].flatMap(flag => ranges.map(({ at, bytes }) => `sync_range ${flag} ${at} ${bytes}`))
   run('xfs_io', ...steps.flatMap(step => ['-c', step]), file)
 }

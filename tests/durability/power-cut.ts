@@ -17,10 +17,10 @@ const SPAWN_MS_MAX = 400
 /** Producers send all the time, so a broker without a disk notices within a few syncs. */
 const SELF_END_MS_MAX = 5000
 const PAGE_BYTES = 4096
-/** How far behind the end pages are written back: with the default policy little is ever unsynced. */
+/** Write-back starts within this many pages of a file's end. The default flush policy leaves little unsynced. */
 const PAGES_BACK = 8
 const PAGES_BACK_RELAXED = 256
-/** Enough for whole batches, so that some come after a hole. */
+/** Enough pages for whole batches, so that some valid batches follow unwritten pages. */
 const PAGES_AT_ONCE = 12
 
 const SYNCED_TOPICS = KILL_TOPICS.filter(({ configs }) => configs['flush.policy'] === 'synced')
@@ -36,11 +36,10 @@ interface Tally {
   cuts: number
   cutsAtStart: number
   endedItself: number
-  /** Cuts after which a start kept a torn end aside. */
+  /** The number of power losses after which recovery saved a `.torn` file. */
   torn: number
 }
 
-/** ext4 on a loop device, shut down under load: what was acknowledged is there after the next mount. */
 export const powerCutRig: Rig = async options => {
   const reason = obstacle(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
@@ -66,9 +65,9 @@ export const powerCutRig: Rig = async options => {
 }
 
 /**
- * The same cut with flush.policy=os, where the whole active segment is at stake: acknowledged records may go, but only
- * from the end, and what is left must be as it was sent. A topic of its own each time, for what is lost cannot be owed.
- * Returns how many records each cut lost; when none lost any, the cut does not cut.
+ * Cuts the power with flush.policy=os, which may lose acknowledged records of the active segment, but only from its
+ * end. Each cycle uses a new topic, so that lost records are not expected later. Returns the number of records lost per
+ * cycle. If no cycle loses any, the simulated power loss is ineffective.
  */
 async function relaxedCuts(system: System, options: RigOptions, tally: Tally): Promise<number[] | RigReport> {
   const losses: number[] = []
@@ -82,7 +81,8 @@ async function relaxedCuts(system: System, options: RigOptions, tally: Tally): P
     load.begin()
     load.gate.open()
     await sleep(100 + system.prng.below(400))
-    if (system.prng.chance(0.8)) scatter(system.disk, system.prng, { pagesBack: PAGES_BACK_RELAXED, picks: 20 })
+    if (system.prng.chance(0.8))
+      writeBackRandomly(system.disk, system.prng, { pagesBack: PAGES_BACK_RELAXED, picks: 20 })
     system.disk.cut({ commitsJournal: system.prng.chance(0.7) })
     tally.cuts++
     if (system.broker.isRunning) await system.broker.kill()
@@ -92,7 +92,7 @@ async function relaxedCuts(system: System, options: RigOptions, tally: Tally): P
     await checkAfterCut(system, load, tally)
     // The ledger names a lost record twice: by its offset and by its producer.
     losses.push(Math.ceil(load.faults.take('lost') / 2))
-    // What a start has accepted and shown to a reader must outlive the next cut, whoever synced it before.
+    // Records that were readable after recovery must survive the next power loss.
     if (load.faults.isEmpty && system.prng.chance(0.6)) await cutIdle(system, load, tally)
     const { faults } = load
     if (!faults.isEmpty) return { verdict: 'failed', lines: ['flush.policy=os, besides loss:', ...faults.lines()] }
@@ -116,10 +116,10 @@ async function cutUnderLoad({ disk, broker, prng }: System, load: Load, tally: T
   load.gate.open()
   const trimming = prng.chance(0.5) ? load.trim() : Promise.resolve()
   await sleep(prng.below(LOAD_MS_MAX))
-  if (prng.chance(0.6)) scatter(disk, prng, { pagesBack: PAGES_BACK, picks: 4 })
+  if (prng.chance(0.6)) writeBackRandomly(disk, prng, { pagesBack: PAGES_BACK, picks: 4 })
   disk.cut({ commitsJournal: prng.chance(0.5) })
   tally.cuts++
-  if (prng.chance(0.3)) await untilItEnds(broker, load, tally)
+  if (prng.chance(0.3)) await waitForExit(broker, load, tally)
   else await sleep(prng.below(30))
   if (broker.isRunning) await broker.kill()
   await trimming
@@ -127,16 +127,20 @@ async function cutUnderLoad({ disk, broker, prng }: System, load: Load, tally: T
   disk.remount()
 }
 
-/** A broker whose disk is gone must not stay and look alive. */
-async function untilItEnds(broker: SpawnedBroker, load: Load, tally: Tally): Promise<void> {
+/** A broker must exit when its disk has failed. */
+async function waitForExit(broker: SpawnedBroker, load: Load, tally: Tally): Promise<void> {
   const deadlineMs = performance.now() + SELF_END_MS_MAX
   while (broker.isRunning && performance.now() < deadlineMs) await sleep(5)
   if (broker.isRunning) load.faults.add('broker', `was alive ${SELF_END_MS_MAX} ms after its disk was gone`)
   else tally.endedItself++
 }
 
-/** Some pages of the ends of some logs reach the disk, others do not: write-back knows no order. */
-function scatter(disk: LoopDisk, prng: SeededPrng, how: { readonly pagesBack: number; readonly picks: number }): void {
+/** Writes back random pages near the ends of some logs, because kernel write-back is unordered. */
+function writeBackRandomly(
+  disk: LoopDisk,
+  prng: SeededPrng,
+  how: { readonly pagesBack: number; readonly picks: number }
+): void {
   for (const file of activeLogs(`${disk.path}/data`)) {
     if (prng.chance(0.4)) continue
     const pages = Math.ceil(fs.statSync(file).size / PAGE_BYTES)
@@ -147,7 +151,7 @@ function scatter(disk: LoopDisk, prng: SeededPrng, how: { readonly pagesBack: nu
     try {
       writeBack(file, ranges)
     } catch {
-      // Rolled and deleted since it was listed.
+      // The segment was rolled and deleted after it was listed.
     }
   }
 }
@@ -161,7 +165,7 @@ function activeLogs(directory: string): string[] {
   })
 }
 
-/** Recovery itself loses its power. */
+/** Cuts the power during recovery. */
 async function cutAtStart({ disk, broker, prng }: System, tally: Tally): Promise<void> {
   const starting = broker.start().catch(() => undefined)
   await sleep(prng.below(SPAWN_MS_MAX))
@@ -184,18 +188,18 @@ async function cutIdle(system: System, load: Load, tally: Tally): Promise<void> 
 async function checkAfterCut({ disk, broker }: System, load: Load, tally: Tally): Promise<void> {
   const beganMs = performance.now()
   try {
-    const before = keptAside(disk)
+    const before = tornFiles(disk)
     await broker.start()
     tally.recoveryMs.push(performance.now() - beganMs)
-    if ([...keptAside(disk)].some(name => !before.has(name))) tally.torn++
+    if ([...tornFiles(disk)].some(name => !before.has(name))) tally.torn++
     await load.check()
   } catch (error) {
     load.faults.add('broker', `${(error as Error).message}; it printed:\n${broker.output.slice(-2000)}`)
   }
 }
 
-/** What earlier starts cut off although whole batches were in it, and kept. */
-function keptAside(disk: LoopDisk): Set<string> {
+/** The files in which recovery has saved truncated tails that contained whole batches. */
+function tornFiles(disk: LoopDisk): Set<string> {
   const names = fs.readdirSync(`${disk.path}/data`, { recursive: true, encoding: 'utf8' })
   return new Set(names.filter(name => name.endsWith('.torn')))
 }

@@ -13,7 +13,7 @@ import { makeValue } from './values.ts'
 const IN_FLIGHT_MAX = 5
 const RECORDS_MAX = 20
 const RECONNECT_MS = 15
-const ANSWER_MS = 20_000
+const RESPONSE_TIMEOUT_MS = 20_000
 
 export interface ProducerOptions {
   readonly id: number
@@ -26,9 +26,9 @@ export interface ProducerOptions {
   readonly gate: Gate
   readonly prng: SeededPrng
   readonly faults: Faults
-  /** Told of each batch whose acknowledgement arrived, at that moment. */
+  /** Called as soon as a batch is acknowledged. */
   readonly onAcknowledged?: (baseOffset: number, recordCount: number) => void
-  /** Pause between batches, 0 … this; sets the load. */
+  /** The maximum pause between batches, which sets the load. */
   readonly pauseMsMax: number
 }
 
@@ -39,7 +39,7 @@ interface Batch {
   isSent: boolean
 }
 
-/** The broker refused a batch, or answered without being asked. */
+/** An error response from the broker. */
 class Refused extends Error {
   readonly code: number
 
@@ -50,15 +50,15 @@ class Refused extends Error {
 }
 
 /**
- * One producer of one partition, acks=all, that never gives up: a lost connection or a refusal makes it connect again
- * and go on as its discipline allows. Everything it sends and hears goes to the ledger first.
+ * An acks=all producer for one partition. After a disconnect or an error, it reconnects and follows its retry policy
+ * (`discipline`). Every send and acknowledgement is first recorded in the ledger.
  */
 export class Producer {
   readonly #options: ProducerOptions
   readonly #window: number
   /** Sent and not acknowledged, oldest first. */
   readonly #pending: Batch[] = []
-  /** Refusals by the name of their error. */
+  /** The error responses, counted by error name. */
   readonly refusals = new Map<string, number>()
   #next = 0
   #producerId = -1
@@ -88,7 +88,7 @@ export class Producer {
           address: this.#options.address,
           clientId: `durability-${this.#options.id}`,
           connectTimeoutMs: 5000,
-          requestTimeoutMs: ANSWER_MS
+          requestTimeoutMs: RESPONSE_TIMEOUT_MS
         })
         await this.#session(this.#connection)
       } catch (error) {
@@ -101,7 +101,7 @@ export class Producer {
     }
   }
 
-  /** Sends nothing new; resolves `run` when nothing is owed any more, or at once when it holds nothing. */
+  /** Stops sending new batches. Pending batches are still delivered. */
   drain(): void {
     this.#isDraining = true
   }
@@ -118,35 +118,35 @@ export class Producer {
 
   async #session(connection: Connection): Promise<void> {
     if (this.#options.discipline === 'idempotent' && this.#producerId < 0) await this.#init(connection)
-    const answers: Promise<void>[] = []
-    const trouble = Promise.withResolvers<void>()
-    // A failure must end the session at once, not when its turn comes.
-    trouble.promise.catch(() => undefined)
+    const inFlight: Promise<void>[] = []
+    const failure = Promise.withResolvers<void>()
+    // A failure must end the session immediately, without waiting for earlier responses.
+    failure.promise.catch(() => undefined)
     const launch = (batch: Batch): void => {
-      const answer = this.#send(connection, batch)
-      answer.catch(trouble.reject)
-      answers.push(answer)
+      const response = this.#send(connection, batch)
+      response.catch(failure.reject)
+      inFlight.push(response)
     }
     for (const batch of this.#pending) launch(batch)
     while (!this.#isStopped && connection.isOpen) {
-      while (answers.length > 0 && answers.length >= this.#window)
-        await Promise.race([answers.shift(), trouble.promise])
+      while (inFlight.length > 0 && inFlight.length >= this.#window)
+        await Promise.race([inFlight.shift(), failure.promise])
       if (this.#isDraining && this.#pending.length === 0) await sleep(5)
-      else if (this.#isDraining) await Promise.race([answers.shift() ?? sleep(5), trouble.promise])
+      else if (this.#isDraining) await Promise.race([inFlight.shift() ?? sleep(5), failure.promise])
       else {
         await this.#options.gate.wait()
         if (!this.#isStopped) launch(this.#newBatch())
         const waitMs = this.#options.prng.below(this.#options.pauseMsMax + 1)
-        await Promise.race([waitMs > 0 ? sleep(waitMs) : yieldOnce(), trouble.promise])
+        await Promise.race([waitMs > 0 ? sleep(waitMs) : yieldOnce(), failure.promise])
       }
     }
   }
 
   async #init(connection: Connection): Promise<void> {
-    const answer = await connection.send(initProducerIdApi, { transactionalId: null, transactionTimeoutMs: 0 })
-    if (answer.errorCode !== Errors.NONE.code) throw new Refused(answer.errorCode)
-    this.#producerId = answer.producerId
-    this.#producerEpoch = answer.producerEpoch
+    const response = await connection.send(initProducerIdApi, { transactionalId: null, transactionTimeoutMs: 0 })
+    if (response.errorCode !== Errors.NONE.code) throw new Refused(response.errorCode)
+    this.#producerId = response.producerId
+    this.#producerEpoch = response.producerEpoch
   }
 
   #newBatch(): Batch {
@@ -175,17 +175,17 @@ export class Producer {
     const { id, topic, partition, ledger } = this.#options
     if (batch.isSent) ledger.sentAgain(id, batch.start, batch.count)
     batch.isSent = true
-    const answer = await connection.send(produceApi, {
+    const response = await connection.send(produceApi, {
       acks: -1,
-      timeoutMs: ANSWER_MS,
+      timeoutMs: RESPONSE_TIMEOUT_MS,
       topicData: [{ name: topic, partitionData: [{ index: partition, records: batch.bytes }] }]
     })
     const { errorCode = Errors.UNKNOWN_SERVER_ERROR.code, baseOffset = -1 } =
-      answer.responses[0]?.partitionResponses[0] ?? {}
+      response.responses[0]?.partitionResponses[0] ?? {}
     if (errorCode === Errors.DUPLICATE_SEQUENCE_NUMBER.code) this.#acknowledged(batch, -1)
     else if (errorCode === Errors.NONE.code) this.#acknowledged(batch, baseOffset)
     else {
-      this.#judge(batch, errorCode)
+      this.#checkError(batch, errorCode)
       throw new Refused(errorCode)
     }
   }
@@ -197,8 +197,8 @@ export class Producer {
     this.#options.ledger.acknowledged(this.#options.id, batch.start, batch.count, baseOffset)
   }
 
-  /** Batches behind a refused one may be refused for that; the oldest has no such excuse. */
-  #judge(batch: Batch, errorCode: number): void {
+  /** A non-retriable error is a fault only for the oldest batch, whose rejection may make later batches fail. */
+  #checkError(batch: Batch, errorCode: number): void {
     const { name, retriable } = errorByCode(errorCode)
     if (retriable || batch !== this.#pending[0]) return
     const who = `producer ${this.#options.id} (${this.#options.discipline}), records from ${batch.start}`

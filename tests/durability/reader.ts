@@ -19,10 +19,7 @@ const READS_MAX = 10
 
 class StartMoved extends Error {}
 
-/**
- * All of a partition from its log start to its end; begins again when retention moves the log start under it. Throws
- * when the broker refuses.
- */
+/** Reads a whole partition, and starts over if retention advances the log start. Throws on an error response. */
 export async function readPartition(connection: Connection, place: Place): Promise<PartitionRead> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -49,21 +46,21 @@ async function readOnce(connection: Connection, place: Place): Promise<Partition
         next = offset + 1
       }
     })
-    // A hole at the end, or an answer without a whole batch: the ledger says so.
+    // The log ends with a gap, or the response has no whole batch. The ledger reports that.
     if (next === before) break
   }
   return { logStartOffset, endOffset, records, sizeBytes }
 }
 
-/** The answer of ListOffsets. Throws when the broker refuses. */
+/** Sends ListOffsets. Throws on an error response. */
 export async function offsetAt(
   connection: Connection,
   { topic, partition }: Place,
   timestamp: number
 ): Promise<number> {
   const partitions = [{ partitionIndex: partition, timestamp }]
-  const answer = await connection.send(listOffsetsApi, { replicaId: -1, topics: [{ name: topic, partitions }] })
-  const { errorCode = -1, offset = -1 } = answer.topics[0]?.partitions[0] ?? {}
+  const response = await connection.send(listOffsetsApi, { replicaId: -1, topics: [{ name: topic, partitions }] })
+  const { errorCode = -1, offset = -1 } = response.topics[0]?.partitions[0] ?? {}
   if (errorCode !== 0) throw new Error(`ListOffsets of ${topic}-${partition}: ${errorByCode(errorCode).name}`)
   return offset
 }
@@ -72,8 +69,8 @@ export async function offsetAt(
 async function fetchFrom(connection: Connection, { topic, partition }: Place, offset: number): Promise<Buffer> {
   const partitions = [{ partition, fetchOffset: offset, partitionMaxBytes: FETCH_BYTES }]
   const body = { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }] }
-  const answer = await connection.send(fetchApi, body, { version: 12 })
-  const { errorCode = -1, records = null } = answer.responses[0]?.partitions[0] ?? {}
+  const response = await connection.send(fetchApi, body, { version: 12 })
+  const { errorCode = -1, records = null } = response.responses[0]?.partitions[0] ?? {}
   if (errorCode !== Errors.NONE.code) {
     const isBelowStart = errorCode === Errors.OFFSET_OUT_OF_RANGE.code
     if (isBelowStart && offset < (await offsetAt(connection, { topic, partition }, EARLIEST))) throw new StartMoved()

@@ -9,20 +9,20 @@ export interface FileCall {
   readonly name: string
   readonly file: string
   readonly beganMs: number
-  /** When the process had its result, an injected delay included. */
+  /** When the call returned, including any injected delay. */
   readonly endedMs: number
   /** −1 for a failure. */
   readonly result: number
-  /** Where a write went; −1 for other calls. */
+  /** The file position of a write, or −1 for other calls. */
   readonly position: number
   readonly isInjected: boolean
 }
 
 export interface Injection {
   readonly call: 'fdatasync' | 'fsync'
-  /** As strace wants it: 'error=EIO:when=3', 'delay_exit=50000'. */
+  /** The fault in strace's syntax, such as 'error=EIO:when=3' or 'delay_exit=50000'. */
   readonly how: string
-  /** The same as in `how`: strace's own times leave it out. */
+  /** The delay that `how` injects, which strace's timings omit. */
   readonly delayMs?: number
 }
 
@@ -31,7 +31,6 @@ const ATTACH_MS_MAX = 10_000
 const END_MS_MAX = 1000
 const LINE = /^(\d+\.\d+) (\w+)\(\d+<([^>]*)>(.*)\) = (-?\d+)(.*?) <([\d.]+)>$/
 
-/** strace on a running process: changes what some calls return, writes down all that touch the contents of files. */
 export class Strace {
   readonly #child: ChildProcess
   readonly #directory: string
@@ -43,29 +42,29 @@ export class Strace {
     this.#delayMs = delayMs
   }
 
-  /** Resolves when it has hold of the process. `directory` takes its output. Throws what it says when it cannot. */
+  /** Resolves once strace is attached, or throws its error output. The trace is written to `directory`. */
   static async attach(pid: number, directory: string, injection: Injection): Promise<Strace> {
     fs.mkdirSync(directory, { recursive: true })
     const inject = `inject=${injection.call}:${injection.how}`
-    // A file for each thread: then no line is cut in two by that of another thread.
+    // Write one file per thread, so that lines are not interleaved.
     const output = ['-ff', '-y', '-s', '0', '-ttt', '-T', '-o', path.join(directory, 'trace')]
     const rest = [...output, '-e', `trace=${TRACED}`, '-e', inject, '-p', String(pid)]
     const child = spawn('strace', rest, { stdio: ['ignore', 'ignore', 'pipe'] })
-    let said = ''
+    let stderr = ''
     const late = setTimeout(() => child.kill('SIGKILL'), ATTACH_MS_MAX)
     try {
       for await (const chunk of child.stderr) {
-        said += String(chunk)
-        if (said.includes('attached')) break
+        stderr += String(chunk)
+        if (stderr.includes('attached')) break
       }
     } finally {
       clearTimeout(late)
     }
-    if (!said.includes('attached')) throw new Error(`strace cannot attach: ${said.trim()}`)
+    if (!stderr.includes('attached')) throw new Error(`strace cannot attach: ${stderr.trim()}`)
     return new Strace(child, directory, injection.delayMs ?? 0)
   }
 
-  /** Lets go of the process, if it still runs, and ends. */
+  /** Detaches from the process, and waits for strace to exit. */
   async end(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
     const exited = once(this.#child, 'exit')
@@ -76,7 +75,7 @@ export class Strace {
     clearTimeout(killer)
   }
 
-  /** What was traced, in the order of beginning. Only when the traced process is gone or was let go. */
+  /** The traced calls, by start time. Call only after the process has exited or strace has detached. */
   calls(): FileCall[] {
     const files = fs.readdirSync(this.#directory)
     const lines = files.flatMap(name => fs.readFileSync(path.join(this.#directory, name), 'utf8').split('\n'))
@@ -85,7 +84,7 @@ export class Strace {
   }
 }
 
-/** Null for a line that is no finished call on a file. */
+/** Returns null unless the line is a completed call on a file. */
 export function parseCall(line: string, delayMs: number): FileCall | null {
   const match = LINE.exec(line)
   if (match === null) return null

@@ -17,7 +17,7 @@ const CYCLES = 10
 const END_MS_MAX = 20_000
 const DELAYED_RUN_MS = 2500
 const DELAY_MS = 40
-/** Many times what the few batches of a closed gate take, delays included. */
+/** Ample time for in-flight batches to complete after the producers pause, including injected delays. */
 const SETTLE_MS = 1000
 const CONFIG = { 'log.level': 'warn' }
 
@@ -27,7 +27,7 @@ function topics(flushPolicy: 'synced' | 'os'): TopicPlan[] {
 }
 
 interface Case extends Injection {
-  /** Whether the broker must end by itself. */
+  /** Whether the fault must make the broker exit. */
   readonly isFatal: boolean
   readonly flushPolicy: 'synced' | 'os'
 }
@@ -47,19 +47,19 @@ interface Outcome {
   readonly acknowledgedCount: number
 }
 
-interface Heard {
+interface ReceivedAck {
   readonly place: Place
   readonly baseOffset: number
   readonly recordCount: number
   readonly atMs: number
 }
 
-/** The n-th sync fails, or takes long: no acknowledgement without one that covers it, no life after a failed one. */
+/** Fails or delays the nth fsync. Every acknowledgement needs an fsync, and a failed fsync must stop the broker. */
 export const syncErrorRig: Rig = async options => {
   const reason = obstacle(['strace'], false)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
   const beganMs = performance.now()
-  // strace counts calls of each thread by itself.
+  // Use one pool thread, because strace counts calls per thread.
   const threads = process.env['UV_THREADPOOL_SIZE']
   process.env['UV_THREADPOOL_SIZE'] = '1'
   options.cleanup.add('UV_THREADPOOL_SIZE', () => {
@@ -79,7 +79,7 @@ export const syncErrorRig: Rig = async options => {
       lines.push(`${injection.call} ${injection.how}: ${injectedCount} injected`, ...faults.map(text => `  ${text}`))
     } else options.say(`sync-error: ${injection.call} ${injection.how}: ${acknowledgedCount} acknowledged`)
   }
-  // Not waiting for syncs must look like what it is, or the rig cannot see the difference.
+  // Control case: with flush.policy=os, the test must detect early acknowledgements.
   const { earlyCount } = await runCase({ ...DELAYED, flushPolicy: 'os' }, options)
   if (earlyCount === 0) missed++
   const count = casesOf(options).length
@@ -105,21 +105,22 @@ async function runCase(injection: Case, { seed, cleanup }: RigOptions): Promise<
   const home = tempDir('sync-error')
   const removeHome = cleanup.add('data directory', () => home.remove())
   const [broker, endBroker] = await startBroker(cleanup, { config: CONFIG, dataDir: `${home.path}/data` })
-  const heard: Heard[] = []
+  const receivedAcks: ReceivedAck[] = []
   const load = new Load({
     bootstrap: broker.bootstrap,
     seed,
     topics: topics(injection.flushPolicy),
     disciplines: ['idempotent', 'retrying', 'once'],
     pauseMsMax: 6,
-    onAcknowledged: (place, baseOffset, recordCount) => heard.push({ place, baseOffset, recordCount, atMs: Date.now() })
+    onAcknowledged: (place, baseOffset, recordCount) =>
+      receivedAcks.push({ place, baseOffset, recordCount, atMs: Date.now() })
   })
   const endLoad = cleanup.add('producers', () => load.stop())
   await load.prepare()
   load.begin()
   const strace = await traceUntilEnd({ broker, load, injection, directory: `${home.path}/trace`, cleanup })
   const calls = strace.calls()
-  const acknowledged = heard.flatMap(ack => acknowledgementOf(ack, `${home.path}/data`, load))
+  const acknowledged = receivedAcks.flatMap(ack => acknowledgementOf(ack, `${home.path}/data`, load))
   for (const text of earlyAcknowledgements(calls, acknowledged)) load.faults.add('early-ack', text)
   for (const text of syncsAfterFailure(calls)) load.faults.add('broker', text)
   if (injection.isFatal && !broker.output.includes('"event":"fatal"'))
@@ -157,17 +158,17 @@ async function traceUntilEnd(run: {
   if (broker.isRunning && injection.isFatal) load.faults.add('broker', `was alive ${END_MS_MAX} ms later`)
   if (!broker.isRunning && !injection.isFatal) load.faults.add('broker', 'ended although its syncs were only slow')
   load.gate.close()
-  // What is under way is answered, under the eyes of strace; or the answers of the dead broker are still to be read.
+  // Let in-flight requests complete under strace, or read the last responses of a crashed broker.
   await sleep(SETTLE_MS)
-  // First strace: a process that it holds within a delay is not gone before strace is.
+  // Stop strace first, because a process cannot exit during an injected delay.
   await endStrace()
   if (broker.isRunning) await broker.kill()
   return strace
 }
 
-/** Where the acknowledged batch lies. Nothing is deleted in this rig, so its file is there. */
+/** Locates an acknowledged batch on disk. This test deletes no segments, so the file exists. */
 function acknowledgementOf(
-  { place, baseOffset, recordCount, atMs }: Heard,
+  { place, baseOffset, recordCount, atMs }: ReceivedAck,
   data: string,
   load: Load
 ): Acknowledgement[] {

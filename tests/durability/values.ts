@@ -12,7 +12,7 @@ export interface ValueKey {
   readonly sequence: number
 }
 
-/** The one value that this producer sends at this place: the reader makes it again and compares byte for byte. */
+/** The value is deterministic, so that the reader can regenerate it and compare the bytes. */
 export function makeValue({ producer, sequence }: ValueKey): Buffer {
   let state = (Math.imul(producer + 1, 0x9e3779b1) ^ Math.imul(sequence + 1, 0x85ebca6b)) >>> 0
   const value = Buffer.allocUnsafe(HEAD_BYTES + (state % FILLER_BYTES_MAX) + CHECKSUM_BYTES)
@@ -27,7 +27,7 @@ export function makeValue({ producer, sequence }: ValueKey): Buffer {
   return value
 }
 
-/** Who sent it; null when the bytes are not what that producer sent at that place. */
+/** Returns the value's producer and sequence, or null if the value is corrupt. */
 export function readValue(value: Buffer | null): ValueKey | null {
   if (value === null || value.length < HEAD_BYTES + CHECKSUM_BYTES) return null
   const key = { producer: value.readUInt16BE(0), sequence: value.readUInt32BE(2) }

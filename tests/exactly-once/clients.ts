@@ -1,4 +1,4 @@
-// The clients that have a job to do exactly once: how each is had, and how it is started.
+// The clients of the exactly-once test, and how each is installed and started.
 import path from 'node:path'
 import {
   type ClientCommand,
@@ -36,7 +36,7 @@ const copiers: Readonly<Record<string, ClientCommand>> = {
   'kafka-python': () => pythonCommand(source('kafka_python.py'))
 }
 
-/** Their commits of offsets are accepted from a member that has lost its partitions. */
+/** These clients omit the generation, so a member that has lost its partitions can still commit offsets. */
 const WITHOUT_GENERATION: ReadonlySet<string> = new Set(['kafkajs'])
 
 export const clients: readonly Client[] = [

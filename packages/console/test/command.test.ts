@@ -38,13 +38,13 @@ test.each([
   ['who=alice&do=alter&on=cluster&name=&from=10.0.0.7', 'alice alter --cluster --host 10.0.0.7'],
   ['who=$(rm)&do=;&on=group&name=', `'$(rm)' ';' --group ''`],
   ['who=--admin=other&do=read&on=topic&name=orders', '--topic orders -- --admin=other read']
-])('builds the ACL test command for %s', (asked, words) => {
-  expect(aclTestCommand(new URLSearchParams(asked), '127.0.0.1:9092')).toBe(`streambus acl test ${words}`)
+])('builds the ACL test command for %s', (query, words) => {
+  expect(aclTestCommand(new URLSearchParams(query), '127.0.0.1:9092')).toBe(`streambus acl test ${words}`)
 })
 
 test('a link cannot add an option to the command', () => {
-  const asked = new URLSearchParams('who=alice&do=read&on=bootstrap&name=other:9092')
-  expect(aclTestCommand(asked, '127.0.0.1:9092')).toBeNull()
+  const query = new URLSearchParams('who=alice&do=read&on=bootstrap&name=other:9092')
+  expect(aclTestCommand(query, '127.0.0.1:9092')).toBeNull()
 })
 
 test('a topic name that begins with a dash is not an option', () => {

@@ -43,10 +43,10 @@ test('the initial download is small, and every import resolves', async () => {
   const found = new Set(['/console/main.js', '/console/style.css', '/console/pages.css', '/console/icon.svg'])
   let bytes = 0
   for (const path of found) {
-    const answer = await get(path, { 'Accept-Encoding': 'gzip' })
-    expect(answer.status, path).toBe(200)
-    const text = await answer.text()
-    bytes += Number(answer.headers.get('content-length'))
+    const response = await get(path, { 'Accept-Encoding': 'gzip' })
+    expect(response.status, path).toBe(200)
+    const text = await response.text()
+    bytes += Number(response.headers.get('content-length'))
     for (const [, target = ''] of text.matchAll(/(?:\bfrom|\bimport)\s*['"]([./][^'"]+)['"]/g)) {
       found.add(new URL(target, `http://localhost${path}`).pathname)
     }
@@ -69,7 +69,9 @@ test.each([
   const { port } = new URL(broker.adminUrl)
   const { request } = await import('node:http')
   const status = await new Promise(resolve => {
-    request({ host: '127.0.0.1', port, path: `/console/${path}` }, answer => resolve(answer.resume().statusCode)).end()
+    request({ host: '127.0.0.1', port, path: `/console/${path}` }, response =>
+      resolve(response.resume().statusCode)
+    ).end()
   })
   expect(status).toBe(404)
 })
@@ -95,7 +97,7 @@ describe('records and changes', () => {
     const { request } = await import('node:http')
     const status = await new Promise(resolve => {
       const options = { host: '127.0.0.1', port, path: records, headers: { Host: `evil.example:${port}` } }
-      request(options, answer => resolve(answer.resume().statusCode)).end()
+      request(options, response => resolve(response.resume().statusCode)).end()
     })
     expect(status).toBe(403)
   })
@@ -103,11 +105,11 @@ describe('records and changes', () => {
   test('need a token once there is one', async () => {
     const token = 'a-token-of-sixteen-letters'
     const closed = await startBroker({ memory: true, topics: ['orders'], config: { 'admin.tokens': token } })
-    const ask = async (headers: Record<string, string>): Promise<number> =>
+    const statusWith = async (headers: Record<string, string>): Promise<number> =>
       (await fetch(`${closed.adminUrl}${records}`, { headers })).status
-    expect(await ask({})).toBe(401)
-    expect(await ask({ Authorization: 'Bearer wrong-token-of-sixteen' })).toBe(401)
-    expect(await ask({ Authorization: `Bearer ${token}` })).toBe(200)
+    expect(await statusWith({})).toBe(401)
+    expect(await statusWith({ Authorization: 'Bearer wrong-token-of-sixteen' })).toBe(401)
+    expect(await statusWith({ Authorization: `Bearer ${token}` })).toBe(200)
     for (const path of ['access', 'verdict?who=a&do=read&on=topic&name=b']) {
       expect((await fetch(`${closed.adminUrl}/console/api/${path}`)).status, path).toBe(401)
     }
@@ -152,20 +154,20 @@ describe('records and changes', () => {
     [{ topic: 'orders', value: 7 }, 400],
     [null, 400]
   ])('%j is rejected with a message', async (body, status) => {
-    const answer = await write(body)
-    expect(answer.status).toBe(status)
-    expect(((await answer.json()) as { message: string }).message).toMatch(/^[A-Z].*\.$/)
+    const response = await write(body)
+    expect(response.status).toBe(status)
+    expect(((await response.json()) as { message: string }).message).toMatch(/^[A-Z].*\.$/)
   })
 })
 
 describe('an offset reset', () => {
   const post = async (path: string, body: object): Promise<unknown> => {
-    const answer = await fetch(`${broker.adminUrl}/console/api/${path}`, {
+    const response = await fetch(`${broker.adminUrl}/console/api/${path}`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify({ id: 'billing', ...body })
     })
-    return answer.json()
+    return response.json()
   }
   const plan = (target: unknown): Promise<unknown> => post('plan-moves', { target })
   const move = (from: number, to: number): Promise<unknown> =>

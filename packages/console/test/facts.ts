@@ -1,4 +1,4 @@
-// Builders for the group and cluster facts that tests use.
+// Builds the group and cluster state (facts) that brokers report, for tests.
 import type { GroupFacts, MemberFacts, PartitionLagFacts } from '@streambus/admin/lag'
 import type { BrokerFacts } from '../src/broker-facts.ts'
 import { type BrokerSources, type ClusterSource, singleBrokerSource } from '../src/cluster-source.ts'

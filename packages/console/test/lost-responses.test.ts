@@ -25,12 +25,12 @@ describe.skipIf(chromium === null)('behind a proxy that times out (needs Chromiu
   })
 
   const click = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).last().click()
-  const refusal = (): Promise<string | null> => page.locator('.refusal').textContent()
+  const errorText = (): Promise<string | null> => page.locator('.refusal').textContent()
 
   test('a produced record', async () => {
     await page.goto(`${broker.adminUrl}/#/topics/orders/write`)
     await click('Write the record')
-    expect(await refusal()).toContain('may have been applied')
+    expect(await errorText()).toContain('may have been applied')
   })
 
   test('an admin task', async () => {
@@ -40,6 +40,6 @@ describe.skipIf(chromium === null)('behind a proxy that times out (needs Chromiu
     await click('Preview')
     await page.getByRole('region', { name: 'Preview' }).waitFor()
     await page.getByRole('dialog').locator('button.main').click()
-    expect(await refusal()).toContain('may have been applied')
+    expect(await errorText()).toContain('may have been applied')
   })
 })

@@ -226,15 +226,15 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   })
 
   test('Enter opens the typed name even before the search response arrives', async () => {
-    const { promise: mayAnswer, resolve: answer } = Promise.withResolvers<void>()
-    await page.route('**/names?find=p*', route => mayAnswer.then(() => route.continue()))
+    const { promise: mayRespond, resolve: respond } = Promise.withResolvers<void>()
+    await page.route('**/names?find=p*', route => mayRespond.then(() => route.continue()))
     await open()
     await page.getByRole('heading', { name: 'Traffic' }).waitFor()
     await page.keyboard.press('Control+k')
     await page.getByRole('option', { name: 'payments' }).waitFor()
     await page.keyboard.type('paym')
     await page.keyboard.press('Enter')
-    answer()
+    respond()
     await page.getByRole('heading', { name: 'payments' }).waitFor()
   })
 
@@ -313,8 +313,8 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     const context = await browser.newContext()
     context.setDefaultTimeout(WAIT_MS)
     const pages = await Promise.all(addresses.map(() => context.newPage()))
-    const each = async (look: (of: Page, address: string) => Promise<unknown>): Promise<void> => {
-      for (const [index, of] of pages.entries()) await look(of, addresses[index] ?? '')
+    const each = async (inspect: (of: Page, address: string) => Promise<unknown>): Promise<void> => {
+      for (const [index, of] of pages.entries()) await inspect(of, addresses[index] ?? '')
     }
     await each(async (of, address) => {
       await of.goto(`${first.adminUrl}/${address}`)

@@ -30,8 +30,8 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
   const sees = (text: string): Promise<void> => page.getByText(text).filter({ visible: true }).first().waitFor()
   const send = async (method: string, path: string, body: object): Promise<void> => {
     const headers = { 'Content-Type': 'application/json' }
-    const answer = await fetch(`${broker.adminUrl}${path}`, { method, headers, body: JSON.stringify(body) })
-    expect(answer.status).toBe(200)
+    const response = await fetch(`${broker.adminUrl}${path}`, { method, headers, body: JSON.stringify(body) })
+    expect(response.status).toBe(200)
   }
   const register = (subject: string, body: object): Promise<void> =>
     send('POST', `/subjects/${encodeURIComponent(subject)}/versions`, body)

@@ -24,12 +24,12 @@ const get = async <T>(path: string): Promise<T> =>
 
 async function abort(target: unknown): Promise<{ readonly status: number; readonly message?: string }> {
   const headers = { 'Content-Type': 'application/json' }
-  const answer = await fetch(`${broker.adminUrl}/console/api/abort`, {
+  const response = await fetch(`${broker.adminUrl}/console/api/abort`, {
     method: 'POST',
     headers,
     body: JSON.stringify(target)
   })
-  return { status: answer.status, ...((await answer.json()) as { message?: string }) }
+  return { status: response.status, ...((await response.json()) as { message?: string }) }
 }
 
 const begin = (transactionalId: string, partitions: readonly number[]) =>

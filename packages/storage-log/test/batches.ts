@@ -12,7 +12,7 @@ export interface BatchSpec {
   readonly baseSequence?: number
   readonly isTransactional?: boolean
   readonly logAppendTimeMs?: number
-  /** A key for each record; null: none. Default: none has one. */
+  /** The key of each record. By default, all keys are null. */
   readonly keys?: readonly (string | null)[]
   /** Records whose value is null. */
   readonly isTombstone?: readonly boolean[]

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { AppendError, SegmentOffline, SILENT_LOG_PROBE } from '../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, SMALL, settle, TestClock } from './helpers.ts'
 
-function refusal(run: () => unknown): string {
+function errorNameOf(run: () => unknown): string {
   try {
     run()
     return 'accepted'
@@ -19,7 +19,7 @@ test.each([0, 1, 30, 61, 90])('a full disk after %i bytes fails only that batch'
   append(log, { producerId: 1 })
   const before = readAll(log)
   disk.failNext('write', { code: 'ENOSPC', path: '.log', shortBytes })
-  expect(refusal(() => append(log, { producerId: 1, baseSequence: 1 }))).toBe('KAFKA_STORAGE_ERROR')
+  expect(errorNameOf(() => append(log, { producerId: 1, baseSequence: 1 }))).toBe('KAFKA_STORAGE_ERROR')
   expect([log.logEndOffset, readAll(log).equals(before), fatal.length]).toEqual([1, true, 0])
   expect(readWhole(disk, `${DIRECTORY}/00000000000000000000.log`).equals(before)).toBe(true)
   // The rejected batch left no trace in the producer's state: its retry is in order.
@@ -31,10 +31,10 @@ test.each([0, 1, 30, 61, 90])('a full disk after %i bytes fails only that batch'
 test('a disk that is really full serves reads, and appends again when there is space', () => {
   const disk = newDisk({ capacityBytes: 1500 })
   const { log, fatal } = openLog(disk)
-  while (refusal(() => append(log, { valueBytes: 100 })) === 'accepted');
+  while (errorNameOf(() => append(log, { valueBytes: 100 })) === 'accepted');
   const end = log.logEndOffset
   expect(readAll(log).length).toBe(log.sizeBytes)
-  expect(refusal(() => append(log, { valueBytes: 100 }))).toBe('KAFKA_STORAGE_ERROR')
+  expect(errorNameOf(() => append(log, { valueBytes: 100 }))).toBe('KAFKA_STORAGE_ERROR')
   expect([log.logEndOffset, fatal.length]).toEqual([end, 0])
 })
 
@@ -46,7 +46,7 @@ test('no space for a new segment rejects the append; the next one tries again', 
     disk.failNext('write', { code: 'ENOSPC', path })
     const large = { valueBytes: 900 }
     const offset = log.logEndOffset
-    expect([path, refusal(() => append(log, large))]).toEqual([path, 'KAFKA_STORAGE_ERROR'])
+    expect([path, errorNameOf(() => append(log, large))]).toEqual([path, 'KAFKA_STORAGE_ERROR'])
     expect([log.logEndOffset, log.segmentCount, fatal.length]).toEqual([offset, 1, 0])
     expect(append(log, large).baseOffset).toBe(offset)
     expect(log.segmentCount).toBe(2)
@@ -58,9 +58,9 @@ test.each(['EIO', 'EROFS'])('%s on write is fatal', code => {
   const { log, fatal } = openLog(disk)
   append(log)
   disk.failNext('write', { code, path: '.log' })
-  expect(refusal(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
+  expect(errorNameOf(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
   expect([fatal.map(error => error.code), log.isFailed, log.logEndOffset]).toEqual([[code], true, 1])
-  expect(refusal(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
+  expect(errorNameOf(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
   expect(fatal.length).toBe(1)
 })
 
@@ -87,24 +87,24 @@ test('a failed file or directory fsync at a roll is fatal', () => {
 test('after a failure nothing is announced as durable, and closing writes no snapshot', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
-  const heard: number[] = []
-  log.onDurable(offset => heard.push(offset))
+  const durableOffsets: number[] = []
+  log.onDurable(offset => durableOffsets.push(offset))
   append(log)
   log.requestSync()
   disk.failNext('write', { code: 'EIO', path: '.log' })
   expect(() => append(log)).toThrow()
   await settle()
   log.closeClean()
-  expect(heard).toEqual([])
+  expect(durableOffsets).toEqual([])
   expect(disk.list('/data/orders-0').some(entry => entry.name.endsWith('.snapshot'))).toBe(false)
 })
 
 test('oversized batches are rejected with their error names', () => {
   const { log } = openLog(newDisk(), { config: { ...SMALL, maxMessageBytes: 300 } })
-  expect(refusal(() => append(log, { valueBytes: 400 }))).toBe('MESSAGE_TOO_LARGE')
+  expect(errorNameOf(() => append(log, { valueBytes: 400 }))).toBe('MESSAGE_TOO_LARGE')
   const small = openLog(newDisk(), { config: { ...SMALL, segmentBytes: 300 } }).log
-  expect(refusal(() => append(small, { valueBytes: 400 }))).toBe('RECORD_LIST_TOO_LARGE')
-  expect(refusal(() => append(small, { valueBytes: 100 }))).toBe('accepted')
+  expect(errorNameOf(() => append(small, { valueBytes: 400 }))).toBe('RECORD_LIST_TOO_LARGE')
+  expect(errorNameOf(() => append(small, { valueBytes: 100 }))).toBe('accepted')
 })
 
 test('a closed log rejects appends', () => {
@@ -120,7 +120,7 @@ test('a segment that cannot be read is offline for a minute; the others are serv
   const rangeOffline = (_path: string, from: number, until: number) => offline.push([from, until])
   const { log } = openLog(disk, { clock, probe: { ...SILENT_LOG_PROBE, rangeOffline } })
   for (let i = 0; i < 30; i++) append(log, { valueBytes: 300 })
-  // The first segment's range is what its corruption is reported with; the second begins where it ends.
+  // Corruption is reported with the first segment's range, which ends at the second segment's base offset.
   const second = Number(
     disk
       .list(DIRECTORY)
@@ -149,7 +149,7 @@ test('on a full disk, deletions may use the reserved space once, and producers n
   for (let i = 0; i < 30; i++) append(log, { valueBytes: 300 })
   log.requestSync()
   disk.failNext('write', { code: 'ENOSPC', path: '.log' })
-  expect(refusal(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
+  expect(errorNameOf(() => append(log))).toBe('KAFKA_STORAGE_ERROR')
   expect(kept).toBe(1)
   disk.failNext('write', { code: 'ENOSPC', path: 'log-start-offset' })
   log.deleteRecordsBefore(10)

@@ -8,13 +8,13 @@ import { newDisk } from './helpers.ts'
 const PATH = '/data/leader-epoch-checkpoint'
 
 /** The rules of OffsetForLeaderEpoch, over a list with the epoch of every single offset. */
-function bruteForce(epochs: readonly number[], asked: number, end: number, latest: number): [number, number] {
-  if (asked < 0 || asked > latest) return [-1, -1]
-  if (asked === latest) return [asked, end]
+function bruteForce(epochs: readonly number[], requested: number, end: number, latest: number): [number, number] {
+  if (requested < 0 || requested > latest) return [-1, -1]
+  if (requested === latest) return [requested, end]
   const known = epochs.filter(epoch => epoch >= 0)
-  const floor = Math.max(-1, ...known.filter(epoch => epoch <= asked))
-  const firstLater = epochs.findIndex(epoch => epoch > asked)
-  return [floor < 0 ? asked : floor, firstLater < 0 ? end : firstLater]
+  const floor = Math.max(-1, ...known.filter(epoch => epoch <= requested))
+  const firstLater = epochs.findIndex(epoch => epoch > requested)
+  return [floor < 0 ? requested : floor, firstLater < 0 ? end : firstLater]
 }
 
 test('end offsets agree with a list of every offset’s epoch, also after a restart', () => {
@@ -33,11 +33,11 @@ test('end offsets agree with a list of every offset’s epoch, also after a rest
         for (let i = 0; i < records; i++) epochs.push(epoch)
       }
       for (const each of [cache, new EpochCache(disk, PATH)]) {
-        for (let asked = -1; asked < epoch + 3; asked++) {
-          const { epoch: found, endOffset } = each.endOffsetFor(asked, epochs.length)
-          expect([asked, found, endOffset]).toEqual([
-            asked,
-            ...bruteForce(epochs, asked, epochs.length, each.latestEpoch)
+        for (let requested = -1; requested < epoch + 3; requested++) {
+          const { epoch: found, endOffset } = each.endOffsetFor(requested, epochs.length)
+          expect([requested, found, endOffset]).toEqual([
+            requested,
+            ...bruteForce(epochs, requested, epochs.length, each.latestEpoch)
           ])
         }
         epochs.forEach((expected, offset) => expect(each.epochOf(offset)).toBe(expected))

@@ -132,10 +132,10 @@ test('a follower rejects batches that no valid leader log can contain', () => {
     }
   }
   expect(follow(fromLeader(0, 2), fromLeader(1, 2))).toBe('taken')
-  const damaged = fromLeader(2, 2)
-  damaged[70] = (damaged[70] as number) ^ 1
+  const corrupted = fromLeader(2, 2)
+  corrupted[70] = (corrupted[70] as number) ^ 1
   const wrong = {
-    damaged: [damaged],
+    damaged: [corrupted],
     cut: [fromLeader(2, 2).subarray(0, 65)],
     'of an older epoch': [fromLeader(2, 1)],
     'of a newer epoch': [fromLeader(2, 4)],

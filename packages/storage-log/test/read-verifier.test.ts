@@ -18,9 +18,9 @@ function corruptLog(position: number, bit = 0) {
   return { disk, whole, log: reopened, heard, listen: (isWithheld: boolean) => watch(reopened, heard, isWithheld) }
 }
 
-function watch(log: Log, heard: [string, number][], isWithheld: boolean): void {
+function watch(log: Log, reports: [string, number][], isWithheld: boolean): void {
   log.onCorruption((error, endOffset) => {
-    heard.push([error.message, endOffset])
+    reports.push([error.message, endOffset])
     return isWithheld
   })
 }
@@ -107,13 +107,13 @@ test('a valid log is verified completely, in steps', () => {
 test('a log that is truncated and grows during a check is not reported as corrupt', () => {
   const { log } = openLog(newDisk())
   for (let i = 0; i < 8; i++) append(log, { valueBytes: 100 })
-  const heard: [string, number][] = []
-  watch(log, heard, true)
+  const reports: [string, number][] = []
+  watch(log, reports, true)
   const steps = log.checkAll(1)
   for (let i = 0; i < 5; i++) steps.next()
   log.truncateTo(2)
   for (let i = 0; i < 4; i++) append(log, { valueBytes: 170 })
-  expect([[...steps].length > 0, heard]).toEqual([true, []])
+  expect([[...steps].length > 0, reports]).toEqual([true, []])
 })
 
 test.each([Number.POSITIVE_INFINITY, 0])(

@@ -36,11 +36,11 @@ test('every broker knows the schemas of records that it checks', async () => {
     const records = new RecordBatchBuilder().append({ key: null, value, headers: [], timestamp: 0 }).build()
     const topicData = [{ name: 'checked', partitionData: [{ index, records }] }]
     const { connection } = await client.leader('checked', index)
-    const answer = await connection.send(produceApi, { acks: -1, timeoutMs: 30_000, topicData }, { version: 9 })
-    return answer.responses[0]?.partitionResponses[0]?.errorCode
+    const response = await connection.send(produceApi, { acks: -1, timeoutMs: 30_000, topicData }, { version: 9 })
+    return response.responses[0]?.partitionResponses[0]?.errorCode
   }
   try {
-    // The second one is new to brokers that know the subject.
+    // The second version is registered when the brokers already know the subject.
     for (const type of ['int', 'long']) {
       const { id } = (await sendRequest(0, '/subjects/checked-value/versions', { type })) as { id: number }
       for (const partition of [0, 1, 2]) {

@@ -64,8 +64,8 @@ function produce(indexes: readonly number[]): Promise<number[]> {
     const partitionData = indexes.map(index => ({ index, records: builder.build() }))
     const topicData = [{ name: 'x', partitionData }]
     const { responses } = await connection.send(produceApi, { acks: -1, timeoutMs: 10_000, topicData })
-    const answers = responses.flatMap(({ partitionResponses }) => partitionResponses)
-    return answers.sort((a, b) => a.index - b.index).map(({ errorCode }) => errorCode)
+    const results = responses.flatMap(({ partitionResponses }) => partitionResponses)
+    return results.sort((a, b) => a.index - b.index).map(({ errorCode }) => errorCode)
   })
 }
 

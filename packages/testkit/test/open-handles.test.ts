@@ -47,9 +47,7 @@ function openHandles(): string[] {
   return process.getActiveResourcesInfo().filter(kind => /TCP|Timeout|Immediate|FS/.test(kind))
 }
 
-/**
- * What is open now and was not before. Closing takes the event loop a few turns; what is open after them stays open.
- */
+/** The handles opened since `before` that are still open after a few event loop turns, which closing needs. */
 async function leftOpen(before: readonly string[]): Promise<string[]> {
   let left: string[] = []
   for (let turn = 0; turn < 100; turn++) {

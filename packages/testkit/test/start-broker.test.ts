@@ -94,7 +94,7 @@ describe('a broker in the test process', () => {
     const broker = await startBroker({ memory: true, topics: ['orders'] })
     const [ours, theirs] = await Promise.all([broker.broker.metrics.render(), broker.registry.metrics()])
     const lines = (text: string): string[] => text.replaceAll(/ Nan$/gm, ' NaN').split('\n').filter(Boolean)
-    // What was sent or rendered between the two is counted.
+    // Compare only the names, because values change between the two renders.
     const names = (text: string): string[] => lines(text).map(line => line.replace(/ \S+$/, ''))
     expect(names(theirs)).toEqual(names(ours))
     expect(theirs).toMatch(/^streambus_partitions_total 1$/m)
@@ -121,8 +121,8 @@ describe('a broker in the test process', () => {
   })
 
   test('a wrong setting is rejected by its name', async () => {
-    const refused = startBroker({ config: { 'num.partitions': 'many' } })
-    await expect(refused).rejects.toThrow('num.partitions is "many" (startBroker)')
+    const starting = startBroker({ config: { 'num.partitions': 'many' } })
+    await expect(starting).rejects.toThrow('num.partitions is "many" (startBroker)')
   })
 
   test('settings may be numbers and true or false', async () => {
@@ -140,8 +140,8 @@ describe('a broker in the test process', () => {
   })
 
   test.each([['orders'], [{ orders: 3 }], [[{ name: 'orders' }]]])('topics %j are rejected', async topics => {
-    const refused = startBroker({ memory: true, topics: topics as unknown as Topics })
-    await expect(refused).rejects.toThrow("topics must be a list, ['orders']")
+    const starting = startBroker({ memory: true, topics: topics as unknown as Topics })
+    await expect(starting).rejects.toThrow("topics must be a list, ['orders']")
   })
 })
 

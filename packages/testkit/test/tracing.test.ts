@@ -32,7 +32,7 @@ afterAll(() => void receiver.close())
 beforeEach(async () => {
   exports.length = 0
   const { port } = receiver.address() as AddressInfo
-  // Every request is a slow one.
+  // Every request counts as slow.
   const config = { 'tracing.otlp.endpoint': `http://127.0.0.1:${port}`, 'slow.request.ms': '0', 'log.level': 'fatal' }
   broker = await startBroker({ config })
 })

@@ -34,8 +34,8 @@ describe('the cut format', () => {
     const bytes = Buffer.concat(encodeCut(sample([2], 10)))
     for (let at = 0; at < bytes.length; at++) {
       const flipped = bytes.map((byte, index) => (index === at ? byte ^ 1 : byte))
-      for (const damaged of [flipped, bytes.subarray(0, at)])
-        expect(() => decodeCut(damaged)).toThrow(expect.objectContaining({ kind: 'corrupt' }))
+      for (const corrupted of [flipped, bytes.subarray(0, at)])
+        expect(() => decodeCut(corrupted)).toThrow(expect.objectContaining({ kind: 'corrupt' }))
     }
   })
 

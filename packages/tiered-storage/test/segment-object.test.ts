@@ -50,8 +50,8 @@ test('every flipped bit and every truncation is detected, also outside the CRCs 
   for (let at = 0; at < bytes.length; at++) {
     const flipped = Buffer.from(bytes)
     flipped.writeUInt8(bytes.readUInt8(at) ^ (1 << (at % 8)), at)
-    for (const damaged of [flipped, bytes.subarray(0, at)])
-      expect(() => verifySegmentObject(damaged, PARTITION, summary)).toThrow(CORRUPT)
+    for (const corrupted of [flipped, bytes.subarray(0, at)])
+      expect(() => verifySegmentObject(corrupted, PARTITION, summary)).toThrow(CORRUPT)
   }
 })
 

@@ -27,12 +27,12 @@ function instantClock() {
   }
 }
 
-type Answer = (call: number) => Input<MetadataResponse>
+type Responder = (call: number) => Input<MetadataResponse>
 
-async function start(answer: Answer): Promise<FakeBroker> {
+async function start(responder: Responder): Promise<FakeBroker> {
   let calls = 0
   const script = afterVersions(({ socket, header }) =>
-    socket.write(metadataFrame(header.correlationId, answer(calls++)))
+    socket.write(metadataFrame(header.correlationId, responder(calls++)))
   )
   const broker = await startFrames(script)
   stops.push(() => broker.stop())

@@ -236,7 +236,7 @@ describe('requests and responses', () => {
     const sent = connection.send(metadataApi, { topics: null })
     await arrived.promise
     const closed = connection.close()
-    expect(clock.timerCount).toBe(1) // the request's own; the one of the closing socket comes after the answer
+    expect(clock.timerCount).toBe(1) // The request timeout. The close timer starts after the response.
     expect((await failure(connection.send(metadataApi, { topics: null }))).failure).toBe('closed')
     response()
     expect((await sent).clusterId).toBe('in time')

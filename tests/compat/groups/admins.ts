@@ -2,13 +2,12 @@
 import { Admin } from '@platformatic/kafka'
 import kafkajs from 'kafkajs'
 
-/** What the scenario asks of an admin client, of groups on one topic. */
+/** The admin operations that the scenario needs, for groups that consume one topic. */
 export interface GroupAdmin {
   readonly name: string
   list(): Promise<readonly string[]>
-  /** Its state, and how many members it has. */
   describe(group: string): Promise<{ readonly state: string; readonly members: number }>
-  /** By partition; those without one are left out. */
+  /** The committed offsets, for the partitions that have one. */
   offsets(group: string, topic: string): Promise<Readonly<Record<number, number>>>
   alterOffsets(group: string, topic: string, offsets: Readonly<Record<number, number>>): Promise<void>
   deleteOffsets?(group: string, topic: string, partitions: readonly number[]): Promise<void>

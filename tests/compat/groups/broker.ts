@@ -1,7 +1,7 @@
 // Starts a broker with short group timeouts for the consumer group scenarios.
 import { environmentOf, SpawnedBroker, type SpawnOptions } from '@streambus/testkit'
 
-/** Groups move at once; a dead member of either protocol is found after 6 s. Kafka wants the same (SCENARIOS.md). */
+/** No initial rebalance delay, and a 6 s session timeout. Kafka needs the same settings (SCENARIOS.md). */
 const GROUP_CONFIG: Readonly<Record<string, string>> = {
   'group.initial.rebalance.delay.ms': '0',
   'group.consumer.min.session.timeout.ms': '6000',
@@ -14,7 +14,7 @@ const GROUP_CONFIG: Readonly<Record<string, string>> = {
   'log.cleaner.backoff.ms': '500'
 }
 
-/** Ours with GROUP_CONFIG, as far as it has these settings. */
+/** Starts StreamBus with the settings of GROUP_CONFIG that it supports. */
 export async function startBroker(options: SpawnOptions = {}): Promise<SpawnedBroker> {
   const config = { ...GROUP_CONFIG, ...options.config }
   try {

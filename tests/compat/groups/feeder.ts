@@ -1,7 +1,7 @@
 // Keeps producing records to every partition of a topic while a group test runs.
 import kafkajs, { type Producer } from 'kafkajs'
 
-/** Keeps a topic's partitions supplied, and knows where each ends. */
+/** Produces to every partition of a topic, and tracks the end offsets. */
 export class Feeder {
   readonly topic: string
   readonly ends: number[]
@@ -39,7 +39,7 @@ export class Feeder {
     for (const partition of this.ends.keys()) this.ends[partition] = (this.ends[partition] ?? 0) + count
   }
 
-  /** Adds a record to each partition every so often, until `still`. */
+  /** Adds a record to each partition periodically, until `still` is called. */
   trickle(everyMs: number): void {
     this.#isTrickling = true
     this.#everyMs = everyMs
@@ -62,7 +62,7 @@ export class Feeder {
     await this.#trickle
   }
 
-  /** Goes on with what `pause` interrupted, if anything. */
+  /** Restarts the `trickle` that `pause` interrupted, if any. */
   resume(): void {
     if (this.#everyMs > 0) this.trickle(this.#everyMs)
   }

@@ -111,9 +111,9 @@ describe.skipIf(reason !== null)(`groups, Kafka's own tools${reason === null ? '
           const which = ['--topic', '__consumer_offsets', '--from-beginning', '--timeout-ms', '4000']
           const name = `org.apache.kafka.tools.consumer.${formatter}`
           const printed = await tool('console-consumer', [...server, ...which, '--formatter', name])
-          // It writes one record behind the other, without a line between them.
+          // The tool prints no newline between records.
           const lines = printed.replaceAll('}{"key":', '}\n{"key":').split('\n')
-          // The last one may have a line of the tool's log behind it.
+          // A log line of the tool may follow the last record.
           const records = lines.map(line => line.slice(0, line.lastIndexOf('}') + 1))
           return records.filter(line => line.includes(`"${stage.group}"`))
         }

@@ -7,7 +7,7 @@ import type { FindGroupClient, GroupHost, JoinOptions, MemberEvent } from './mem
 
 type Watch = (event: MemberEvent) => void
 
-/** kcat -G, a process per member; all of them end when the host is killed. What it prints is all that it tells. */
+/** Runs one `kcat -G` process per member, and parses events from its output. `kill` kills them all. */
 class KcatHost implements GroupHost {
   readonly #bootstrap: string
   readonly #watch: Watch
@@ -89,7 +89,7 @@ function kcatArguments(bootstrap: string, options: JoinOptions): string[] {
   ]
   if (options.instanceId !== undefined) settings.push(`group.instance.id=${options.instanceId}`)
   const given = settings.flatMap(setting => ['-X', setting])
-  // -E: without it kcat ends when the broker is away.
+  // Without -E, kcat exits when the broker is down.
   return ['-b', bootstrap, '-u', '-E', '-f', '%p %o\\n', ...given, '-G', options.group, options.topic]
 }
 
@@ -100,10 +100,10 @@ export const findKcat: FindGroupClient = async () => {
   return {
     name: `kcat ${version} -G, classic`,
     protocol: 'classic',
-    // Its rebalance callback assigns all at once, which the cooperative protocol refuses.
+    // kcat's rebalance callback is not incremental, so it cannot use the cooperative protocol.
     abilities: ['static', 'staticLeave'],
     dropsWhenLeaving: true,
-    // Its lines are dated when they are read here.
+    // Events are timestamped only when this process reads kcat's output.
     clockSlackMs: 250,
     open: async (bootstrap, watch) => new KcatHost(bootstrap, watch)
   }

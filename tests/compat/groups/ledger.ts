@@ -5,19 +5,18 @@ interface Ownership {
   readonly member: string
   readonly partition: number
   readonly fromMs: number
-  /** Infinity: still. */
+  /** Infinity while the member still owns the partition. */
   untilMs: number
   readonly generation: number | null
 }
 
-/** Who owned which partition when, and who read what: the evidence of one group. */
 export class Ledger {
   readonly #slackMs: number
   readonly #ownerships: Ownership[] = []
   readonly #read = new Map<number, number[]>()
   readonly events: MemberEvent[] = []
 
-  /** Two owners may overlap by that much and still count as one after the other. */
+  /** `slackMs` is how long two owners of a partition may overlap without a conflict. */
   constructor(slackMs: number) {
     this.#slackMs = slackMs
   }
@@ -38,7 +37,7 @@ export class Ledger {
     }
   }
 
-  /** The member is gone, whether or not it said so. */
+  /** Ends the member's ownerships, whether or not it reported a revocation. */
   gone(member: string, atMs: number): void {
     this.#end(member, this.owned(member), atMs)
   }
@@ -56,18 +55,18 @@ export class Ledger {
     return open.map(({ partition }) => partition).sort((a, b) => a - b)
   }
 
-  /** The highest in which a member gained something; 0 when the client does not say. */
+  /** The highest generation of any assignment, or 0 if the client does not report generations. */
   generation(): number {
     return Math.max(0, ...this.#ownerships.map(({ generation }) => generation ?? 0))
   }
 
-  /** Members in ascending order of their partitions, one entry per partition and owner. */
+  /** The current owners, sorted by partition. */
   owners(): { partition: number; member: string }[] {
     const open = this.#ownerships.filter(({ untilMs }) => untilMs === Number.POSITIVE_INFINITY)
     return open.map(({ partition, member }) => ({ partition, member })).sort((a, b) => a.partition - b.partition)
   }
 
-  /** Every pair of members that had one partition at one time, or in one generation; empty when all is well. */
+  /** Describes each pair of members that owned a partition at the same time or in the same generation. */
   conflicts(): string[] {
     const found: string[] = []
     for (const [index, one] of this.#ownerships.entries()) {
@@ -83,12 +82,12 @@ export class Ledger {
     return found
   }
 
-  /** All offsets read of a partition, in the order in which they were, whoever read them. */
+  /** The offsets that any member read from the partition, in read order. */
   read(partition: number): readonly number[] {
     return this.#read.get(partition) ?? []
   }
 
-  /** Offsets below each partition's end that nobody read; empty when all were. */
+  /** The offsets below each partition's end offset that no member has read. */
   missing(ends: readonly number[]): string[] {
     return ends.flatMap((end, partition) => {
       const read = new Set(this.read(partition))

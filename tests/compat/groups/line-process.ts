@@ -13,8 +13,8 @@ const REPLY_MS_MAX = 60_000
 const STDERR_CHARACTERS_MAX = 20_000
 
 /**
- * A process that speaks lines of JSON (workers/): its first line says its version, a line in is a question with an
- * `id`, a line out is the answer to it or, with a field `event`, something that happened.
+ * A process from workers/ that exchanges JSON lines. It prints its version first. Each input line is a request with an
+ * `id`. Each output line is a response, or an event if it has an `event` field.
  */
 export class LineProcess {
   readonly version: string
@@ -28,7 +28,7 @@ export class LineProcess {
     this.version = version
   }
 
-  /** Null when the process does not come up: its library is missing. */
+  /** Returns null if the process fails to start because its library is missing. */
   static async open(
     command: readonly string[],
     watch: (event: object) => void = () => undefined
@@ -82,7 +82,7 @@ export class LineProcess {
   }
 
   #receive(line: string, watch: (event: object) => void): void {
-    // A library's own complaint. Throwing here would lose the lines that came with it.
+    // This is a log line of the client library. Throwing would lose the lines that arrived with it.
     if (!line.startsWith('{')) return console.log(`${this.version}: ${line}`)
     const message = JSON.parse(line) as Reply | { readonly event: string }
     if ('event' in message) watch(message)

@@ -3,17 +3,17 @@
 export type Ability =
   /** `group.instance.id`. */
   | 'static'
-  /** A static member that is told to leave does so without saying it, and takes its place again. */
+  /** A static member can close without leaving the group, and then rejoin. */
   | 'staticLeave'
-  /** Keeps what it owns while a rebalance goes on. */
+  /** Keeps its partitions during a rebalance. */
   | 'cooperative'
-  /** Commits offsets that it is told. */
+  /** Commits explicit offsets. */
   | 'commit'
-  /** Commits without waiting for the answer. */
+  /** Commits without waiting for the response. */
   | 'commitAsync'
-  /** Commits a text with each offset. */
+  /** Commits a metadata string with each offset. */
   | 'metadata'
-  /** Asks for committed offsets. */
+  /** Fetches committed offsets. */
   | 'committed'
   | 'seek'
 
@@ -21,13 +21,13 @@ export interface JoinOptions {
   readonly group: string
   readonly topic: string
   readonly instanceId?: string
-  /** Default: range, or what the protocol's coordinator does. */
+  /** Whether to rebalance cooperatively. Default: the range assignor, or the coordinator's assignor. */
   readonly cooperative?: boolean
-  /** Every 200 ms and when it leaves. Default true. */
+  /** Whether to commit every 200 ms and on leaving. Default: true. */
   readonly autoCommit?: boolean
   /** Classic groups only. Default 6 s, the least that Kafka allows. */
   readonly sessionTimeoutMs?: number
-  /** For clients that speak both; default: the client's own. */
+  /** For clients that support both protocols. Defaults to the client's own. */
   readonly protocol?: GroupProtocol
 }
 
@@ -36,14 +36,14 @@ export type GroupProtocol = 'classic' | 'consumer'
 export interface Committed {
   readonly partition: number
   readonly offset: number
-  /** Null: the client does not say. */
+  /** Null if the client does not report it. */
   readonly metadata: string | null
 }
 
 /**
- * What happened to a member, in its order. `partitions` are those gained or lost, not all that it has.
- * `atMs` is wall-clock time taken in the member's own process: before it rejoins for `revoked`, after it knows for
- * `assigned`, so that two owners of one partition overlap only if the coordinator let them.
+ * An event of a member, reported in order. `partitions` lists only those gained or lost. `atMs` is the wall-clock time
+ * in the member's process, taken before the rejoin for `revoked` and after the assignment for `assigned`. Two owners of
+ * a partition therefore overlap only if the coordinator allowed it.
  */
 export type MemberEvent =
   | {
@@ -51,7 +51,7 @@ export type MemberEvent =
       readonly member: string
       readonly atMs: number
       readonly partitions: readonly number[]
-      /** Null: the client does not say. */
+      /** Null if the client does not report it. */
       readonly generation: number | null
     }
   | {
@@ -63,15 +63,15 @@ export type MemberEvent =
     }
   | { readonly event: 'failed'; readonly member: string; readonly atMs: number; readonly message: string }
 
-/** A process with members of groups in it. Several may run, and one that is killed takes its members with it. */
+/** A process that runs group members. Killing it kills all its members. */
 export interface GroupHost {
-  /** Returns once the client was told to; its assignment comes as an event. */
+  /** Does not wait for the assignment, which arrives as an event. */
   join(member: string, options: JoinOptions): Promise<void>
   leave(member: string): Promise<void>
   commit(member: string, offsets: readonly Committed[], how: 'sync' | 'async'): Promise<void>
   committed(member: string, partitions: readonly number[]): Promise<readonly Committed[]>
   seek(member: string, partition: number, offset: number): Promise<void>
-  /** kill −9. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>
   close(): Promise<void>
 }
@@ -80,9 +80,9 @@ export interface GroupClient {
   readonly name: string
   readonly protocol: GroupProtocol
   readonly abilities: readonly Ability[]
-  /** By how much the times of its events may be late: they are taken outside its process. */
+  /** How late event timestamps may be, if they are taken outside the client's process. */
   readonly clockSlackMs: number
-  /** True for a client that commits, and throws away, the record that it gets while it is told to leave. */
+  /** Whether the client commits and discards a record that arrives while it is closing. */
   readonly dropsWhenLeaving?: boolean
   open(bootstrap: string, watch: (event: MemberEvent) => void): Promise<GroupHost>
 }

@@ -12,7 +12,7 @@ if (reason !== null) console.log(`SKIPPED groups, migration: ${reason}`)
 const MEMBERS = ['a', 'b', 'c'] as const
 
 describe.skipIf(reason !== null)(`migration of a group${reason === null ? '' : ` (${reason})`}`, () => {
-  /** Each member leaves and comes back with the other protocol, while the others go on. */
+  /** Restarts the members with `protocol` one at a time, while the others keep consuming. */
   async function replaceAll(stage: GroupStage, protocol: GroupProtocol, generation: string): Promise<void> {
     const host = stage.hostOf(MEMBERS[0])
     for (const [index, member] of MEMBERS.entries()) {

@@ -12,8 +12,8 @@ export const NO_PYTHON_CLIENTS =
   'no Python with kafka-python and a new confluent-kafka: they could not be installed into a venv of their own, and STREAMBUS_COMPAT_PYTHON names none'
 
 /**
- * A Python with both clients: the one that STREAMBUS_COMPAT_PYTHON names; or that of a venv in the user's cache, made
- * when it is not there. Null when neither can be had, such as without a package registry.
+ * Returns a Python with both clients: STREAMBUS_COMPAT_PYTHON, or a venv that is created on demand in the user's cache.
+ * Returns null if neither is available, for example without a package registry.
  */
 export async function pythonWithClients(): Promise<string | null> {
   const given = process.env['STREAMBUS_COMPAT_PYTHON']

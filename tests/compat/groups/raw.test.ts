@@ -17,7 +17,7 @@ const reason = await reasonNotServed(bootstrap, 'classic')
 if (reason !== null) console.log(`SKIPPED groups, raw: ${reason}`)
 
 const MEMBER_ID_REQUIRED = 79
-/** No text in any encoding, nor anything that a consumer would write. */
+/** Opaque bytes that are neither valid text nor consumer protocol data. */
 const METADATA = [Buffer.from([0xff, 0x00, 0xfe, 0x80]), Buffer.from([0x7f, 0xc3, 0x28])] as const
 const ASSIGNMENTS = [Buffer.from([0x00, 0xff]), Buffer.alloc(0)] as const
 
@@ -29,7 +29,7 @@ describe.skipIf(reason !== null)(`groups, request by request${reason === null ? 
     if (address === undefined) throw new Error(`no address in ${bootstrap}`)
     // A join waits for the other member, so each has a connection of its own.
     for (let index = 0; index < 3; index++) connections.push(await Connection.open({ address, clientId: 'raw' }))
-    // The first group that anybody looks for makes the topic of offsets; before that there is no coordinator.
+    // The first FindCoordinator request creates __consumer_offsets. Until then there is no coordinator.
     await until(async () => {
       const found = await connection(0).send(findCoordinatorApi, { coordinatorKeys: ['groups-raw'] })
       expect(found.coordinators[0]?.errorCode).toBe(0)
@@ -66,7 +66,7 @@ describe.skipIf(reason !== null)(`groups, request by request${reason === null ? 
     const only = await join(0, groupId, type)
     expect(only).toMatchObject({ errorCode: 0, protocolName: 'v0', leader: only.memberId })
     const joining = join(1, groupId, type)
-    // The first one learns of it by its next heartbeat; here it just joins again, until both are in.
+    // Instead of waiting for a heartbeat error, the first member rejoins until the group has both members.
     let leading = only
     await until(async () => {
       const body = { groupId, sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 10_000, protocolType: type }
@@ -91,7 +91,7 @@ describe.skipIf(reason !== null)(`groups, request by request${reason === null ? 
     const theirs = await waiting
     expect([theirs.errorCode, Buffer.from(theirs.assignment)]).toEqual([0, ASSIGNMENTS[1]])
 
-    // As kafka_exporter asks.
+    // The same requests as kafka_exporter sends.
     const listed = await connection(2).send(listGroupsApi, {}, { version: 0 })
     expect(listed.errorCode).toBe(0)
     expect(listed.groups).toContainEqual(expect.objectContaining({ groupId, protocolType: type }))

@@ -27,8 +27,8 @@ const CLIENTS: readonly (readonly [name: string, protocol: GroupProtocol, find: 
   ['kcat', 'classic', findKcat]
 ]
 const PARTITIONS = 2
-/** KafkaJS does when its connection breaks; Java's when the broker does not yet know the topic as it comes up. */
-const JOINS_ANEW = ['kafkajs', 'java']
+/** KafkaJS rejoins after a disconnect. Java rejoins if the restarting broker does not know the topic yet. */
+const REJOINING_CLIENTS = ['kafkajs', 'java']
 
 const broker = await openRestartable()
 const reason = typeof broker === 'string' ? broker : await reasonNotServed(broker.bootstrap, 'classic')
@@ -37,7 +37,7 @@ if (reason !== null) {
   if (typeof broker !== 'string') await broker.close()
 }
 
-/** All clients at once: a group each, one broker that is killed, then stopped in order. */
+/** Each client has its own group on one broker, which is first killed and later shut down gracefully. */
 describe.skipIf(reason !== null)(`groups through a restart${reason === null ? '' : ` (${reason})`}`, () => {
   const system = broker as Restartable
   const stages = new Map<string, GroupStage>()
@@ -69,7 +69,7 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await system.close()
   })
 
-  /** The member's own commits are at the end of all that was produced. */
+  /** Waits until the committed offsets reach the end offsets. */
   async function committedAll(stage: GroupStage): Promise<void> {
     await until(async () => {
       const [found] = await admin.fetchOffsets({ groupId: stage.group, topics: [stage.feeder.topic] })
@@ -78,7 +78,7 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     })
   }
 
-  /** Each record once, in order; KafkaJS, which joins anew by itself, may read some twice. */
+  /** Expects each record once and in order. KafkaJS rejoins, so it may read duplicates. */
   function expectExact(stage: GroupStage): void {
     expect(stage.ledger.missing(stage.feeder.ends)).toEqual([])
     if (stage.client.name.startsWith('KafkaJS')) return
@@ -101,8 +101,8 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await stage.readAll()
     expectExact(stage)
     const changes = stage.ledger.since(positions.get(name) ?? 0, 'a').filter(({ event }) => event === 'assigned')
-    if (!JOINS_ANEW.includes(name)) expect(changes, 'the coordinator remembers its members').toEqual([])
-    // KafkaJS does not try again what it could not commit, until the next record comes.
+    if (!REJOINING_CLIENTS.includes(name)) expect(changes, 'the coordinator remembers its members').toEqual([])
+    // KafkaJS retries a failed commit only when the next record arrives.
     if (name !== 'kafkajs') await committedAll(stage)
     await stage.leave('a')
   })

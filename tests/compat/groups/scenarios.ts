@@ -61,7 +61,7 @@ const SCENARIOS: readonly Scenario[] = [
       const killedMs = performance.now()
       await stage.feeder.add(20)
       await stage.settled(['a'])
-      // Its last heartbeat was at most an interval and a scheduler's moment before it died.
+      // The member's last heartbeat preceded the kill by at most one interval plus a scheduling delay.
       expect(performance.now() - killedMs).toBeGreaterThan(SESSION_MS - 2000)
       await stage.readAll()
       stage.expectSound()
@@ -195,7 +195,7 @@ export function offsetsSince(stage: GroupStage, position: number, member: string
     .flatMap(each => (each.event === 'records' && each.partition === partition ? each.offsets : []))
 }
 
-function reasonUnable(client: GroupClient, scenario: Scenario): string | null {
+function reasonToSkip(client: GroupClient, scenario: Scenario): string | null {
   const missing = scenario.needs.filter(ability => !client.abilities.includes(ability))
   return missing.length === 0 ? null : `this client has no ${missing.join(', ')}`
 }
@@ -211,7 +211,7 @@ export async function runGroupScenarios(name: string, protocol: GroupProtocol, f
   }
   describe(`groups, ${client.name}`, () => {
     for (const [index, scenario] of SCENARIOS.entries()) {
-      const reason = reasonUnable(client, scenario)
+      const reason = reasonToSkip(client, scenario)
       if (reason !== null) test.skip(`${scenario.name} (${reason})`, () => undefined)
       else
         test(scenario.name, async () => {

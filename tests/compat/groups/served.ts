@@ -7,7 +7,7 @@ const KEYS: Readonly<Record<GroupProtocol, { readonly key: number; readonly reas
   consumer: { key: 68, reason: 'groups of the consumer protocol are not served yet' }
 }
 
-/** Null when the broker advertises what the groups need; so these tests become active by themselves. */
+/** Returns the reason to skip, or null if the broker advertises the protocol's API. */
 export async function reasonNotServed(bootstrap: string, protocol: GroupProtocol): Promise<string | null> {
   const { key, reason } = KEYS[protocol]
   return (await serves(bootstrap, key)) ? null : reason

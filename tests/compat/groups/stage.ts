@@ -5,17 +5,17 @@ import { Feeder } from './feeder.ts'
 import { Ledger } from './ledger.ts'
 import type { GroupClient, GroupHost, JoinOptions } from './member.ts'
 
-/** Enough for a session timeout of 6 s and the rebalance behind it, on a machine that others use too. */
+/** Covers a 6 s session timeout and the following rebalance on a busy machine. */
 export const SETTLE_MS_MAX = 40_000
 
 export interface StageOptions {
   readonly bootstrap: string
-  /** No topic and no group had that name before. */
+  /** An unused name for the topic and the group. */
   readonly name: string
   readonly partitions: number
 }
 
-/** One group on one topic, with everything that the test notes of it. */
+/** The fixture of a scenario: one group on one topic, and the events of its members. */
 export class GroupStage {
   readonly client: GroupClient
   readonly group: string
@@ -41,7 +41,7 @@ export class GroupStage {
     return Array.from({ length: this.#options.partitions }, (_, partition) => partition)
   }
 
-  /** A process for members. `other`: with another client than the stage's own. */
+  /** Starts a process for members, by default with this fixture's client. */
   async host(other: GroupClient = this.client): Promise<GroupHost> {
     const host = await other.open(this.#options.bootstrap, event => this.ledger.note(event))
     this.#hosts.add(host)
@@ -95,7 +95,7 @@ export class GroupStage {
     })
   }
 
-  /** What must hold of every group at its end. */
+  /** Asserts that no partition had two owners, and that every record was read. */
   expectSound(): void {
     expect(this.ledger.conflicts()).toEqual([])
     expect(this.ledger.missing(this.feeder.ends)).toEqual([])
@@ -107,7 +107,7 @@ export class GroupStage {
   }
 }
 
-/** Waits for what a group comes to by itself. */
+/** Retries `check` until it passes. */
 export function until(check: () => void | Promise<void>): Promise<void> {
   return eventually(check, SETTLE_MS_MAX)
 }

@@ -11,11 +11,11 @@ interface WorkerOptions {
   readonly command: readonly string[]
   readonly protocol: GroupProtocol
   readonly abilities: readonly Ability[]
-  /** Why its process does not come up. */
+  /** The reason to report if the worker fails to start. */
   readonly reason: string
 }
 
-/** Starts one worker to learn whether it can, and its version. */
+/** Starts a trial worker to check that the client is available, and to get its version. */
 async function worker({ command, protocol, abilities, reason }: WorkerOptions): Promise<GroupClient | string> {
   const start = async (bootstrap: string, watch: Parameters<GroupClient['open']>[1]): Promise<WorkerHost> => {
     const host = await WorkerHost.open([...command, bootstrap, protocol], watch)
@@ -45,7 +45,7 @@ export const findPlatformatic = (protocol: GroupProtocol): FindGroupClient => {
     worker({
       command: [process.execPath, script('platformatic-main.ts')],
       protocol,
-      // It always says that it leaves, and only a classic group lets another take a dead member's place at once.
+      // This client always leaves on close, and only a classic group replaces a killed static member immediately.
       abilities: [...(protocol === 'classic' ? (['static'] as const) : []), 'cooperative', 'commit', 'committed'],
       reason: '@platformatic/kafka comes with this repository'
     })
@@ -64,7 +64,7 @@ export const findJava = (protocol: GroupProtocol): FindGroupClient => {
   }
 }
 
-/** Debian's, whose librdkafka knows classic groups only. */
+/** Debian's confluent-kafka, whose librdkafka supports only classic groups. */
 export const findDebianPython: FindGroupClient = async () =>
   worker({
     command: ['/usr/bin/python3', script('confluent.py')],

@@ -2,7 +2,6 @@
 import { LineProcess } from './line-process.ts'
 import type { Committed, GroupHost, JoinOptions, MemberEvent } from './member.ts'
 
-/** A host in a process of its own. */
 export class WorkerHost implements GroupHost {
   readonly #process: LineProcess
 
@@ -10,7 +9,7 @@ export class WorkerHost implements GroupHost {
     this.#process = process
   }
 
-  /** Null when the process does not come up: its library is missing. */
+  /** Returns null if the process fails to start because its library is missing. */
   static async open(command: readonly string[], watch: (event: MemberEvent) => void): Promise<WorkerHost | null> {
     const process = await LineProcess.open(command, event => watch(event as MemberEvent))
     return process === null ? null : new WorkerHost(process)

@@ -1,4 +1,4 @@
-// What each client needs to come in where TLS and a name are asked for.
+// The settings that a client needs for a SASL_SSL listener.
 
 export type Login =
   | {
@@ -9,7 +9,7 @@ export type Login =
   | {
       readonly mechanism: 'OAUTHBEARER'
       readonly token: string
-      /** Where clients that fetch tokens themselves get this one. */
+      /** The OAuth token endpoint, for clients that fetch the token themselves. */
       readonly tokenUrl: string
     }
 
@@ -22,5 +22,5 @@ export interface Entrance {
   readonly value: string
 }
 
-/** Writes the value to the topic and reads it from the beginning; a text: why the client cannot do that here. */
+/** Produces the value and reads the topic from its start. A string result is the reason to skip the client. */
 export type EnterWith = (entrance: Entrance) => Promise<readonly string[] | string>

@@ -1,4 +1,4 @@
-// An identity provider on this machine: its keys, and a token for whoever asks.
+// A local OAuth identity provider, which serves its JWKS and gives a token to any client.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
@@ -13,7 +13,7 @@ export interface Issuer {
 export const ISSUER = 'https://issuer.test'
 export const AUDIENCE = 'kafka'
 
-/** Its token names ann. */
+/** The token's subject is `ann`. */
 export async function startIssuer(): Promise<Issuer> {
   const { publicKey, privateKey } = await generateKeyPair('RS256')
   const keys = { keys: [{ ...(await exportJWK(publicKey)), kid: 'k', alg: 'RS256', use: 'sig' }] }
@@ -26,8 +26,8 @@ export async function startIssuer(): Promise<Issuer> {
     .setExpirationTime('2h')
     .sign(privateKey)
   const server = createServer((request, response) => {
-    const answer = request.url === '/keys' ? keys : { access_token: token, token_type: 'Bearer', expires_in: 7200 }
-    response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(answer))
+    const body = request.url === '/keys' ? keys : { access_token: token, token_type: 'Bearer', expires_in: 7200 }
+    response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(body))
   })
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

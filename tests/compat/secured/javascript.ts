@@ -1,4 +1,4 @@
-// KafkaJS and @platformatic/kafka over a listener that asks for TLS and a name.
+// Runs KafkaJS and @platformatic/kafka against a SASL_SSL listener.
 import { readFileSync } from 'node:fs'
 import { Consumer, MessagesStreamModes, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka'
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs'

@@ -1,4 +1,4 @@
-// kcat, and with it librdkafka, over a listener that asks for TLS and a name.
+// Runs kcat (librdkafka) against a SASL_SSL listener.
 import { run, runOk } from '../run.ts'
 import type { EnterWith } from './entrance.ts'
 

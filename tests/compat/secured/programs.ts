@@ -1,4 +1,4 @@
-// Python's, Java's and Go's clients over a listener that asks for TLS and a name: each a small program.
+// Runs small Python, Java and Go client programs against a SASL_SSL listener.
 import { cpSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type TempDir, tempDir } from '@streambus/testkit'
@@ -10,7 +10,7 @@ import type { EnterWith, Entrance } from './entrance.ts'
 
 const CLIENTS = path.join(import.meta.dirname, '../clients')
 /** Go compiles its packages first. */
-const PATIENCE_MS = 600_000
+const TIMEOUT_MS = 600_000
 
 function argumentsOf({ bootstrap, ca, login, topic, value }: Entrance, fetchesToken: boolean): readonly string[] {
   const { username, password } =
@@ -21,26 +21,26 @@ function argumentsOf({ bootstrap, ca, login, topic, value }: Entrance, fetchesTo
 const linesOf = (printed: Buffer): readonly string[] => printed.toString().trim().split('\n')
 
 function withPython(library: 'confluent_kafka' | 'kafka'): EnterWith {
-  return async entrance => {
+  return async target => {
     const python = await pythonWithClients()
     if (python === null) return NO_PYTHON_CLIENTS
-    return linesOf(await runOk(python, [path.join(CLIENTS, 'secured.py'), library, ...argumentsOf(entrance, false)]))
+    return linesOf(await runOk(python, [path.join(CLIENTS, 'secured.py'), library, ...argumentsOf(target, false)]))
   }
 }
 
 export const withConfluentPython = withPython('confluent_kafka')
 export const withKafkaPython = withPython('kafka')
 
-export const withJava: EnterWith = async entrance => {
+export const withJava: EnterWith = async target => {
   if (!(await hasJava())) return 'java is not on the PATH'
   const classpath = await kafkaClasspath()
   if (classpath === null) return NO_KAFKA
-  const program = ['-cp', classpath, path.join(CLIENTS, 'Secured.java'), ...argumentsOf(entrance, true)]
-  // Its own log is in between.
+  const program = ['-cp', classpath, path.join(CLIENTS, 'Secured.java'), ...argumentsOf(target, true)]
+  // Skip the client's log lines.
   return linesOf(await runOk('java', program)).flatMap(line => /^read: (.*)/.exec(line)?.[1] ?? [])
 }
 
-/** Once, for every mechanism. */
+/** The Go program is compiled once for all SASL mechanisms. */
 let compiled: Promise<string | null> | null = null
 let compiledIn: TempDir | null = null
 
@@ -54,13 +54,13 @@ async function compile(): Promise<string | null> {
   const home = compiledIn.path
   writeFileSync(path.join(home, 'go.mod'), 'module streambus.test/secured\n\ngo 1.26\n')
   cpSync(path.join(CLIENTS, 'secured.go'), path.join(home, 'main.go'))
-  await runOk('go', ['-C', home, 'get', FRANZ_GO], { timeoutMs: PATIENCE_MS })
-  await runOk('go', ['-C', home, 'build', '-mod=mod', '-o', 'secured', '.'], { timeoutMs: PATIENCE_MS })
+  await runOk('go', ['-C', home, 'get', FRANZ_GO], { timeoutMs: TIMEOUT_MS })
+  await runOk('go', ['-C', home, 'build', '-mod=mod', '-o', 'secured', '.'], { timeoutMs: TIMEOUT_MS })
   return path.join(home, 'secured')
 }
 
-export const withFranzGo: EnterWith = async entrance => {
+export const withFranzGo: EnterWith = async target => {
   compiled ??= compile()
   const program = await compiled
-  return program === null ? 'go is not on the PATH' : linesOf(await runOk(program, argumentsOf(entrance, false)))
+  return program === null ? 'go is not on the PATH' : linesOf(await runOk(program, argumentsOf(target, false)))
 }

@@ -45,7 +45,7 @@ export class Member {
 
   static async join(host: LineProcess, stage: ShareStage, options: MemberOptions = {}): Promise<Member> {
     const member = new Member(host, options)
-    await member.#ask('join', { name: stage.name, ...options })
+    await member.#request('join', { name: stage.name, ...options })
     stage.cleanup.defer(() => member.close().catch(() => undefined))
     return member
   }
@@ -69,7 +69,7 @@ export class Member {
   /** Acknowledges the jobs of the last poll and commits. Resolves with the names of the errors. */
   async acknowledge(decide: Decide = () => AcknowledgeType.accept): Promise<string[]> {
     const types = this.#options.isImplicit ? [] : this.#polled.map(job => decide(job, this.#polled))
-    return (await this.#ask('acknowledge', { types })) as string[]
+    return (await this.#request('acknowledge', { types })) as string[]
   }
 
   /** Polls and acknowledges until `isDone`. An implicit member leaves the acknowledgements to its next poll. */
@@ -92,7 +92,7 @@ export class Member {
   async close(): Promise<void> {
     if (!this.#isOpen) return
     this.#isOpen = false
-    await this.#ask('close', {})
+    await this.#request('close', {})
   }
 
   /** For a member whose process has been killed. */
@@ -101,7 +101,7 @@ export class Member {
   }
 
   async #poll(): Promise<readonly Delivery[]> {
-    const jobs = (await this.#ask('poll', { waitMs: POLL_MS })) as Delivery[]
+    const jobs = (await this.#request('poll', { waitMs: POLL_MS })) as Delivery[]
     const atMs = Date.now()
     this.#polled = jobs.map(job => ({ ...job, atMs }))
     if (jobs.length > 0) this.batches.push(this.#polled)
@@ -112,7 +112,7 @@ export class Member {
     if (Date.now() > deadlineMs) throw new Error(`the member still waits for jobs, and has received ${this.history}`)
   }
 
-  #ask(operation: string, fields: object): Promise<unknown> {
+  #request(operation: string, fields: object): Promise<unknown> {
     return this.#host.ask(operation, { member: this.#id, ...fields })
   }
 }

@@ -1,4 +1,4 @@
-// Copies a topic in transactions, with the offsets and each number doubled: bootstrap, from, to, id. Never ends.
+// Copies a topic exactly once, doubling each number, until killed. Arguments: bootstrap, from, to, id.
 import { type EachBatchPayload, Kafka, type KafkaMessage, logLevel, type Producer } from 'kafkajs'
 
 const ABORT_EACH = 7
@@ -17,7 +17,7 @@ let producer = await openProducer()
 let transactions = 0
 for (;;) await consume()
 
-/** With a new epoch: what the one before has left open is aborted, and its sequences count no more. */
+/** The new producer epoch aborts the previous producer's open transaction, and resets the sequences. */
 async function openProducer(): Promise<Producer> {
   const opened = kafka.producer({
     transactionalId,
@@ -55,7 +55,7 @@ async function consume(): Promise<void> {
   await consumer.disconnect()
 }
 
-/** False: the group says how far it has come. After an error only a new producer knows how the last commit went. */
+/** Returns false to resume from the group's offset. After an error, only a new producer settles the last commit. */
 async function copy(partition: number, messages: readonly KafkaMessage[]): Promise<boolean> {
   try {
     const transaction = await producer.transaction()

@@ -1,4 +1,4 @@
-// Copies a topic in transactions, with the offsets and each number doubled: bootstrap, from, to, id. Never ends.
+// Copies a topic exactly once, doubling each number, until killed. Arguments: bootstrap, from, to, id.
 import { once } from 'node:events'
 import { Consumer, type Message, type MessagesStream, Producer } from '@platformatic/kafka'
 
@@ -19,9 +19,9 @@ const base = {
 let transactions = 0
 for (;;) await copyTopic()
 
-/** Until something fails. A new producer ends what the one before has left open, before the offsets are asked for. */
+/** Copies until an error. The new producer ends any open transaction before the offsets are fetched. */
 async function copyTopic(): Promise<void> {
-  // Without "none" as its id, it claims to have had producer id 0, and is taken for one that was fenced.
+  // Without these values, the client sends producer id 0, and the broker treats it as fenced.
   const none = { producerId: -1n, producerEpoch: -1 }
   const producer = new Producer({ ...base, transactionalId, idempotent: true, ...none })
   const consumer = new Consumer({
@@ -41,13 +41,13 @@ async function copyTopic(): Promise<void> {
   }
 }
 
-/** Until a transaction is aborted: a stream cannot go back, a new one begins at the offsets of the group. */
+/** Copies until a transaction aborts. A stream cannot seek back, so a new one must start at the group's offsets. */
 async function copySome(producer: Producer, consumer: Consumer): Promise<void> {
   const how = { mode: 'committed', fallbackMode: 'earliest', autocommit: false } as const
   const stream = await consumer.consume({ topics: [from], ...how })
   let isCommitted = true
   while (isCommitted) {
-    const messages = await take(stream)
+    const messages = await readMessages(stream)
     const transaction = await producer.beginTransaction()
     await transaction.addConsumer(consumer)
     await transaction.send({
@@ -66,8 +66,8 @@ async function copySome(producer: Producer, consumer: Consumer): Promise<void> {
   await stream.close()
 }
 
-/** What has arrived, and at least one. */
-async function take(stream: Stream): Promise<Bytes[]> {
+/** Returns buffered messages, and waits if there are none. */
+async function readMessages(stream: Stream): Promise<Bytes[]> {
   const messages: Bytes[] = []
   while (messages.length < TRANSACTION_RECORDS) {
     const message = stream.read() as Bytes | null

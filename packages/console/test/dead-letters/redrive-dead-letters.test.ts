@@ -13,7 +13,7 @@ import type { NewRecord } from '../../src/records/record-store.ts'
 const JOB_COUNT = 12
 const HOST = { monotonicMs: () => 0, pause: async () => {} }
 
-/** Each read returns three records. `letters`: the offsets that the letters name, and whether they have a copy. */
+/** Each dead letter has its job's offset, and may have a copy of its value. Each read returns three records. */
 function fixture(letters: readonly (readonly [offset: number, isCopy: boolean])[]) {
   const job = (offset: number): NewRecord => ({ key: null, value: Buffer.from(`${offset}`), headers: [] })
   const origin = { topic: 'jobs', partition: 0, group: 'g', deliveryCount: 1, message: null, topicId: null, hops: 0 }

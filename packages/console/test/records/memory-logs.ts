@@ -18,7 +18,7 @@ export function memoryLogs(partitions: readonly (readonly TestRecord[])[], batch
   })
 }
 
-/** `isDown` decides for each partition of each request. */
+/** Makes partitions unavailable. `isDown` is called for each partition of each request. */
 export function withOutages(store: RecordStore, isDown: (partition: number) => boolean): RecordStore {
   const reason = 'it has no leader'
   return {

@@ -69,7 +69,7 @@ class World {
     return this.target.flat().length
   }
 
-  /** One response. Time passes only in pauses. */
+  /** Runs one redrive request. The clock advances only while the redrive pauses. */
   async request({ cursor, find = '', ...options }: Options = {}) {
     const query = readQuery(new URLSearchParams({ topic: 'orders', find })) as RecordQuery
     const resume = cursor === undefined ? null : readCursor(cursor)

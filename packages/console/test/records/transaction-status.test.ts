@@ -29,8 +29,8 @@ afterAll(() => broker.stop())
 
 /** Markers are written shortly after EndTxn returns. */
 async function endOffset(): Promise<number | undefined> {
-  const answer = await fetch(`${broker.adminUrl}/console/api/topic?name=orders`)
-  const { logs } = (await answer.json()) as { logs: readonly { log: { end: number } }[] }
+  const response = await fetch(`${broker.adminUrl}/console/api/topic?name=orders`)
+  const { logs } = (await response.json()) as { logs: readonly { log: { end: number } }[] }
   return logs[0]?.log.end
 }
 
@@ -60,11 +60,11 @@ test.each([
 })
 
 test('only committed records are redriven', async () => {
-  const answer = await fetch(`${broker.adminUrl}/console/api/redrive?topic=orders&to=copies&dry=1`, {
+  const response = await fetch(`${broker.adminUrl}/console/api/redrive?topic=orders&to=copies&dry=1`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: '{}'
   })
-  const last = (await answer.text()).trim().split('\n').at(-1) ?? ''
+  const last = (await response.text()).trim().split('\n').at(-1) ?? ''
   expect(JSON.parse(last) as RedriveLine).toMatchObject({ sent: 3, isAll: true })
 })

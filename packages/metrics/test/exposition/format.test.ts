@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { negotiate } from '../../src/exposition/write.ts'
 
-/** What Prometheus 2.42 sends, and 3.x, and others. */
+/** The Accept headers of Prometheus 2.42, Prometheus 3.x and other clients. */
 const HEADERS: readonly (readonly [string | undefined, 'text' | 'openmetrics'])[] = [
   [undefined, 'text'],
   ['', 'text'],

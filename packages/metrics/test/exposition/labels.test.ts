@@ -11,12 +11,12 @@ const value = fc.array(character, { maxLength: 12 }).map(characters => character
 const CONTROL = /\p{Cc}/u
 
 /** Unescapes a label value as Prometheus does. */
-function read(escaped: string): string {
+function unescapeLabel(escaped: string): string {
   return escaped.replace(/\\([\\n"])/g, (_, letter: string) => (letter === 'n' ? '\n' : letter))
 }
 
-/** Also decodes the escaped control characters. */
-function meant(shown: string): string {
+/** Decodes escaped control characters. */
+function decodeControls(shown: string): string {
   return shown.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }
 
@@ -26,7 +26,7 @@ test('escaped label values have no control characters and stay distinct', () => 
       const escaped = escapeLabel(original)
       expect(CONTROL.test(escaped)).toBe(false)
       expect(/(?<!\\)(\\\\)*"/.test(escaped)).toBe(false)
-      expect(meant(read(escaped))).toBe(original)
+      expect(decodeControls(unescapeLabel(escaped))).toBe(original)
     }),
     { numRuns: 3_000 }
   )

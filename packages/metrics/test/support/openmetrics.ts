@@ -1,5 +1,4 @@
-// A strict parser of OpenMetrics 1.0, for tests; throws with the line that breaks a rule.
-/** A strict reader of OpenMetrics 1.0, as far as we write it. Throws with the line that breaks a rule. */
+// A strict parser of the OpenMetrics 1.0 subset that we write. Throws with the line that breaks a rule.
 export interface Family {
   readonly type: string
   readonly unit: string | null

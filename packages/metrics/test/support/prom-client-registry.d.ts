@@ -4,7 +4,7 @@
  */
 declare module 'prom-client/lib/registry.js' {
   interface Sample {
-    /** When it differs from the name of the metric: `_bucket`, `_sum`, `_count`. */
+    /** The sample's name, if it adds `_bucket`, `_sum` or `_count` to the metric's name. */
     readonly metricName?: string
     readonly labels: Readonly<Record<string, string>>
     readonly value: number

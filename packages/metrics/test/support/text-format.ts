@@ -1,5 +1,5 @@
 // A small parser of Prometheus' text format 0.0.4, for tests.
-/** A deliberately small reader of the text format 0.0.4: `types` by metric, `values` by series as spelled. */
+/** `types` is keyed by metric name, and `values` by the series as printed. */
 export interface Scrape {
   readonly types: ReadonlyMap<string, string>
   readonly values: ReadonlyMap<string, number>

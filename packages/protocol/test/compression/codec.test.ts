@@ -96,11 +96,11 @@ describe.each(CODECS)('%s', codec => {
     const compressed = compress(codec, largeInput(4000))
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(compressed)
+        const corrupted = Buffer.from(compressed)
         // Mostly the front, where the lengths are.
-        for (const { at, value } of bytes) damaged[at % (at % 2 === 0 ? 24 : damaged.length)] = value
+        for (const { at, value } of bytes) corrupted[at % (at % 2 === 0 ? 24 : corrupted.length)] = value
         try {
-          expect(decompress(codec, damaged, 8000).length).toBeLessThanOrEqual(8000)
+          expect(decompress(codec, corrupted, 8000).length).toBeLessThanOrEqual(8000)
         } catch (error) {
           const isNamed = error instanceof CorruptCompressedData || error instanceof DecompressedTooLarge
           if (!isNamed) throw error

@@ -38,9 +38,9 @@ describe('the native package and our own block codec', () => {
     const compressed = lz4Compress(largeInput(1500), native)
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(compressed)
-        for (const { at, value } of bytes) damaged[7 + (at % (damaged.length - 7))] = value
-        const [one, other] = [native, script].map(blocks => outcome(() => lz4Decompress(damaged, LIMIT, blocks)))
+        const corrupted = Buffer.from(compressed)
+        for (const { at, value } of bytes) corrupted[7 + (at % (corrupted.length - 7))] = value
+        const [one, other] = [native, script].map(blocks => outcome(() => lz4Decompress(corrupted, LIMIT, blocks)))
         expect(one).toBe(other)
       }),
       { numRuns: 4000 }

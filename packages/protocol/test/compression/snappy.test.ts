@@ -39,9 +39,9 @@ describe('the native package and the JavaScript fallback', () => {
     const compressed = native.compress(largeInput(1500))
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(compressed)
-        for (const { at, value } of bytes) damaged[at % damaged.length] = value
-        const [one, other] = [native, script].map(blocks => outcome(() => snappyDecompress(damaged, LIMIT, blocks)))
+        const corrupted = Buffer.from(compressed)
+        for (const { at, value } of bytes) corrupted[at % corrupted.length] = value
+        const [one, other] = [native, script].map(blocks => outcome(() => snappyDecompress(corrupted, LIMIT, blocks)))
         expect(one).toBe(other)
       }),
       { numRuns: 4000 }

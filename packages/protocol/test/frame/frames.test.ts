@@ -89,9 +89,9 @@ test('an unsupported ApiVersions version gets a v0 response with the one entry t
   expect(isApiVersionsAboveMax({ ...seen, apiVersion: 5 })).toBe(false)
   // Byte for byte what Kafka 4.4.0 sends.
   expect(hex(encodeApiVersionsFallback(9))).toBe(spaced('00000010 00000009 0023 00000001 0012 0000 0005'))
-  const answer = decodeResponse(apis.apiVersions, 0, Buffer.concat(encodeApiVersionsFallback(9)).subarray(4))
-  expect(answer.correlationId).toBe(9)
-  expect(answer.body).toMatchObject({ errorCode: 35, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 5 }] })
+  const response = decodeResponse(apis.apiVersions, 0, Buffer.concat(encodeApiVersionsFallback(9)).subarray(4))
+  expect(response.correlationId).toBe(9)
+  expect(response.body).toMatchObject({ errorCode: 35, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 5 }] })
 })
 
 test('Produce advertises from 0 for old librdkafka but accepts from 3', () => {

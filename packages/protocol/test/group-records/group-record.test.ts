@@ -22,7 +22,7 @@ test("Kafka's records decode, and encode to the same bytes but for offsets, whic
     const again = encodeGroupRecord(record)
     expect(again.key.equals(key)).toBe(true)
     if (record.kind === 'offset') expect(again.value?.readInt16BE(0) ?? null).toBe(value === null ? null : 3)
-    // Its hash uses all 64 bits.
+    // Compare only the length, because this record's hash uses all 64 bits.
     else if (record.kind === 'consumer-group') expect(again.value?.length).toBe(value?.length)
     else expect(again.value?.toString('hex')).toBe(value?.toString('hex'))
   }

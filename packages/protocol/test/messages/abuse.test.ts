@@ -69,9 +69,9 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
       const step = Math.max(1, Math.floor(bytes.length / 60))
       for (let at = 0; at < bytes.length; at += step) {
         for (const lie of lies) {
-          const damaged = Buffer.from(bytes)
-          lie.copy(damaged, at)
-          accepts(table, version, damaged)
+          const corrupted = Buffer.from(bytes)
+          lie.copy(corrupted, at)
+          accepts(table, version, corrupted)
         }
       }
     }

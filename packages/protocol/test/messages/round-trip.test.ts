@@ -6,7 +6,7 @@ import { arbitraryStruct, withFallbacks } from '../support/arbitrary-message.ts'
 import { type AnyTable, shapes } from '../support/tables.ts'
 
 function encode(table: AnyTable, value: unknown, version: number): Buffer {
-  // A tiny scratch makes every message cross chunk boundaries.
+  // A tiny scratch buffer makes every message cross chunk boundaries.
   const writer = new WireWriter(8)
   table.encode(writer, value, version)
   const { byteLength } = writer

@@ -292,14 +292,14 @@ describe('random corruption', () => {
             [record(), record({ value: Buffer.from('value '.repeat(90)) }), record({ timestamp: NOW_MS - 9 })],
             { codec }
           )
-          const damaged = Buffer.from(cut.from === 0 ? good.subarray(0, good.length - cut.to) : good)
-          for (const { at, value } of bytes) damaged[at % damaged.length] = value
-          if (isCrcRight && damaged.length >= 61) {
-            damaged.writeInt32BE(damaged.length - 12, 8)
-            changed(damaged, () => {}).copy(damaged)
+          const corrupted = Buffer.from(cut.from === 0 ? good.subarray(0, good.length - cut.to) : good)
+          for (const { at, value } of bytes) corrupted[at % corrupted.length] = value
+          if (isCrcRight && corrupted.length >= 61) {
+            corrupted.writeInt32BE(corrupted.length - 12, 8)
+            changed(corrupted, () => {}).copy(corrupted)
           }
           try {
-            validateBatch(damaged, 0, damaged.length, rule)
+            validateBatch(corrupted, 0, corrupted.length, rule)
           } catch (error) {
             if (!(error instanceof InvalidRecordError)) throw error
           }
@@ -313,17 +313,17 @@ describe('random corruption', () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = goodBatch()
-        for (const { at, value } of bytes) damaged[61 + (at % (damaged.length - 61))] = value
-        const batch = changed(damaged, () => {})
-        const isRefused = (() => {
+        const corrupted = goodBatch()
+        for (const { at, value } of bytes) corrupted[61 + (at % (corrupted.length - 61))] = value
+        const batch = changed(corrupted, () => {})
+        const isRejected = (() => {
           try {
             return validate(batch) === null
           } catch (error) {
             return error instanceof InvalidRecordError
           }
         })()
-        if (!isRefused) expect(readRecords(batch)).toHaveLength(3)
+        if (!isRejected) expect(readRecords(batch)).toHaveLength(3)
       }),
       { numRuns: 3000 }
     )

@@ -13,7 +13,10 @@ interface Verdict {
 }
 
 /** The reference implementation: parses every record in full, without a fast path. */
-function slowly(bytes: Buffer, rules: RecordRules): Omit<Verdict, 'errors'> & { readonly faults: readonly number[] } {
+function referenceCheck(
+  bytes: Buffer,
+  rules: RecordRules
+): Omit<Verdict, 'errors'> & { readonly faults: readonly number[] } {
   const cursor = new RecordCursor(bytes, 0, bytes.length)
   const faults: number[] = []
   let maxTimestamp = -1
@@ -57,7 +60,7 @@ function quickly(bytes: Buffer, rules: RecordRules): Verdict {
 }
 
 function expectSame(bytes: Buffer, rules: RecordRules): void {
-  const { faults, ...verdict } = slowly(bytes, rules)
+  const { faults, ...verdict } = referenceCheck(bytes, rules)
   const { errors, ...found } = quickly(bytes, rules)
   expect(found).toEqual(verdict)
   expect(errors.map(({ index }) => index)).toEqual(faults.slice(0, 100))

@@ -25,7 +25,7 @@ const PRIMITIVES: { readonly [K in PrimitiveKind]: fc.Arbitrary<unknown> } = {
   records: fc.oneof(fc.nat(40), fc.integer({ min: 1000, max: 3000 })).map(length => Buffer.alloc(length, length))
 }
 
-/** Values of a structure at one version: what to encode (absent fields left out), with every present field given. */
+/** Generates a struct that has exactly the fields of `version`. */
 export function arbitraryStruct(fields: readonly FieldSpec[], version: number): fc.Arbitrary<Record<string, unknown>> {
   const present = fields.filter(field => includesVersion(field.versions, version))
   return fc.record(Object.fromEntries(present.map(field => [field.name, arbitraryField(field, version)])))

@@ -46,17 +46,17 @@ test('a starting node reports its membership before it receives a message', () =
 })
 
 test('onLeading follows the no-op entry, and onDeposed the loss of leadership', () => {
-  const told: string[] = []
+  const events: string[] = []
   const { driver, finishDisk } = start(['n1'], {
-    onLeading: term => void told.push(`leads term ${term}`),
-    onDeposed: () => void told.push('deposed')
+    onLeading: term => void events.push(`leads term ${term}`),
+    onDeposed: () => void events.push('deposed')
   })
-  expect(told).toEqual([])
+  expect(events).toEqual([])
   finishDisk()
-  expect(told).toEqual(['leads term 1'])
-  driver.propose(Buffer.from('x'), ({ isDone }) => void told.push(`proposal done: ${isDone}`))
+  expect(events).toEqual(['leads term 1'])
+  driver.propose(Buffer.from('x'), ({ isDone }) => void events.push(`proposal done: ${isDone}`))
   driver.receive({ from: 'n2', to: 'n1', term: 9, body: { kind: 'heartbeat', commitIndex: 0, round: 0 } })
-  expect(told).toEqual(['leads term 1', 'proposal done: false', 'deposed'])
+  expect(events).toEqual(['leads term 1', 'proposal done: false', 'deposed'])
 })
 
 test('a command proposed during an apply is applied after it', () => {

@@ -24,7 +24,7 @@ export class Checks {
   readonly #entries = new Map<string, { readonly text: string; readonly previousTerm: number | null }>()
   readonly #durableOn = new Map<string, Set<NodeId>>()
   readonly #votes = new Map<string, NodeId>()
-  readonly #shownTerms = new Map<NodeId, number>()
+  readonly #sentTerms = new Map<NodeId, number>()
   readonly #committed: (Committed | undefined)[] = []
   readonly #states: (number | undefined)[] = []
   readonly #indexOfCommand = new Map<string, number>()
@@ -54,13 +54,13 @@ export class Checks {
     }
   }
 
-  /** Checks a sent message, which binds its sender regardless of what happens to the sender's disk. */
+  /** Checks a sent message. The sender must never contradict its term or vote, even after a crash. */
   sent(message: NodeMessage): void {
     if (isTransfer(message)) return
     const { from, to, term, body } = message
-    const shown = this.#shownTerms.get(from) ?? 0
+    const shown = this.#sentTerms.get(from) ?? 0
     holds(term >= shown, 'durable term', () => `${from} has shown term ${shown} and now says ${term}`)
-    this.#shownTerms.set(from, term)
+    this.#sentTerms.set(from, term)
     if (body.kind === 'vote') this.#voted(from, term, from)
     if (body.kind === 'vote-result' && body.isGranted) this.#voted(from, term, to)
   }

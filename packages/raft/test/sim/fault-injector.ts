@@ -32,12 +32,12 @@ export class FaultInjector {
   #schedule(kind: keyof Rates, rate: number): void {
     this.#sim.events.after(this.#random.between(1, Math.ceil(2_000 / rate)), () => {
       if (this.#isStopped) return
-      this.#make(kind)
+      this.#inject(kind)
       this.#schedule(kind, rate)
     })
   }
 
-  #make(kind: keyof Rates): void {
+  #inject(kind: keyof Rates): void {
     const process = this.#random.pick([...this.#sim.processes.values()])
     switch (kind) {
       case 'kill':
@@ -115,8 +115,8 @@ export class FaultInjector {
       if (other.isLost) continue
       if (other.driver === null) return false
       const { voters } = other.driver.raft.membership
-      const damaged = voters.filter(({ id }) => id === process.id || this.#hasLostData(id)).length
-      if (damaged * 2 >= voters.length && voters.length > 0) return false
+      const lostCount = voters.filter(({ id }) => id === process.id || this.#hasLostData(id)).length
+      if (lostCount * 2 >= voters.length && voters.length > 0) return false
     }
     return true
   }
@@ -139,10 +139,10 @@ export class FaultInjector {
   }
 
   #chooseChange({ voters, learners }: Membership): MembershipChange | null {
-    const damaged = voters.find(({ id }) => this.#hasLostData(id))
+    const lostVoter = voters.find(({ id }) => this.#hasLostData(id))
     const learner = learners.find(({ id }) => !this.#hasLostData(id))
     if (learner !== undefined && this.#random.chance(0.7)) return { kind: 'promote', id: learner.id }
-    if (damaged !== undefined) return { kind: 'remove', id: damaged.id }
+    if (lostVoter !== undefined) return { kind: 'remove', id: lostVoter.id }
     if (voters.length > 1 && this.#random.chance(0.5)) {
       return { kind: this.#random.chance(0.5) ? 'remove' : 'demote', id: this.#random.pick(voters).id }
     }

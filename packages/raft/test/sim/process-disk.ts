@@ -10,7 +10,7 @@ export interface DiskWorld {
   later(run: () => void): void
   /** Runs `run` as an event of the process that opened the disk, now or when it is no longer paused. */
   enter(run: () => void): void
-  /** A place between two steps, where the process may be killed: then it throws. */
+  /** A kill point between two storage steps. Throws if the process is killed here. */
   point(name: string): void
   /** Reports newly durable entries to the checks. The entry before them has `previousTerm`. */
   synced(entries: readonly Entry[], previousTerm: number | null): void

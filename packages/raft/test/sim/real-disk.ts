@@ -24,7 +24,7 @@ export class RealDisk implements ProcessDisk {
   readonly #disk = new MemoryDisk({ syncs: 'manual' })
   #isNew = true
   /** The number of fsyncs whose completion is scheduled. */
-  #expected = 0
+  #scheduledSyncs = 0
   hasLostData = false
 
   constructor(options: RealDiskOptions) {
@@ -38,10 +38,10 @@ export class RealDisk implements ProcessDisk {
   /** Schedules the completion of new fsyncs. `end` completes the oldest. */
   newSyncs(later: (end: () => void) => void): void {
     const boot = this.#disk.boot
-    for (; this.#expected < this.#disk.pendingSyncs; this.#expected++) {
+    for (; this.#scheduledSyncs < this.#disk.pendingSyncs; this.#scheduledSyncs++) {
       later(() => {
         if (boot !== this.#disk.boot) return
-        this.#expected--
+        this.#scheduledSyncs--
         this.#disk.completeSyncs(1)
       })
     }
@@ -49,12 +49,12 @@ export class RealDisk implements ProcessDisk {
 
   cutPower(): void {
     this.#disk.crash({ choice: { kind: 'random', index: this.#options.random.u32() } })
-    this.#expected = 0
+    this.#scheduledSyncs = 0
   }
 
   endProcess(): void {
     this.#disk.kill()
-    this.#expected = 0
+    this.#scheduledSyncs = 0
   }
 
   /** Flips one bit of one segment. */
@@ -120,7 +120,7 @@ export class RealDisk implements ProcessDisk {
   #maybeFail(): void {
     const { random, failures } = this.#options
     if (!random.chance(failures / 1_000)) return
-    // As on Linux: what a failed fsync did not write counts as written from then on.
+    // As on Linux, a failed fsync may mark unwritten pages as clean.
     if (random.chance(0.5)) this.#disk.failNext('sync', { code: 'EIO', marksClean: true })
     else this.#disk.failNext('write', { code: 'EIO', shortBytes: random.below(50) })
   }

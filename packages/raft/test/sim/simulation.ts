@@ -35,7 +35,7 @@ export interface SimulationOptions {
   readonly swarm?: Partial<Swarm>
   /** Gets each line of the transcript. */
   readonly print?: (line: string) => void
-  /** Kills the process that comes to this step of a storage, counted from 1 on over all nodes. */
+  /** Kills the process that reaches this storage step. Steps are counted from 1 across all nodes. */
   readonly killAtStep?: number
   /** Default: a model of a disk, which needs no time. */
   readonly newDisk?: (options: NewDisk) => ProcessDisk
@@ -195,13 +195,13 @@ export class Simulation implements Cluster {
   *#runFor(ms: number): Generator<void, void> {
     const untilMs = this.events.nowMs + ms
     while (this.events.step(untilMs)) {
-      this.#fingerprint = (this.#fingerprint * 31 + this.#mark()) >>> 0
+      this.#fingerprint = (this.#fingerprint * 31 + this.#stateHash()) >>> 0
       yield
     }
   }
 
   /** Hashes the relevant state, so that two runs that differ anywhere end with different fingerprints. */
-  #mark(): number {
+  #stateHash(): number {
     let mark = Math.trunc(this.events.nowMs * 1_000)
     for (const { driver } of this.processes.values()) {
       if (driver !== null) mark = (mark * 33 + driver.raft.commitIndex * 7 + driver.raft.term) >>> 0

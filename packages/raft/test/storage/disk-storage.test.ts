@@ -176,8 +176,8 @@ test('an entry with reserved space is written on a full disk', async () => {
   await opened.storage.bootstrap(ALONE, [])
   expect(opened.storage.reserve(1000)).toBe(true)
   const rest = disk.open('/rest', { create: true })
-  const room = disk.space('/').availableBytes
-  rest.write([Buffer.alloc(room)], 0)
+  const freeBytes = disk.space('/').availableBytes
+  rest.write([Buffer.alloc(freeBytes)], 0)
   expect(opened.storage.reserve(500_000)).toBe(false)
   await write(place, opened, [{ ...command(2, 1), command: Buffer.alloc(1000) } as Entry])
   disk.kill()
@@ -204,7 +204,7 @@ test('writes that find the disk full are retried in order', async () => {
   expect(durable).toEqual([])
   end()
   place.clock.advance(1_000)
-  // The second one came after the fsync for the first had begun.
+  // The second write arrived after the first write's fsync had begun.
   for (let sync = 0; sync < 2; sync++) place.disk.completeSyncs()
   expect(durable).toEqual([1, 2])
   place.disk.crash()
@@ -251,7 +251,7 @@ test('a corrupt snapshot is replaced by the one before it, or by a fetched one',
   const before = await open(place)
   expect([before.pieces, positions(before)]).toEqual([[Buffer.from('one')], ['2@1', '3@1']])
   expect(place.damage.join()).toContain('/raft/snapshots: the latest snapshot is corrupt')
-  // The entries after it stay as long as it may be needed.
+  // The entries after the older snapshot are kept while that snapshot may be needed.
   before.storage.dropPrefix(3)
   place.disk.kill()
   expect(positions(await open(place))).toEqual(['2@1', '3@1'])
@@ -279,7 +279,7 @@ test('without a database, snapshots are files that survive a power loss', async 
   )
 })
 
-// The fetcher drops a piece that does not follow the count, so a disk slower than the network never got a snapshot.
+// The fetcher accepts only the next chunk by this count, so counting late would stall snapshots on a slow disk.
 test('a received piece counts before it is written', async () => {
   const { storage } = await open(newFixture())
   const snapshot = { index: 9, term: 2, membership: THREE }

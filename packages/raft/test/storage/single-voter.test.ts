@@ -16,7 +16,7 @@ interface NodeHistory {
   readonly state: string
 }
 
-const damage: string[] = []
+const corruption: string[] = []
 const holes: Hole[] = []
 
 function open(disk: MemoryDisk, found: (() => BootstrapState) | null = founding): Promise<OpenedStorage> {
@@ -29,7 +29,7 @@ function open(disk: MemoryDisk, found: (() => BootstrapState) | null = founding)
     onFatal(error) {
       throw error
     },
-    onDamage: what => void damage.push(what),
+    onDamage: what => void corruption.push(what),
     probe: { ...SILENT_LOG_PROBE, holeFound: hole => void holes.push(hole) }
   })
 }
@@ -135,9 +135,9 @@ test('a corrupt log is quarantined and restored from its copy', async () => {
   const { disk } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   disk.kill()
   disk.flipBit('/raft/log/00000000000000000005.log', 100, 3)
-  damage.length = 0
+  corruption.length = 0
   await open(disk)
-  expect(damage.join()).toMatch(
+  expect(corruption.join()).toMatch(
     /log is corrupt.*It is kept as \/raft\/log\.damaged-1, and the lost entries were restored from its copy/
   )
   expect(disk.exists('/raft/log.damaged-1/00000000000000000005.log')).toBe(true)

@@ -76,14 +76,14 @@ test('a message reaches a member, and the response reaches a sender that is not 
 })
 
 test('application messages use the same connections, also after an address change', async () => {
-  const told: string[] = []
-  const a = await start('a', { told: (from, bytes) => void told.push(`${from}: ${Buffer.from(bytes).toString()}`) })
+  const received: string[] = []
+  const a = await start('a', { told: (from, bytes) => void received.push(`${from}: ${Buffer.from(bytes).toString()}`) })
   const b = await start('b')
   expect(b.transport.sendToApplication('a', Buffer.from('too early'))).toBe(false)
   a.transport.setMembers([{ id: 'b', address: '127.0.0.1:1' }])
   b.transport.setMembers([{ id: 'a', address: a.address }])
   await vi.waitFor(() => expect(b.transport.sendToApplication('a', Buffer.from('hello'))).toBe(true))
-  await vi.waitFor(() => expect(told).toContain('b: hello'))
+  await vi.waitFor(() => expect(received).toContain('b: hello'))
   await vi.waitFor(() => expect(a.events).toContain('b connected'))
 })
 
@@ -101,12 +101,12 @@ test('an application opens a dedicated connection to a peer', async () => {
   socket.destroy()
   const c = await start('c')
   a.transport.setMembers([{ id: 'c', address: c.address }])
-  const refused = await a.transport.connectToApplication('c')
-  await new Promise(resolve => void refused.once('close', resolve).resume())
+  const rejectedSocket = await a.transport.connectToApplication('c')
+  await new Promise(resolve => void rejectedSocket.once('close', resolve).resume())
 })
 
 test('a node without a cluster can discover the cluster at an address', async () => {
-  const options = { greeting: (question: string) => `welcome ${question}`, advertised: 'localhost:0' }
+  const options = { greeting: (request: string) => `welcome ${request}`, advertised: 'localhost:0' }
   // Listen on all interfaces, on an ephemeral port.
   const { address } = await start('a', options, ':0')
   expect(address).toMatch(/^localhost:[1-9]\d+$/)
@@ -153,10 +153,10 @@ test('a duplicate of a connected node is rejected until the original has exited'
   a.transport.setMembers([{ id: 'b', address: b.address }])
   b.transport.setMembers([{ id: 'a', address: a.address }])
   await vi.waitFor(() => expect([a.events, b.events]).toEqual([['b connected'], ['a connected']]))
-  let refusedCount = 0
-  const copy = await start('b', { refusedAsCopy: id => void (refusedCount += id === 'a' ? 1 : 0) })
+  let rejectedCount = 0
+  const copy = await start('b', { refusedAsCopy: id => void (rejectedCount += id === 'a' ? 1 : 0) })
   copy.transport.setMembers([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect(refusedCount).toBeGreaterThan(1))
+  await vi.waitFor(() => expect(rejectedCount).toBeGreaterThan(1))
   copy.transport.send(heartbeat('b', 'a'))
   await expect(copy.transport.connectToApplication('a')).rejects.toThrow(/another process/)
   b.transport.send(heartbeat('b', 'a'))
@@ -200,13 +200,13 @@ test('nodes of other clusters, and other nodes at the same address, are rejected
 test('an invalid handshake, an oversized frame or a wrong sender closes the connection', async () => {
   const { address, events } = await start('a')
   const hello = { protocol: 'streambus-raft', version: 1, cluster: 'test', from: 'b', address: 'b:1', to: 'a' }
-  const greeting = frame(Buffer.from(JSON.stringify(hello)))
+  const handshake = frame(Buffer.from(JSON.stringify(hello)))
   const huge = Buffer.from([0xff, 0xff, 0xff, 0xff])
   expect(await sendRaw(address, Buffer.from('GET / HTTP/1.1\r\n\r\n'))).toBe('')
   expect(await sendRaw(address, frame(Buffer.from('{"protocol":"streambus-raft"}')))).toBe('')
   expect(await sendRaw(address, huge)).toBe('')
-  expect(await sendRaw(address, Buffer.concat([greeting, huge]))).toContain('"refusal":null')
-  expect(await sendRaw(address, Buffer.concat([greeting, frame(Buffer.from('rubbish'))]))).toContain('"refusal":null')
+  expect(await sendRaw(address, Buffer.concat([handshake, huge]))).toContain('"refusal":null')
+  expect(await sendRaw(address, Buffer.concat([handshake, frame(Buffer.from('rubbish'))]))).toContain('"refusal":null')
   const old = frame(Buffer.from(JSON.stringify({ ...hello, version: 99 })))
   expect(await sendRaw(address, old)).toContain('another version')
   expect(events.filter(what => what.includes('heartbeat'))).toEqual([])

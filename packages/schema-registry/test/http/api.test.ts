@@ -23,10 +23,10 @@ describe('registration', () => {
   test('an incompatible schema is rejected, and the response names the field and the rule', async () => {
     const client = new TestClient()
     await client.register('orders-value', ORDER)
-    const refused = await client.register('orders-value', WITHOUT_DEFAULT)
-    expect(refused).toMatchObject({ status: 409, body: { error_code: 409 } })
-    expect(refused.body['message']).toContain('READER_FIELD_MISSING_DEFAULT_VALUE')
-    expect(refused.body['message']).toContain("field 'note' of Order (new schema) needs a default")
+    const rejection = await client.register('orders-value', WITHOUT_DEFAULT)
+    expect(rejection).toMatchObject({ status: 409, body: { error_code: 409 } })
+    expect(rejection.body['message']).toContain('READER_FIELD_MISSING_DEFAULT_VALUE')
+    expect(rejection.body['message']).toContain("field 'note' of Order (new schema) needs a default")
     expect((await client.get('/subjects/orders-value/versions')).body).toEqual([1])
     expect(client.seen).toEqual(['registered', 'BACKWARD true', 'BACKWARD false'])
   })
@@ -87,8 +87,8 @@ describe('registration', () => {
     const body = { schemaType: 'PROTOBUF', schema }
     for (const subject of ['p', 'q', 'q'])
       expect((await client.send('POST', `/subjects/${subject}/versions`, body)).body).toMatchObject({ id: 1, schema })
-    const asked = await client.send('POST', '/subjects/p/versions?format=serialized', { ...body, schema: text })
-    expect(asked.body).toMatchObject({ id: 1, schema })
+    const lookup = await client.send('POST', '/subjects/p/versions?format=serialized', { ...body, schema: text })
+    expect(lookup.body).toMatchObject({ id: 1, schema })
     expect((await client.get('/subjects/q/versions/1')).body['schema']).toBe(text)
   })
 
@@ -113,8 +113,8 @@ describe('registration', () => {
   test('concurrent registrations get distinct ids', async () => {
     const client = new TestClient()
     const names = Array.from({ length: 20 }, (_item, index) => `s${index}`)
-    const answers = await Promise.all(names.map(name => client.register(name, record(`R${name}`, ['id', 'long']))))
-    expect(answers.map(({ body }) => body['id']).toSorted((left, right) => Number(left) - Number(right))).toEqual(
+    const responses = await Promise.all(names.map(name => client.register(name, record(`R${name}`, ['id', 'long']))))
+    expect(responses.map(({ body }) => body['id']).toSorted((left, right) => Number(left) - Number(right))).toEqual(
       names.map((_name, index) => index + 1)
     )
   })

@@ -5,10 +5,10 @@ import { MemorySchemaLog } from '../memory-log.ts'
 
 test('two writers on one log never share an id', async () => {
   const log = new MemorySchemaLog()
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     ['A', 'B', 'C'].map(name => new TestClient(log).register(name, record(name, ['a', 'int'])))
   )
-  expect(answers.map(({ body }) => body['id'])).toEqual([1, 2, 3])
+  expect(responses.map(({ body }) => body['id'])).toEqual([1, 2, 3])
 })
 
 test.each(['orders', ':.team:orders'])('the id of a hard-deleted schema is not reused: %s', async subject => {

@@ -102,13 +102,13 @@ async function run(client: TestClient, action: Step): Promise<unknown> {
   return action.do === 'register' ? { id: response.body['id'], version: response.body['version'] } : response.body
 }
 
-const ASKED = [
+const QUERY_PATHS = [
   ...SUBJECTS.map(subject => `/schemas?subjectPrefix=${subject}&deleted=true`),
   ...[1, 2, 3, 4].flatMap(id => [`/schemas/ids/${id}`, `/schemas/ids/${id}/versions?deleted=true`])
 ]
 
 async function everything(client: TestClient): Promise<unknown> {
-  return Promise.all(ASKED.map(async target => (await client.get(target)).body))
+  return Promise.all(QUERY_PATHS.map(async target => (await client.get(target)).body))
 }
 
 /** Compaction leaves the second deletion only: version 1 is then deleted after the other subject has its schema. */

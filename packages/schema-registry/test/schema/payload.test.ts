@@ -23,23 +23,23 @@ function problemOf(format: SchemaFormat, schema: unknown, bytes: Uint8Array, ref
 
 describe('Avro', () => {
   test('avsc payloads are valid, and avsc decodes every corrupted payload that is still valid', () => {
-    const damage = fc.record({ cut: fc.nat(3), at: fc.nat(), to: fc.nat(255), isChanged: fc.boolean() })
-    let refused = 0
+    const corruption = fc.record({ cut: fc.nat(3), at: fc.nat(), to: fc.nat(255), isChanged: fc.boolean() })
+    let rejectedCount = 0
     fc.assert(
-      fc.property(avroPair, damage, ({ reader }, { cut, at, to, isChanged }) => {
+      fc.property(avroPair, corruption, ({ reader }, { cut, at, to, isChanged }) => {
         const type = avsc.Type.forSchema(JSON.parse(reader) as Schema, { wrapUnions: true })
         const whole = sampleOf(type)
         if (whole === null) return
         expect(problemOf(avroFormat, reader, whole)).toBeNull()
-        const damaged = Buffer.from(whole.subarray(0, Math.max(whole.length - cut, 0)))
-        if (isChanged && damaged.length > 0) damaged[at % damaged.length] = to
-        if (problemOf(avroFormat, reader, damaged) === null)
-          expect(avscDecodeError(type, damaged), damaged.toString('hex')).toBeNull()
-        else refused++
+        const corrupted = Buffer.from(whole.subarray(0, Math.max(whole.length - cut, 0)))
+        if (isChanged && corrupted.length > 0) corrupted[at % corrupted.length] = to
+        if (problemOf(avroFormat, reader, corrupted) === null)
+          expect(avscDecodeError(type, corrupted), corrupted.toString('hex')).toBeNull()
+        else rejectedCount++
       }),
       { numRuns: 1000 }
     )
-    expect(refused).toBeGreaterThan(100)
+    expect(rejectedCount).toBeGreaterThan(100)
   })
 
   test('avsc payloads can be shown as JSON, with every digit', () => {

@@ -7,7 +7,7 @@ import { newDisk } from '../helpers.ts'
 import { DIRECTORY, LogFiles } from './log-files.ts'
 import { CLOCK, expectedTable, offsets, put, round, sorted, table } from './round.ts'
 
-/** Throws at the nth change of the disk, as a process that dies there would end. */
+/** Simulates a crash by throwing at the nth operation that changes the disk. */
 function crashingAt(disk: Disk, nth: number): { disk: Disk; count: () => number } {
   const changes = new Set(['open', 'write', 'truncate', 'syncNow', 'rename', 'unlink', 'syncDirectory'])
   let count = 0

@@ -52,7 +52,7 @@ export class CompactionRun {
   readonly log = new LogFiles(newDisk())
   nowMs = 10_000
   dirty = 0
-  /** Offset → when the tombstone or marker there may go; set by the first round that cleaned up to its batch. */
+  /** The delete horizon of each tombstone or marker, by offset. The first round that cleans its batch sets it. */
   readonly horizons = new Map<number, number>()
 
   step(command: Command): void {

@@ -114,7 +114,7 @@ export class LogFiles {
   readonly history: Appended[] = []
   logEndOffset = 0
   activeBase = 0
-  /** Producer → what Kafka calls its last record. */
+  /** Each producer's last record, by producer id. */
   readonly producers = new Map<number, { epoch: number; lastOffset: number; lastSequence: number }>()
   /** Producer → first offset of its open transaction. */
   readonly open = new Map<number, number>()

@@ -89,25 +89,25 @@ describe('what is cleanable', () => {
 
 describe('segment metadata', () => {
   test('reads timestamps of dirty segments only', () => {
-    const asked: string[] = []
+    const accesses: string[] = []
     const sealed = {
       baseOffset: 10,
       endOffset: 20,
       sizeBytes: 250,
       writtenMs: 7,
       get firstTimestampMs() {
-        asked.push('first')
+        accesses.push('first')
         return 1
       },
       get maxTimestampMs() {
-        asked.push('max')
+        accesses.push('max')
         return 2
       }
     }
     const log = { firstDirtyOffset: 20, indexIntervalBytes: 100 }
     const known = { baseOffset: 10, endOffset: 20, sizeBytes: 250, indexBytes: 36, lastModifiedMs: 7 }
     expect(segmentMetadata(sealed, log)).toEqual({ ...known, firstTimestampMs: -1, maxTimestampMs: -1 })
-    expect(asked).toEqual([])
+    expect(accesses).toEqual([])
     const dirty = segmentMetadata(sealed, { ...log, firstDirtyOffset: 19 })
     expect(dirty).toEqual({ ...known, firstTimestampMs: 1, maxTimestampMs: 2 })
   })

@@ -94,7 +94,7 @@ test('its indexes are only caches: without them the results are the same', () =>
   const old = filled(disk)
   const end = old.logEndOffset
   clean(disk, old, 1000)
-  const answers = (): unknown[] => {
+  const results = (): unknown[] => {
     const { log } = openLog(disk, { recoveryPoint: end })
     const times = Array.from({ length: 260 }, (_, time) => log.offsetForTimestamp(time))
     const reads = Array.from({ length: end }, (_, offset) => {
@@ -105,9 +105,9 @@ test('its indexes are only caches: without them the results are the same', () =>
     log.closeUnclean()
     return [...times, ...reads, ...rest]
   }
-  const withIndexes = answers()
+  const withIndexes = results()
   for (const { name } of disk.list(DIRECTORY)) if (name.endsWith('index')) disk.unlink(`${DIRECTORY}/${name}`)
-  expect(answers()).toEqual(withIndexes)
+  expect(results()).toEqual(withIndexes)
 })
 
 test('sequences survive, even when they must be rebuilt from the batches', () => {

@@ -71,7 +71,7 @@ function settled(step: string, state: LedgerState): Expectation {
   return { step, before: state, after: state, dropsAll: false }
 }
 
-/** A batch without a producer in the highest epoch so far, and the next one of a producer in the next epoch. */
+/** Appends a non-idempotent batch in the latest leader epoch, and a producer's next batch in the next epoch. */
 function appendMore(
   { log }: OpenedDisk,
   state: LedgerState,

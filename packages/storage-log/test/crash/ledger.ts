@@ -30,7 +30,7 @@ export interface LedgerState {
   readonly hasGaps: boolean
 }
 
-/** While a step runs, a power loss may leave what was before or what will be after it. */
+/** The valid states after a power loss during a step: the state before the step, or after it. */
 export interface Expectation {
   readonly step: string
   readonly before: LedgerState
@@ -60,7 +60,7 @@ export interface ExpectedAbort {
   readonly lastOffset: number
 }
 
-/** Producers and aborted transactions by reading every batch. */
+/** Derives the producer states and aborted transactions from all batches. */
 export function replay(batches: readonly WrittenBatch[]): {
   producers: Map<number, ExpectedProducer>
   aborted: ExpectedAbort[]
@@ -91,7 +91,7 @@ export function replay(batches: readonly WrittenBatch[]): {
   return { producers, aborted }
 }
 
-/** The highest epoch that was announced at or below `endOffset`. */
+/** The highest epoch that was explicitly assigned at or below `endOffset`. */
 export function announcedEpoch(state: LedgerState, endOffset: number): number {
   let latest = -1
   for (const { epoch, startOffset } of state.epochs) if (startOffset <= endOffset) latest = Math.max(latest, epoch)

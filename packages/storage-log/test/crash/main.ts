@@ -79,7 +79,7 @@ function sweepOne(name: string, runSeed: number, kinds: Map<string, number>): nu
   return images
 }
 
-/** Failures that differ in numbers only are of one kind; the first of each is shown. */
+/** Prints only the first of the failures that differ only in their numbers. */
 function show(name: string, runSeed: number, failure: Failure, kinds: Map<string, number>): void {
   const { step, message, cuts, isBeyondJournal } = failure
   const kind = `${name}: ${message}`.replaceAll(/\d+/g, 'N')

@@ -28,7 +28,7 @@ export interface OpenDiskOptions {
   readonly openFiles?: OpenFiles
 }
 
-/** A power loss, truncation or compaction must never be reported as a hole. */
+/** A power loss, truncation or compaction must never be reported as a hole (a lost offset range). */
 function holeFound({ path, fromOffset, untilOffset }: Hole): never {
   throw new Error(`a hole in ${path}: ${fromOffset} … ${untilOffset}`)
 }

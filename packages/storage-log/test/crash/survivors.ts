@@ -12,8 +12,8 @@ interface Keyed {
 }
 
 /**
- * The batches of the ledger after `group` was swapped in, as the log has them now. Throws Broken unless they are what
- * is left of the old ones: no record is new or has moved, and the last one of each key is there.
+ * Returns the log's batches after `group` was swapped in. Throws InvariantViolation if a record is new or has moved, or
+ * if the last record of a key is missing.
  */
 export function survivors(log: Log, old: readonly WrittenBatch[], group: CleanedGroup): WrittenBatch[] {
   const found = read(log, old)

@@ -42,7 +42,7 @@ export interface Failure {
   readonly cuts: readonly CrashPoint[]
   readonly step: string
   readonly message: string
-  /** Names were lost in an order that a journalling filesystem does not allow. */
+  /** Whether directory entries were lost in an order that a journaling file system does not allow. */
   readonly isBeyondJournal: boolean
 }
 
@@ -52,7 +52,7 @@ export interface SweepOptions {
   readonly share?: number
   /** Random subsets per operation. Default 20. */
   readonly randoms?: number
-  /** Share of the images whose recovery is cut too, after each of its operations. Default 0.02. */
+  /** The share of images that get a second power loss, after each operation of their recovery. Default 0.02. */
   readonly secondCuts?: number
   /** Ends the sweep after this many failures. Default: none. */
   readonly failuresMax?: number

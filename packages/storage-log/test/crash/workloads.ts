@@ -13,7 +13,7 @@ export interface Workload {
   readonly run: (driver: Driver, prng: SeededPrng) => void
 }
 
-/** Throws Broken when the log does not do what the workload asks of it, even without a power loss. */
+/** Records a workload's disk operations. Throws InvariantViolation if the log fails even without a power loss. */
 export function record(workload: Workload, seed: number, sabotage?: (disk: MemoryDisk) => void): Recording {
   const driver = new Driver(workload.config ?? {}, workload.hasJournal, sabotage)
   workload.run(driver, new SeededPrng(seed))

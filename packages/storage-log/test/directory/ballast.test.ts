@@ -26,20 +26,20 @@ test('is released once and durably for an essential write, after which the liste
   disk.makeDirectory('/data')
   disk.syncDirectory('/')
   const ballast = new Ballast(disk, '/data')
-  const told: string[] = []
-  ballast.onReleased(() => told.push('given'))
+  const events: string[] = []
+  ballast.onReleased(() => events.push('given'))
   ballast.allocate()
   disk.syncDirectory('/data')
   const file = disk.open('/data/full', { create: true })
   file.write([Buffer.alloc(BALLAST_BYTES)], 0)
   const write = (name: string) => (): void => {
-    told.push(name)
+    events.push(name)
     disk.open(`/data/${name}`, { create: true }).write([Buffer.alloc(BALLAST_BYTES / 2 + 1)], 0)
   }
   ballast.withReserve(write('a'))
-  expect([told, ballast.isAllocated]).toEqual([['a', 'given', 'a'], false])
+  expect([events, ballast.isAllocated]).toEqual([['a', 'given', 'a'], false])
   expect(() => ballast.withReserve(write('b'))).toThrow(/ENOSPC/)
-  expect([told.slice(3), ballast.release()]).toEqual([['b'], false])
+  expect([events.slice(3), ballast.release()]).toEqual([['b'], false])
   disk.crash()
   expect(new Ballast(disk, '/data').isThere).toBe(false)
 })

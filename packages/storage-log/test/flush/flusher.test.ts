@@ -26,8 +26,8 @@ test('nothing is durable before its fsync has ended', () => {
 test('any number of requests during an fsync make one more, which starts at once', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
-  const heard: number[] = []
-  log.onDurable(offset => heard.push(offset))
+  const durableOffsets: number[] = []
+  log.onDurable(offset => durableOffsets.push(offset))
   append(log)
   log.requestSync()
   for (let i = 0; i < 5; i++) {
@@ -36,9 +36,9 @@ test('any number of requests during an fsync make one more, which starts at once
   }
   expect(disk.pendingSyncs).toBe(1)
   disk.completeSyncs(1)
-  expect([heard, disk.pendingSyncs]).toEqual([[1], 1])
+  expect([durableOffsets, disk.pendingSyncs]).toEqual([[1], 1])
   disk.completeSyncs(1)
-  expect([heard, disk.pendingSyncs]).toEqual([[1, 6], 0])
+  expect([durableOffsets, disk.pendingSyncs]).toEqual([[1, 6], 0])
 })
 
 test('no fsync when nothing was written, and none after it without a request', () => {
@@ -56,8 +56,8 @@ test('no fsync when nothing was written, and none after it without a request', (
 test('a failed fsync is fatal: no listener, no further append, no second try', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, fatal } = openLog(disk)
-  const heard: number[] = []
-  log.onDurable(offset => heard.push(offset))
+  const durableOffsets: number[] = []
+  log.onDurable(offset => durableOffsets.push(offset))
   append(log)
   disk.failNext('sync', { code: 'EIO' })
   log.requestSync()
@@ -65,7 +65,7 @@ test('a failed fsync is fatal: no listener, no further append, no second try', (
   disk.completeSyncs()
   disk.completeSyncs()
   expect(fatal.map(error => error.code)).toEqual(['EIO'])
-  expect([heard, log.durableEndOffset, disk.pendingSyncs]).toEqual([[], 0, 0])
+  expect([durableOffsets, log.durableEndOffset, disk.pendingSyncs]).toEqual([[], 0, 0])
   expect(() => append(log)).toThrow(/failed/)
   log.requestSync()
   expect(disk.pendingSyncs).toBe(0)
@@ -74,8 +74,8 @@ test('a failed fsync is fatal: no listener, no further append, no second try', (
 test('a roll during an fsync: the old file stays open until the fsync has reported, and waiters are notified', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, fatal } = openLog(disk)
-  const heard: number[] = []
-  log.onDurable(offset => heard.push(offset))
+  const durableOffsets: number[] = []
+  log.onDurable(offset => durableOffsets.push(offset))
   append(log)
   log.requestSync()
   while (log.segmentCount < 2) append(log, { valueBytes: 500 })
@@ -84,7 +84,7 @@ test('a roll during an fsync: the old file stays open until the fsync has report
   log.closeUnclean()
   disk.completeSyncs()
   expect(fatal).toEqual([])
-  expect(heard).toEqual([])
+  expect(durableOffsets).toEqual([])
 })
 
 test('a segment that is deleted during its fsync keeps its handle until the fsync has reported', () => {

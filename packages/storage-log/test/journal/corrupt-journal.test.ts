@@ -62,10 +62,10 @@ describe.for<[string, typeof recreated]>([
   test.for<[string, (disk: MemoryDisk, at: number) => void]>([
     ['a flipped bit', (disk, at) => disk.flipBit(JOURNAL, at, at % 8)],
     ['a shortened file', (disk, at) => replaceWhole(disk, JOURNAL, readWhole(disk, JOURNAL).subarray(0, at))]
-  ])('by a journal with %s', ([, damage]) => {
+  ])('by a journal with %s', ([, corruption]) => {
     for (let at = 0; at <= journalBytes; at += 7) {
       const { disk, expected } = killedAfter(change)
-      damage(disk, at)
+      corruption(disk, at)
       const log = open(disk, LogDirectory.open(disk, '/data'))
       expect(readAll(log).equals(expected), `byte ${at}`).toBe(true)
     }

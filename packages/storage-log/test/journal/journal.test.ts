@@ -471,13 +471,13 @@ test('a log whose files were removed is recreated, and the journal does not over
   const path = '/data/a-0/00000000000000000000.log'
   const { journal } = LogDirectory.open(disk, '/data')
   disk.unlink(path)
-  const anew = openLog(disk, { directory: '/data/a-0', journal }).log
+  const recreated = openLog(disk, { directory: '/data/a-0', journal }).log
   // Its records are only in its own file.
   disk.failNext('write', { code: 'ENOSPC', path: '.journal' })
-  append(anew, { valueBytes: 700 })
-  anew.requestSync()
+  append(recreated, { valueBytes: 700 })
+  recreated.requestSync()
   disk.completeSyncs()
-  const records = readAll(anew)
+  const records = readAll(recreated)
   disk.kill()
   expect(readAll(reopened('a')).equals(records)).toBe(true)
 })

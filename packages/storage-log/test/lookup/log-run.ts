@@ -9,7 +9,7 @@ import { World } from '../model/world.ts'
 
 export interface RecordStep {
   readonly key: number
-  /** Milliseconds from now on; null: the record has no timestamp. */
+  /** The timestamp in milliseconds from now, or null for a record without one. */
   readonly time: number | null
 }
 
@@ -125,7 +125,7 @@ export class LogRun {
     this.#append(batchOf({ ...spec, producerId, producerEpoch: producer?.epoch ?? 0, baseSequence }))
   }
 
-  /** Every other marker ends a transaction that has no records here, if there is a producer at all. */
+  /** Ends an open transaction. If none is open, writes a marker for any known producer. */
   #end(which: number, marker: 'commit' | 'abort'): void {
     const open = [...this.world.producers].filter(([, producer]) => producer.openSince >= 0)
     const any = open.length > 0 ? open : [...this.world.producers]

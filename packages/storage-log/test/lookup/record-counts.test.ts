@@ -90,7 +90,7 @@ test('after a transaction that stays open, markers and aborted records are found
   transact(log, 249)
   expect(counts.count(log, searchOf(log, 0))).toEqual({ records: 250, isDone: true })
   transact(log, 11, 249)
-  // 1,000 batches are the open one, 249 rounds, and three batches of the next; the rest counts by offsets.
+  // The first 1,000 batches are the open transaction, 249 rounds and three more. After them, each offset counts.
   expect(counts.count(log, searchOf(log, 0))).toEqual({ records: 251 + 1 + 10 * 5, isDone: true })
   end(log, 9, 'commit')
   expect(counts.count(log, searchOf(log, 0)).isDone).toBe(false)

@@ -40,7 +40,7 @@ test.each(['active', 'ended'])('no bit of a time index changes a result of an %s
     if (which === 'ended') again.maybeRoll(Number.MAX_SAFE_INTEGER)
     again.closeClean()
     disk.flipBit(PATH, bit >> 3, bit & 7)
-    const { log: damaged } = openLog(disk, { cleanStart: true, recoveryPoint: TIMES.length })
-    expect(offsets(damaged), `bit ${bit}`).toEqual(wanted)
+    const { log: corrupted } = openLog(disk, { cleanStart: true, recoveryPoint: TIMES.length })
+    expect(offsets(corrupted), `bit ${bit}`).toEqual(wanted)
   }
 })

@@ -49,7 +49,7 @@ function expectSame(log: Log, oracle: Oracle): void {
   }
 }
 
-function damage(disk: MemoryDisk, kind: 'delete' | 'flip' | 'cut', seed: number): void {
+function corruption(disk: MemoryDisk, kind: 'delete' | 'flip' | 'cut', seed: number): void {
   const names = disk.list(DIRECTORY).filter(({ name }) => name.endsWith('index'))
   const path = `${DIRECTORY}/${names[seed % names.length]?.name}`
   if (!disk.exists(path)) return
@@ -99,7 +99,7 @@ test('aborted transactions are found whatever happens to the index files', () =>
           const isClean = each.kind !== 'kill'
           if (isClean) log.closeClean()
           else disk.kill()
-          if ('seed' in each) damage(disk, each.kind, each.seed)
+          if ('seed' in each) corruption(disk, each.kind, each.seed)
           log = openLog(disk, { cleanStart: isClean, recoveryPoint: isClean ? log.recoveryPoint : 0 }).log
         }
       }

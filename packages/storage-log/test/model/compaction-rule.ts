@@ -18,14 +18,14 @@ export interface RoundSummary {
 
 /** Decides what a round must keep of each batch: the last value per key, in order and at its offset. */
 export class CompactionRule {
-  readonly #facts: RoundSummary
+  readonly #round: RoundSummary
   readonly #latest = new Map<string, number>()
   /** Includes the keys beyond `endOffset`, of which a full key map may have some. */
   readonly #latestOfAll = new Map<string, number>()
   readonly #outcomes: Map<number, Outcome>
 
   constructor(facts: RoundSummary) {
-    this.#facts = facts
+    this.#round = facts
     this.#outcomes = outcomesOf(facts.batches, facts.decidedOffset)
     for (const batch of facts.batches) {
       if (batch.isControl || this.#isAborted(batch)) continue
@@ -37,7 +37,7 @@ export class CompactionRule {
     }
   }
 
-  /** Throws Broken. `after` is null when the batch is gone. Records below `startOffset` are not checked. */
+  /** Throws InvariantViolation. `after` is null if the batch was removed. Ignores records below `startOffset`. */
   check(before: OracleBatch, after: OracleBatch | null, startOffset: number): void {
     if (before.isControl) return this.#checkMarker(before, after)
     const records = after?.records.filter(({ offset }) => offset >= startOffset) ?? []
@@ -53,29 +53,29 @@ export class CompactionRule {
     if (after === null) return
     must(header(before) === header(after), () => `${what} was ${header(before)} and is ${header(after)}`)
     const hasTombstone = kept.some(({ value }) => value === null)
-    if (!hasTombstone || before.lastOffset >= this.#facts.endOffset) return
-    const { nowMs, deleteRetentionMs } = this.#facts
+    if (!hasTombstone || before.lastOffset >= this.#round.endOffset) return
+    const { nowMs, deleteRetentionMs } = this.#round
     const horizonMs = before.horizonMs >= 0 ? before.horizonMs : nowMs + deleteRetentionMs
     must(after.horizonMs === horizonMs, () => `${what} has the delete horizon ${after.horizonMs}, not ${horizonMs}`)
   }
 
   #checkMarker(before: OracleBatch, after: OracleBatch | null): void {
     if (after !== null && after.records.length > 0) return
-    const { nowMs } = this.#facts
+    const { nowMs } = this.#round
     const isDue = before.horizonMs >= 0 && before.horizonMs <= nowMs
     must(isDue, () => `the marker at ${before.baseOffset} is gone before its delete horizon ${before.horizonMs}`)
   }
 
   #isKept(batch: OracleBatch, { offset, key, value }: BatchRecord): boolean {
     if (this.#isAborted(batch)) return false
-    if (offset >= this.#facts.endOffset) return true
+    if (offset >= this.#round.endOffset) return true
     if (key === null || (this.#latest.get(key.toString()) ?? -1) > offset) return false
-    const isForgotten = value === null && batch.horizonMs >= 0 && batch.horizonMs <= this.#facts.nowMs
+    const isForgotten = value === null && batch.horizonMs >= 0 && batch.horizonMs <= this.#round.nowMs
     return !isForgotten
   }
 
   #isRemovable({ offset, key }: BatchRecord): boolean {
-    const { endOffset } = this.#facts
+    const { endOffset } = this.#round
     return offset < endOffset && key !== null && (this.#latestOfAll.get(key.toString()) ?? -1) >= endOffset
   }
 

@@ -27,7 +27,7 @@ function corruptFile(disk: MemoryDisk, path: string, { how, at, kind }: Corrupti
     const file = disk.open(path)
     const sizeBytes = file.sizeBytes()
     const position = at % Math.max(1, sizeBytes)
-    // A changed digit in a text without a checksum is another epoch: only losses of it are noticed.
+    // The epoch checkpoint is only truncated: it has no checksum, so a changed digit cannot be detected.
     if (sizeBytes === 0) file.close()
     else if (how === 'cut' || kind === 'epochs') file.truncate(position)
     else if (how === 'zero') file.write([Buffer.alloc(Math.min(40, sizeBytes - position))], position)

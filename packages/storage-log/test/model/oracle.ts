@@ -17,7 +17,7 @@ export interface OracleProducer {
   /** The next sequence, or −1 if the producer has written nothing in its epoch. */
   nextSequence: number
   isTransactional: boolean
-  /** First offset of its open transaction; −1: none. */
+  /** The first offset of the open transaction, or −1 if there is none. */
   openSince: number
   /** Offset of the newest batch or marker. */
   lastOffset: number
@@ -41,7 +41,7 @@ function markerOf(record: BatchRecord | undefined): OracleBatch['marker'] {
   return type === undefined ? null : type === 1 ? 'commit' : 'abort'
 }
 
-/** Producers by reading every batch in order. */
+/** Derives the producer states from all batches. */
 export function producersOf(batches: readonly OracleBatch[]): Map<number, OracleProducer> {
   const producers = new Map<number, OracleProducer>()
   for (const batch of batches) {

@@ -15,13 +15,13 @@ import { World } from './world.ts'
 /** So that sequences pass 2^31 − 1 now and then. */
 const HIGH_SEQUENCE = SEQUENCES - 4
 
-/** Throws Broken, or what the log throws, with the step in which it happened. */
+/** Throws InvariantViolation or the log's error, with the step that failed. */
 export function run(what: Run): void {
   const world = new World(what)
   world.check()
   what.steps.forEach((step, i) => {
     try {
-      take(world, step)
+      applyStep(world, step)
       world.check()
     } catch (error) {
       throw new Error(`step ${i} (${step.do}): ${error instanceof Error ? error.message : String(error)}`, {
@@ -31,7 +31,7 @@ export function run(what: Run): void {
   })
 }
 
-function take(world: World, step: Step): void {
+function applyStep(world: World, step: Step): void {
   const { log } = world
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the others are bare
   switch (step.do) {
@@ -84,11 +84,11 @@ function take(world: World, step: Step): void {
     case 'stop':
       return stop(world, step)
     default:
-      return takeBare(world, step)
+      return applyBareStep(world, step)
   }
 }
 
-function takeBare(world: World, { do: name }: { do: BareStep }): void {
+function applyBareStep(world: World, { do: name }: { do: BareStep }): void {
   const { log } = world
   switch (name) {
     case 'begin sync':
@@ -176,18 +176,18 @@ function produce(world: World, step: Extract<Step, { do: 'produce' }>): void {
     case 'retry':
       return retry(world, producer, step)
     case 'gap':
-      return refused(
+      return expectRejected(
         world,
         batchOf({ ...base, producerEpoch: epoch, baseSequence: (next + 1) % SEQUENCES }),
         'OUT_OF_ORDER_SEQUENCE_NUMBER'
       )
     case 'wrong start': {
       const made = batchOf({ ...base, producerEpoch: epoch + 1, baseSequence: 1 })
-      return refused(world, made, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+      return expectRejected(world, made, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
     }
     case 'old epoch':
       if (epoch === 0) return
-      return refused(
+      return expectRejected(
         world,
         batchOf({ ...base, producerEpoch: epoch - 1, baseSequence: next }),
         'INVALID_PRODUCER_EPOCH'
@@ -195,7 +195,7 @@ function produce(world: World, step: Extract<Step, { do: 'produce' }>): void {
   }
 }
 
-/** The same sequences again, which the log has to recognise whatever the records are. */
+/** Resends the same sequences, which the log must recognize as a duplicate regardless of the records. */
 function retry(world: World, producer: OracleProducer, { which, slot }: { which: number; slot: number }): void {
   const producerId = world.producerIds[slot] as number
   const kept = world.thinned.has(producerId) ? producer.kept.slice(-1) : producer.kept
@@ -211,7 +211,7 @@ function retry(world: World, producer: OracleProducer, { which, slot }: { which:
   })
 }
 
-function refused(world: World, made: TestBatch, errorName: AppendError['errorName']): void {
+function expectRejected(world: World, made: TestBatch, errorName: AppendError['errorName']): void {
   let found: string = 'nothing'
   try {
     append(world, made)
@@ -319,7 +319,7 @@ function checkRetained(world: World, deletable: number): void {
   if (bases.length === 1 && world.start === world.end) return
   must(second > world.start, () => `the segment ${first} lies below the log start ${world.start}`)
   const { retentionBytes, retentionMs } = world.config
-  // The header's time of a batch that compaction has emptied is no record's.
+  // Ignore batches that compaction has emptied, because their header timestamp belongs to no record.
   const timed = world.visible.filter(batch => batch.lastOffset < second && batch.records.length > 0)
   const newest = Math.max(-1, ...timed.map(batch => batch.maxTimestamp))
   const isWanted = retentionMs < 0 || newest < 0 || first < world.start || world.nowMs - newest <= retentionMs

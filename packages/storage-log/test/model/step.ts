@@ -6,9 +6,9 @@ import type { LogConfig } from '../../src/index.ts'
 export interface RecordStep {
   /** 0 … 5, or null for a record without a key. */
   readonly key: number | null
-  /** Bytes of the value; null: a tombstone. */
+  /** The value's size in bytes, or null for a tombstone. */
   readonly value: number | null
-  /** Milliseconds from now on; null: the record has no timestamp. */
+  /** The timestamp in milliseconds from now, or null for a record without one. */
   readonly time: number | null
 }
 
@@ -106,7 +106,7 @@ const record: fc.Arbitrary<RecordStep> = fc.record({
 })
 const records = fc.array(record, { minLength: 1, maxLength: 4 })
 
-const damage: fc.Arbitrary<Corruption> = fc.record({
+const corruption: fc.Arbitrary<Corruption> = fc.record({
   kind: fc.constantFrom<CorruptionKind[]>('index', 'timeindex', 'txnindex', 'snapshot', 'epochs'),
   which: ANY,
   at: ANY,
@@ -145,7 +145,7 @@ const stop: fc.Arbitrary<Step> = fc.record({
   seed: ANY,
   damage: fc.oneof(
     { weight: 2, arbitrary: fc.constant([]) },
-    { weight: 1, arbitrary: fc.array(damage, { maxLength: 3 }) }
+    { weight: 1, arbitrary: fc.array(corruption, { maxLength: 3 }) }
   )
 })
 

@@ -14,7 +14,7 @@ import type { Run } from './step.ts'
 
 const START_MS = 1_700_000_000_000
 
-/** A round whose cleaned segments lie beside the old ones. */
+/** A compaction round whose cleaned segments are not yet swapped in. */
 export interface PendingRound {
   readonly groups: CleanedGroup[]
   readonly generation: number
@@ -46,13 +46,13 @@ export class World {
   leaderEpoch = 0
   nowMs = START_MS
   round: PendingRound | null = null
-  /** Producer ids of the slots: one that the log may have forgotten is not used again. */
+  /** The current id of each simulated producer. An id that the log may have forgotten is not reused. */
   readonly producerIds = [0, 1, 2, 3]
-  /** Producer → the earliest and the latest time at which the log may believe it was active last. */
+  /** The bounds of the last activity time that the log may have recorded, by producer id. */
   readonly activity = new Map<number, { earliestMs: number; latestMs: number }>()
   /** Producers some of whose batches compaction has removed. */
   readonly thinned = new Set<number>()
-  /** Records were truncated after compaction had removed some: a snapshot may know more than is left. */
+  /** Whether a truncation followed a compaction, so that a producer snapshot may refer to removed batches. */
   isCutThinned = false
 
   constructor({ config, openFiles }: Pick<Run, 'config' | 'openFiles'>) {
@@ -216,8 +216,8 @@ export class World {
 
   #checkUndecided(): void {
     let undecided = -1
-    // What the log knows of a transaction whose beginning was compacted before a truncation opened it again, or was
-    // deleted, depends on snapshots.
+    // An open transaction's state depends on snapshots if its first batch was deleted, or was compacted before a
+    // truncation reopened the transaction.
     if (this.isCutThinned) return
     for (const { openSince } of this.producers.values()) {
       if (openSince < 0) continue

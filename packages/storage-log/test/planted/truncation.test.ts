@@ -98,8 +98,8 @@ test('planted: a sync under way announces what a truncation has cut', () => {
 
 test('planted: nobody hears of syncs after a truncation', async () => {
   const { log } = openLog(newDisk())
-  const heard: number[] = []
-  log.onDurable(offset => heard.push(offset))
+  const durableOffsets: number[] = []
+  log.onDurable(offset => durableOffsets.push(offset))
   const sync = async (): Promise<void> => {
     log.requestSync()
     await settle()
@@ -109,7 +109,7 @@ test('planted: nobody hears of syncs after a truncation', async () => {
   log.truncateTo(2)
   append(log)
   await sync()
-  expect(heard).toEqual([5, 3])
+  expect(durableOffsets).toEqual([5, 3])
 })
 
 test('planted: the durable end stays above a truncation', async () => {

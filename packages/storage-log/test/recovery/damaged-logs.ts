@@ -9,7 +9,7 @@ import { DIRECTORY, newDisk, openLog } from '../helpers.ts'
 
 export const RECORDS = 40
 
-/** Stopped cleanly, after `then`. Compaction keeps every third record and the last ones. */
+/** Writes a log, calls `then`, and shuts down cleanly. Compaction would keep every third record and the last ones. */
 export function storedLog(then?: (disk: MemoryDisk, log: Log) => void): MemoryDisk {
   const disk = newDisk()
   const { log } = openLog(disk)

@@ -110,9 +110,9 @@ describe('lostRanges', () => {
   })
 
   test('every missing record is listed or the log does not open, and an intact log lists nothing', () => {
-    const damage = fc.record({ segment: fc.nat(), keptBytes: fc.oneof(fc.constantFrom(-1, 0), fc.nat(2000)) })
+    const corruption = fc.record({ segment: fc.nat(), keptBytes: fc.oneof(fc.constantFrom(-1, 0), fc.nat(2000)) })
     const flags = { isCompacted: fc.boolean(), hasIndexes: fc.boolean(), cleanStart: fc.boolean() }
-    const property = fc.property(fc.record(flags), fc.option(damage), (is, harm) => {
+    const property = fc.property(fc.record(flags), fc.option(corruption), (is, harm) => {
       const disk = storedLog(is.isCompacted ? compact : undefined)
       const before = storedOffsets(disk)
       const bases = basesOf(disk)

@@ -35,14 +35,14 @@ test('a tail torn at any byte of the last batch loses only that batch', () => {
 })
 
 test('a last batch that is corrupt or zeroed is a torn tail too', () => {
-  for (const damage of [0, 1]) {
+  for (const corruption of [0, 1]) {
     const disk = newDisk()
     const { log } = openLog(disk)
     for (let i = 0; i < 3; i++) append(log)
     disk.kill()
     overwrite(disk, FIRST_LOG, all => {
       const start = (all.length / 3) * 2
-      if (damage === 0) return Buffer.concat([all.subarray(0, start), Buffer.alloc(all.length - start)])
+      if (corruption === 0) return Buffer.concat([all.subarray(0, start), Buffer.alloc(all.length - start)])
       all[all.length - 5] = (all[all.length - 5] as number) ^ 1
       return all
     })
@@ -166,7 +166,7 @@ test('every byte of a header that can be flipped in an unsynced batch is noticed
   base.kill()
   const bytes = readWhole(base, FIRST_LOG)
   for (let at = 0; at < bytes.length; at++) {
-    // The leader epoch is under no checksum; a higher one than expected cannot be told from a true one.
+    // The CRC does not cover the leader epoch, so a corrupt, higher epoch looks valid.
     if (at >= 12 && at < 16) continue
     const disk = newDisk()
     append(openLog(disk).log)
@@ -234,32 +234,32 @@ test('a power loss keeps what was durable and any prefix of the rest, and invent
 })
 
 test('deleted or corrupt index files change no result', () => {
-  const damage = fc.array(
+  const corruption = fc.array(
     fc.record({ file: fc.nat(50), kind: fc.constantFrom('delete', 'flip', 'cut', 'zero'), at: fc.nat(4000) }),
     { minLength: 1, maxLength: 6 }
   )
   const timestamps = fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 40, maxLength: 60 })
   fc.assert(
-    fc.property(timestamps, damage, (times, damages) => {
+    fc.property(timestamps, corruption, (times, damages) => {
       const disk = newDisk()
       const { log } = openLog(disk)
       times.forEach((timestamp, tag) => append(log, { timestamps: [timestamp, timestamp + (tag % 3)], tag }))
-      const answers = resultsOf(log)
+      const results = resultsOf(log)
       log.closeClean()
       const names = disk.list(DIRECTORY).filter(entry => entry.name.endsWith('index'))
       for (const { file, kind, at } of damages) {
         const path = `${DIRECTORY}/${names[file % names.length]?.name}`
         if (!disk.exists(path)) continue
         if (kind === 'delete') disk.unlink(path)
-        else overwrite(disk, path, bytes => damaged(bytes, kind, at))
+        else overwrite(disk, path, bytes => corrupt(bytes, kind, at))
       }
-      expect(resultsOf(openLog(disk, { cleanStart: true, recoveryPoint: log.recoveryPoint }).log)).toEqual(answers)
+      expect(resultsOf(openLog(disk, { cleanStart: true, recoveryPoint: log.recoveryPoint }).log)).toEqual(results)
     }),
     { numRuns: 150 }
   )
 })
 
-function damaged(bytes: Buffer, kind: string, at: number): Buffer {
+function corrupt(bytes: Buffer, kind: string, at: number): Buffer {
   if (bytes.length === 0) return bytes
   if (kind === 'cut') return bytes.subarray(0, at % bytes.length)
   if (kind === 'zero') return bytes.fill(0, at % bytes.length)

@@ -67,9 +67,9 @@ describe.for([true, false])('after a stop (clean: %s)', isClean => {
 
   test('no corruption of one index, snapshot or checkpoint changes a result, also after another restart', () => {
     for (const path of paths.filter(each => !each.endsWith('.log'))) {
-      for (const [kind, damage] of corruptionsOf(listed.sizeOf(path) ?? 0).entries()) {
+      for (const [kind, corruption] of corruptionsOf(listed.sizeOf(path) ?? 0).entries()) {
         const { disk, expected } = stopped(isClean)
-        damage(disk, path)
+        corruption(disk, path)
         expect(resultsOf(open(disk).log), `${path}, damage ${kind}`).toEqual(expected)
         disk.kill()
         expect(resultsOf(open(disk).log), `${path}, damage ${kind}, restarted`).toEqual(expected)

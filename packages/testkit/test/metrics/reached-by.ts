@@ -1,7 +1,7 @@
 // Lists the metrics that the ordinary scenario does not move, each with the test that does.
 import type { MetricKey } from '@streambus/metrics'
 
-/** Tests, below `packages/`, that move what an ordinary scenario does not: errors, short waits, other brokers. */
+/** The tests, below `packages/`, that cover the remaining metrics: errors, short waits and other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   'broker/test/observability/metrics/lag.test.ts': ['consumerGroupLostRecords'],
   'broker/test/handlers/fetch/fetch-sessions.test.ts': [

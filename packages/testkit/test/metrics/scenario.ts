@@ -18,7 +18,7 @@ export const CONFIG: Readonly<Record<string, string>> = {
   'slow.request.ms': '0'
 }
 
-/** What was sent and received, as this side has counted it. */
+/** The client-side counts of the traffic. */
 export interface Tally {
   records: number
   consumed: number
@@ -161,14 +161,14 @@ async function sendInvalidRequests(broker: TestBroker, tally: Tally): Promise<vo
   const connection = await Connection.open({ address, clientId: 'hostile' })
   const send = async (records: Buffer): Promise<void> => {
     const topicData = [{ name: TOPIC, partitionData: [{ index: 1, records }] }]
-    const answer = await connection.send(produceApi, { transactionalId: null, acks: -1, timeoutMs: 5_000, topicData })
-    const { errorCode } = answer.responses[0]?.partitionResponses[0] ?? { errorCode: -1 }
+    const response = await connection.send(produceApi, { transactionalId: null, acks: -1, timeoutMs: 5_000, topicData })
+    const { errorCode } = response.responses[0]?.partitionResponses[0] ?? { errorCode: -1 }
     if (errorCode === 0) tally.records++
     else tally.refused++
   }
-  const damaged = batch({})
-  damaged.writeUInt8(damaged.readUInt8(damaged.length - 1) ^ 1, damaged.length - 1)
-  await send(damaged)
+  const corrupted = batch({})
+  corrupted.writeUInt8(corrupted.readUInt8(corrupted.length - 1) ^ 1, corrupted.length - 1)
+  await send(corrupted)
   const producer = { producerId: 4_000, producerEpoch: 1, baseSequence: 0 }
   await send(batch(producer))
   await send(batch(producer))
@@ -189,7 +189,7 @@ function batch(options: Parameters<RecordBatchBuilder['build']>[0]): Buffer {
   return builder.build(options)
 }
 
-/** Until the broker closes the connection. */
+/** Resolves when the broker closes the connection. */
 function sendBytes(broker: TestBroker, bytes: Buffer): Promise<void> {
   const [host = '', port = ''] = broker.bootstrap.split(':')
   return new Promise(resolve => {

@@ -16,8 +16,8 @@ export async function sendRequest(
 ): Promise<RegistryResponse> {
   const sent = { method, headers: { 'Content-Type': CONTENT_TYPE, ...headers } }
   const response = await fetch(url, body === undefined ? sent : { ...sent, body: JSON.stringify(body) })
-  const answer = (await response.json()) as Record<string, unknown>
-  return { status: response.status, type: response.headers.get('content-type'), body: answer }
+  const json = (await response.json()) as Record<string, unknown>
+  return { status: response.status, type: response.headers.get('content-type'), body: json }
 }
 
 /** An Avro record with fields of type int. */

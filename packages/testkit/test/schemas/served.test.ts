@@ -95,7 +95,7 @@ test('a registry resets with its topic, and rejects a topic that would lose sche
   expect(await sendRequest(`${url}/subjects`)).toEqual(responseWith(200, []))
   expect((await register(url, 'b', recordSchema('B'))).body['id']).toBe(1)
   await makeTopic(2, 'compact')
-  // Reading the first partition alone would be a registry without the schemas of the other.
+  // A registry that read only the first partition would miss the schemas in the second.
   for (const { status, body } of [await sendRequest(`${url}/subjects`), await register(url, 'c', recordSchema('C'))]) {
     expect([status, body]).toEqual([
       500,
@@ -143,7 +143,7 @@ test('the admin port requires a token for writes, and rejects cross-site request
   const withToken = { Authorization: 'Bearer token-of-this-test-1' }
   expect((await register(broker.adminUrl, 'a', schema, withToken)).status).toBe(200)
   expect(await sendRequest(`${broker.adminUrl}/subjects`)).toEqual(responseWith(200, ['a']))
-  // A port of its own is for Kafka's clients: a client that reaches the Kafka listeners can write records, too.
+  // The registry's own port needs no token: it serves Kafka clients, which can write records anyway.
   expect(broker.schemaRegistryUrl).not.toBe(broker.adminUrl)
   expect((await register(broker.schemaRegistryUrl, 'b', schema)).status).toBe(200)
   const paths = ['schemas/types', 'subjects', 'config', 'mode', 'contexts', 'v1/metadata/id', 'schemas/ids/1']

@@ -59,7 +59,7 @@ class KafkaJsMember implements Member {
     )
   }
 
-  /** The consumer itself cannot be asked. */
+  /** Uses the admin client, because the consumer does not expose committed offsets. */
   async committed(partitions: readonly number[]): Promise<Committed[]> {
     const admin = this.#kafka.admin()
     await admin.connect()

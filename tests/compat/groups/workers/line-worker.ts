@@ -1,4 +1,4 @@
-// The worker's side of the group tests: takes commands from standard input and prints answers and events.
+// The worker's side of the group tests: reads requests from stdin, and prints responses and events.
 import readline from 'node:readline'
 import type { Committed, JoinOptions } from '../member.ts'
 
@@ -10,7 +10,7 @@ export interface Member {
   seek(partition: number, offset: number): Promise<void>
 }
 
-/** Tells what happened; `gains` and `losses` are worked out from the whole assignment. */
+/** Prints a member's events. */
 export class Reporter {
   readonly #member: string
   #owned: readonly number[] = []
@@ -19,29 +19,29 @@ export class Reporter {
     this.#member = member
   }
 
-  /** The member has exactly these now. */
+  /** Takes the member's full assignment, and reports the revoked and newly assigned partitions. */
   owns(partitions: readonly number[], generation: number | null): void {
     const lost = this.#owned.filter(partition => !partitions.includes(partition))
     const gained = partitions.filter(partition => !this.#owned.includes(partition))
     this.#owned = [...partitions]
-    if (lost.length > 0) this.#tell({ event: 'revoked', partitions: lost, generation })
-    if (gained.length > 0) this.#tell({ event: 'assigned', partitions: gained, generation })
+    if (lost.length > 0) this.#emit({ event: 'revoked', partitions: lost, generation })
+    if (gained.length > 0) this.#emit({ event: 'assigned', partitions: gained, generation })
   }
 
   records(partition: number, offsets: readonly number[]): void {
-    this.#tell({ event: 'records', partition, offsets })
+    this.#emit({ event: 'records', partition, offsets })
   }
 
   failed(error: unknown): void {
-    this.#tell({ event: 'failed', message: String(error) })
+    this.#emit({ event: 'failed', message: String(error) })
   }
 
-  #tell(event: object): void {
+  #emit(event: object): void {
     print({ ...event, member: this.#member, atMs: Date.now() })
   }
 }
 
-interface Question extends JoinOptions {
+interface WorkerRequest extends JoinOptions {
   readonly id: number
   readonly operation: 'join' | 'leave' | 'commit' | 'committed' | 'seek'
   readonly member: string
@@ -54,38 +54,38 @@ interface Question extends JoinOptions {
 
 type OpenMember = (options: JoinOptions, reporter: Reporter) => Promise<Member>
 
-/** Answers questions from standard input until it ends (worker-host.ts). */
+/** Handles the requests of worker-host.ts until stdin closes. */
 export async function serve(version: string, open: OpenMember): Promise<void> {
   const members = new Map<string, Member>()
   print({ version })
   for await (const line of readline.createInterface({ input: process.stdin })) {
-    const question = JSON.parse(line) as Question
-    answer(question, members, open)
-      .then(found => print({ id: question.id, answer: found }))
-      .catch((error: unknown) => print({ id: question.id, error: String((error as Error).stack ?? error) }))
+    const request = JSON.parse(line) as WorkerRequest
+    handle(request, members, open)
+      .then(found => print({ id: request.id, answer: found }))
+      .catch((error: unknown) => print({ id: request.id, error: String((error as Error).stack ?? error) }))
   }
   process.exit(0)
 }
 
-async function answer(question: Question, members: Map<string, Member>, open: OpenMember): Promise<unknown> {
-  if (question.operation === 'join') {
-    members.set(question.member, await open(question, new Reporter(question.member)))
+async function handle(request: WorkerRequest, members: Map<string, Member>, open: OpenMember): Promise<unknown> {
+  if (request.operation === 'join') {
+    members.set(request.member, await open(request, new Reporter(request.member)))
     return null
   }
-  const member = members.get(question.member)
-  if (member === undefined) throw new Error(`no member ${question.member}`)
-  switch (question.operation) {
+  const member = members.get(request.member)
+  if (member === undefined) throw new Error(`no member ${request.member}`)
+  switch (request.operation) {
     case 'leave':
-      members.delete(question.member)
+      members.delete(request.member)
       await member.leave()
       return null
     case 'commit':
-      await member.commit(question.offsets, question.how)
+      await member.commit(request.offsets, request.how)
       return null
     case 'committed':
-      return member.committed(question.partitions)
+      return member.committed(request.partitions)
     case 'seek':
-      await member.seek(question.partition, question.offset)
+      await member.seek(request.partition, request.offset)
       return null
   }
 }

@@ -17,7 +17,7 @@ function consumerOptions(
     maxWaitTime: 100,
     retries: 100,
     retryDelay: 200,
-    // It wants no less than the session timeout, whose default also counts where there is none.
+    // The client requires at least its session timeout here, and applies the default if none is set.
     rebalanceTimeout: 60_000,
     ...(options.instanceId === undefined ? {} : { groupInstanceId: options.instanceId })
   }
@@ -50,7 +50,7 @@ class PlatformaticMember implements Member {
     watchAssignments(consumer, options.topic, (partitions, generation) =>
       reporter.owns(partitions, protocol === 'consumer' ? null : generation)
     )
-    // An eager member gives up everything before it joins again; its `assignments` still tell of the last round.
+    // An eager member revokes all partitions before it rejoins, but `assignments` keeps the old value.
     const isEager = protocol === 'classic' && options.cooperative !== true
     if (isEager) consumer.on('consumer:group:rebalance', () => reporter.owns([], consumer.generationId))
     const member = new PlatformaticMember(consumer, options.topic)
@@ -93,7 +93,7 @@ class PlatformaticMember implements Member {
   }
 }
 
-/** It tells of assignments in one protocol only, so the property itself is watched. */
+/** Intercepts the `assignments` property, because the client reports changes for only one protocol. */
 function watchAssignments(
   consumer: Consumer,
   topic: string,

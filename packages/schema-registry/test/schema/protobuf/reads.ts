@@ -30,7 +30,7 @@ export function checkProtoPairs(numRuns: number): number {
   return compatible
 }
 
-/** Confluent's rules let a message or a text that was optional become required: null when it is missing then. */
+/** Returns null if a required field is missing: Confluent lets an optional message or string become required. */
 function decoded(type: protobuf.Type, bytes: Uint8Array): Record<string, unknown> | null {
   try {
     return type.decode(bytes)
