@@ -8,7 +8,7 @@ const DECLARATION = /^(export )?(abstract |async )?(function|class|const|let)\b/
 /** The comment that a file begins with, on one line; null where there is none. */
 export function headerOf(text: string): string | null {
   const begin = text.replace(/^#!.*\n/, '')
-  const lines = /^(?:\/\/.*\n)+/.exec(begin)?.[0].replaceAll(/^\/\/ ?/gm, '')
+  const lines = /^(?:\/\/(?!\/).*\n)+/.exec(begin)?.[0].replaceAll(/^\/\/ ?/gm, '')
   const block = /^\/\*\*?([^]*?)\*\//.exec(begin)?.[1]?.replaceAll(/^\s*\* ?/gm, '')
   const header = (lines ?? block ?? '').replaceAll(/\s+/g, ' ').trim()
   return header === '' ? null : header

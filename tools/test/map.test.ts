@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { expect, test } from 'vitest'
+import { headerOf } from '../map.ts'
 
 test.skipIf(process.platform === 'win32')('a reader of the map may stop after a line', () => {
   const map = path.join(import.meta.dirname, '../map.ts')
@@ -9,4 +10,8 @@ test.skipIf(process.platform === 'win32')('a reader of the map may stop after a 
   })
   expect(stdout).toMatch(/^bench\/ /)
   expect(stderr).toBe('')
+})
+
+test('a triple-slash directive is not part of the header', () => {
+  expect(headerOf('// Starts brokers.\n/// <reference lib="esnext" />\n')).toBe('Starts brokers.')
 })
