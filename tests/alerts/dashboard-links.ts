@@ -40,14 +40,14 @@ function sourceSeries(expr: string, records: readonly RecordingRule[]): Readonly
   )
 }
 
-export interface LinkSurroundings {
+export interface LinkContext {
   readonly known: SeriesTable
   readonly records: readonly RecordingRule[]
   readonly boards: ReadonlyMap<string, ShownBoard>
 }
 
 /** Returns the problems of an alert's `dashboard_url`. The alert's expression must be valid. */
-export function linkProblems({ expr, annotations }: AlertRule, surroundings: LinkSurroundings): string[] {
+export function linkProblems({ expr, annotations }: AlertRule, surroundings: LinkContext): string[] {
   const url = annotations['dashboard_url'] ?? ''
   const [address = '', query = ''] = url.split('?')
   const { known, records } = surroundings

@@ -9,7 +9,7 @@ import {
   type SeriesTable,
   walk
 } from '../../tools/promql/index.ts'
-import { type LinkSurroundings, linkProblems } from './dashboard-links.ts'
+import { type LinkContext, linkProblems } from './dashboard-links.ts'
 
 const SEVERITIES: readonly (string | undefined)[] = ['critical', 'warning', 'info']
 const RUNBOOKS = '{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/'
@@ -18,7 +18,7 @@ const CORE_GROUP = 'streambus'
 /** Recording rules that imitate other exporters' metrics, and may therefore expose raw counters. */
 const COMPAT = /^kafka_/
 
-export interface Context extends LinkSurroundings {
+export interface Context extends LinkContext {
   /** The file names in docs/runbooks, without the extension. */
   readonly runbooks: ReadonlySet<string>
   /** The alerts that unit tests expect to fire (by name and severity), and not to fire (by name). */

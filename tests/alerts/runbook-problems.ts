@@ -14,7 +14,7 @@ export interface Runbook {
   readonly rules: readonly AlertRule[]
 }
 
-export interface Surroundings {
+export interface RunbookContext {
   readonly known: SeriesTable
   readonly events: ReadonlySet<string>
   readonly drills: readonly Pick<Scenario, 'name' | 'needs'>[]
@@ -23,7 +23,7 @@ export interface Surroundings {
 }
 
 /** Checks a runbook's text. runbooks.test.ts also runs its commands and requests its URLs. */
-export function runbookProblems(runbook: Runbook, { known, events, drills, files }: Surroundings): string[] {
+export function runbookProblems(runbook: Runbook, { known, events, drills, files }: RunbookContext): string[] {
   const { name, text } = runbook
   const problems = [...formProblems(runbook)]
   for (const line of fences(text, 'promql')) {
@@ -40,7 +40,7 @@ export function runbookProblems(runbook: Runbook, { known, events, drills, files
 }
 
 /** Finds commands that name an unknown drill or lack a required option. */
-export function drillProblems(text: string, drills: Surroundings['drills']): string[] {
+export function drillProblems(text: string, drills: RunbookContext['drills']): string[] {
   return [...text.matchAll(/npm run drill -- ([\w-]+)([^`\n]*)/g)].flatMap(([command, name = '', options = '']) => {
     if (name === 'list') return []
     const drill = drills.find(known => known.name === name)

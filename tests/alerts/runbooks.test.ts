@@ -9,8 +9,8 @@ import {
   fences,
   loggedEvents,
   type Runbook,
-  runbookProblems,
-  type Surroundings
+  type RunbookContext,
+  runbookProblems
 } from './runbook-problems.ts'
 import { context, root, rules, runbookFolder } from './shipped.ts'
 
@@ -23,7 +23,7 @@ const runbooks: readonly Runbook[] = files
     text: fs.readFileSync(path.join(runbookFolder, file), 'utf8'),
     rules: rules.alerts.filter(({ alert }) => alert === path.parse(file).name)
   }))
-const surroundings: Surroundings = {
+const surroundings: RunbookContext = {
   known: context.known,
   events: loggedEvents(root),
   drills: scenarios,

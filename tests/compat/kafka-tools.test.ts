@@ -4,7 +4,7 @@ import path from 'node:path'
 import { beginTransaction } from '@streambus/testkit'
 import { describe, expect, inject, test } from 'vitest'
 import { run, runOk } from './run.ts'
-import { noTools, tool, toolArguments, toolSays } from './tools.ts'
+import { noTools, tool, toolArguments, toolOutput } from './tools.ts'
 
 if (noTools !== null) console.log(`SKIPPED kafka-tools: ${noTools}`)
 
@@ -131,7 +131,7 @@ describe.skipIf(noTools !== null)(`Kafka's own tools${noTools === null ? '' : ` 
     }
     expect(await level()).toBe('2')
     const change = (direction: string, to: number) =>
-      toolSays('features', [...server, direction, '--feature', `transaction.version=${to}`])
+      toolOutput('features', [...server, direction, '--feature', `transaction.version=${to}`])
     expect(await change('downgrade', 0)).toContain('transaction.version was downgraded to 0')
     expect(await level()).toBe('0')
     expect(await change('downgrade', 1)).toMatch(/Could not downgrade transaction.version to 1/)

@@ -11,14 +11,14 @@ export interface RunOptions {
   readonly timeoutMs?: number
 }
 
-export interface Ran {
+export interface RunResult {
   readonly code: number | null
   readonly stdout: Buffer
   readonly stderr: string
 }
 
 /** Runs a command to its end. A command that is missing gives code 127. */
-export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Ran> {
+export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
   const child = spawn(command, args, {
     stdio: 'pipe',
     env: { ...process.env, ...options.environment },
@@ -63,7 +63,7 @@ export async function feed(
   args: readonly string[],
   lines: readonly string[],
   spreadMs: number
-): Promise<Ran> {
+): Promise<RunResult> {
   const child = spawn(command, args, { stdio: 'pipe' })
   const err: Buffer[] = []
   child.stderr.on('data', (chunk: Buffer) => err.push(chunk))

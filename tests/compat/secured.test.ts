@@ -5,14 +5,14 @@ import { makeCertificate } from '@streambus/base/certificates'
 import { startBroker, type TempDir, type TestBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runOk } from './run.ts'
-import type { EnterWith, Login } from './secured/entrance.ts'
+import type { Login, SecureRoundTrip } from './secured/entrance.ts'
 import { AUDIENCE, ISSUER, type Issuer, startIssuer } from './secured/issuer.ts'
 import { withKafkaJs, withPlatformatic } from './secured/javascript.ts'
 import { withKcat } from './secured/kcat.ts'
 import { removeCompiled, withConfluentPython, withFranzGo, withJava, withKafkaPython } from './secured/programs.ts'
 
 const CLI = path.resolve(import.meta.dirname, '../../packages/cli/bin/streambus.js')
-const CLIENTS: Readonly<Record<string, EnterWith>> = {
+const CLIENTS: Readonly<Record<string, SecureRoundTrip>> = {
   kcat: withKcat,
   KafkaJS: withKafkaJs,
   '@platformatic/kafka': withPlatformatic,

@@ -47,7 +47,7 @@ export async function tool(name: ToolName, rest: readonly string[], input?: Buff
 }
 
 /** Runs the tool and returns its stdout and stderr, regardless of the exit code. */
-export async function toolSays(name: ToolName, rest: readonly string[]): Promise<string> {
+export async function toolOutput(name: ToolName, rest: readonly string[]): Promise<string> {
   const { stdout, stderr } = await run('java', toolArguments(name, rest))
   return stdout.toString() + stderr
 }

@@ -6,7 +6,7 @@ import { until } from '../../tools/wait.ts'
 import { startBroker } from './broker.ts'
 import { Cleanup } from './cleanup.ts'
 import { Load, type TopicPlan } from './load.ts'
-import { mountTmpfs, obstacle } from './mounts.ts'
+import { mountTmpfs, reasonToSkip } from './mounts.ts'
 import { type Rig, type RigOptions, seconds, spread } from './rig.ts'
 
 /** Each remedy runs with and without the free-space thresholds. */
@@ -47,7 +47,7 @@ function topic(name: string): TopicPlan {
 
 /** Fills a tmpfs. Writes must get KAFKA_STORAGE_ERROR until space is freed, and reads must continue. */
 export const fullDiskRig: Rig = async options => {
-  const reason = obstacle(['mount', 'umount'], true)
+  const reason = reasonToSkip(['mount', 'umount'], true)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
   const beganMs = performance.now()
   const lines: string[] = []

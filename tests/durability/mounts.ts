@@ -5,7 +5,7 @@ import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from './cleanup.ts'
 
 /** Returns why a test cannot run here, or null if it has its tools and permissions. */
-export function obstacle(tools: readonly string[], mustMount: boolean): string | null {
+export function reasonToSkip(tools: readonly string[], mustMount: boolean): string | null {
   if (process.platform !== 'linux') return `this rig needs Linux, not ${process.platform}`
   if (mustMount && process.getuid?.() !== 0) return 'only root may mount'
   const folders = (process.env['PATH'] ?? '').split(':').concat('/usr/sbin', '/sbin')

@@ -6,7 +6,7 @@ import { SeededPrng, type SpawnedBroker } from '@streambus/testkit'
 import { startBroker } from './broker.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
-import { LoopDisk, obstacle, writeBack } from './mounts.ts'
+import { LoopDisk, reasonToSkip, writeBack } from './mounts.ts'
 import { type Rig, type RigOptions, type RigReport, seconds, spread } from './rig.ts'
 
 const CYCLES = 10
@@ -41,7 +41,7 @@ interface Tally {
 }
 
 export const powerCutRig: Rig = async options => {
-  const reason = obstacle(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
+  const reason = reasonToSkip(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
   const beganMs = performance.now()
   const disk = new LoopDisk(DISK_BYTES, options.cleanup)

@@ -8,7 +8,7 @@ import { startBroker } from './broker.ts'
 import type { Cleanup } from './cleanup.ts'
 import { type Acknowledgement, earlyAcknowledgements, syncsAfterFailure } from './coverage.ts'
 import { Load, type TopicPlan } from './load.ts'
-import { obstacle } from './mounts.ts'
+import { reasonToSkip } from './mounts.ts'
 import type { Place } from './reader.ts'
 import { type Rig, type RigOptions, seconds } from './rig.ts'
 import { type Injection, Strace } from './strace.ts'
@@ -56,7 +56,7 @@ interface ReceivedAck {
 
 /** Fails or delays the nth fsync. Every acknowledgement needs an fsync, and a failed fsync must stop the broker. */
 export const syncErrorRig: Rig = async options => {
-  const reason = obstacle(['strace'], false)
+  const reason = reasonToSkip(['strace'], false)
   if (reason !== null) return { verdict: 'skipped', lines: [reason] }
   const beganMs = performance.now()
   // Use one pool thread, because strace counts calls per thread.

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { tempDir } from '@streambus/testkit'
 import type { Cleanup } from '../durability/cleanup.ts'
-import { mountTmpfs, obstacle } from '../durability/mounts.ts'
+import { mountTmpfs, reasonToSkip } from '../durability/mounts.ts'
 import { Strace } from '../durability/strace.ts'
 import type { Fault, FaultTarget } from './fault.ts'
 
@@ -16,7 +16,7 @@ const CHUNK_BYTES = 1 << 20
 
 /** Delays a broker's fsyncs. */
 export function slowDisks(cleanup: Cleanup): Fault {
-  throwIfUnavailable(obstacle(['strace'], true))
+  throwIfUnavailable(reasonToSkip(['strace'], true))
   const notes = tempDir('slow-disks')
   cleanup.add('notes', () => notes.remove())
   const pidFile = (nodeId: number): string => path.join(notes.path, `pid-${nodeId}`)
@@ -43,7 +43,7 @@ export function slowDisks(cleanup: Cleanup): Fault {
 
 /** Fills a broker's disk with an unrelated file, and later deletes the file. */
 export function fullDisks(cleanup: Cleanup): Fault {
-  throwIfUnavailable(obstacle(['mount', 'umount'], true))
+  throwIfUnavailable(reasonToSkip(['mount', 'umount'], true))
   const disks = new Map([1, 2, 3].map(nodeId => [nodeId, mountTmpfs(DISK_BYTES, cleanup)]))
   const diskOf = (nodeId: number): string => disks.get(nodeId) as string
   return {

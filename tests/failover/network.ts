@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Cleanup } from '../durability/cleanup.ts'
-import { obstacle } from '../durability/mounts.ts'
+import { reasonToSkip } from '../durability/mounts.ts'
 
 /** The id of the namespace of the test and its clients. The others have the ids of their brokers. */
 export const OUTSIDE = 0
@@ -28,7 +28,7 @@ export async function inOwnNetwork(cleanup: Cleanup): Promise<void> {
     run('ip', 'link', 'set', 'lo', 'up')
     return
   }
-  const reason = obstacle(['ip', 'nft', 'unshare', 'nsenter'], true)
+  const reason = reasonToSkip(['ip', 'nft', 'unshare', 'nsenter'], true)
   if (reason !== null) {
     console.log(`SKIPPED, ${reason} (Debian: iproute2, nftables)`)
     process.exit(0)

@@ -1,7 +1,7 @@
 // A power failure of all brokers at once: every disk loses the data that was not fsynced.
 import path from 'node:path'
 import type { Cleanup } from '../durability/cleanup.ts'
-import { LoopDisk, obstacle } from '../durability/mounts.ts'
+import { LoopDisk, reasonToSkip } from '../durability/mounts.ts'
 import type { Fault, FaultTarget } from './fault.ts'
 
 const DISK_BYTES = 1 << 30
@@ -9,7 +9,7 @@ const DISK_BYTES = 1 << 30
 const STAGGER_MS = 20
 
 export function powerCuts(cleanup: Cleanup): Fault {
-  const reason = obstacle(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
+  const reason = reasonToSkip(['mount', 'umount', 'mkfs.ext4', 'xfs_io'], true)
   if (reason !== null) throw new Error(reason)
   const disks = new Map([1, 2, 3].map(nodeId => [nodeId, new LoopDisk(DISK_BYTES, cleanup)]))
   return {

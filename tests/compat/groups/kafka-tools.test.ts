@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { describe, expect, inject, test } from 'vitest'
-import { noTools, tool, toolSays } from '../tools.ts'
+import { noTools, tool, toolOutput } from '../tools.ts'
 import type { GroupClient } from './member.ts'
 import { reasonNotServed } from './served.ts'
 import { GroupStage, until } from './stage.ts'
@@ -69,7 +69,7 @@ describe.skipIf(reason !== null)(`groups, Kafka's own tools${reason === null ? '
       expect(members).toContain(`${stage.feeder.topic}:0,1`)
       const state = await groups('--describe', ...group, '--state')
       expect(state).toMatch(new RegExp(`${stage.group} +\\S+ +\\(\\d+\\) +RoundRobinAssigner +Stable +1`))
-      expect(await toolSays('consumer-groups', [...server, '--delete', ...group])).toContain('GroupNotEmptyException')
+      expect(await toolOutput('consumer-groups', [...server, '--delete', ...group])).toContain('GroupNotEmptyException')
     })
   })
 

@@ -13,7 +13,7 @@ export type Login =
       readonly tokenUrl: string
     }
 
-export interface Entrance {
+export interface SecureTarget {
   readonly bootstrap: string
   /** A PEM file. */
   readonly ca: string
@@ -23,4 +23,4 @@ export interface Entrance {
 }
 
 /** Produces the value and reads the topic from its start. A string result is the reason to skip the client. */
-export type EnterWith = (entrance: Entrance) => Promise<readonly string[] | string>
+export type SecureRoundTrip = (entrance: SecureTarget) => Promise<readonly string[] | string>

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { Consumer, MessagesStreamModes, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka'
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs'
-import type { EnterWith, Login } from './entrance.ts'
+import type { Login, SecureRoundTrip } from './entrance.ts'
 
-export const withKafkaJs: EnterWith = async ({ bootstrap, ca, login, topic, value }) => {
+export const withKafkaJs: SecureRoundTrip = async ({ bootstrap, ca, login, topic, value }) => {
   const ssl = { ca: readFileSync(ca, 'utf8') }
   const kafka = new Kafka({ brokers: [bootstrap], ssl, sasl: forKafkaJs(login), logLevel: logLevel.NOTHING })
   const producer = kafka.producer()
@@ -30,7 +30,7 @@ function forKafkaJs(login: Login): SASLOptions {
   return { mechanism: mechanisms[login.mechanism], username, password }
 }
 
-export const withPlatformatic: EnterWith = async ({ bootstrap, ca, login, topic, value }) => {
+export const withPlatformatic: SecureRoundTrip = async ({ bootstrap, ca, login, topic, value }) => {
   const options = {
     clientId: 'compat',
     bootstrapBrokers: [bootstrap],

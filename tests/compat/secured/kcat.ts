@@ -1,8 +1,8 @@
 // Runs kcat (librdkafka) against a SASL_SSL listener.
 import { run, runOk } from '../run.ts'
-import type { EnterWith } from './entrance.ts'
+import type { SecureRoundTrip } from './entrance.ts'
 
-export const withKcat: EnterWith = async ({ bootstrap, ca, login, topic, value }) => {
+export const withKcat: SecureRoundTrip = async ({ bootstrap, ca, login, topic, value }) => {
   const { code, stdout } = await run('kcat', ['-V'])
   if (code !== 0) return 'kcat is not on the PATH'
   // Debian's librdkafka cannot fetch tokens, and kcat cannot be given one.

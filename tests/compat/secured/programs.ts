@@ -6,13 +6,13 @@ import { FRANZ_GO } from '../../client-commands.ts'
 import { NO_PYTHON_CLIENTS, pythonWithClients } from '../groups/python-clients.ts'
 import { run, runOk } from '../run.ts'
 import { hasJava, kafkaClasspath, NO_KAFKA } from '../runtimes.ts'
-import type { EnterWith, Entrance } from './entrance.ts'
+import type { SecureRoundTrip, SecureTarget } from './entrance.ts'
 
 const CLIENTS = path.join(import.meta.dirname, '../clients')
 /** Go compiles its packages first. */
 const TIMEOUT_MS = 600_000
 
-function argumentsOf({ bootstrap, ca, login, topic, value }: Entrance, fetchesToken: boolean): readonly string[] {
+function argumentsOf({ bootstrap, ca, login, topic, value }: SecureTarget, fetchesToken: boolean): readonly string[] {
   const { username, password } =
     'token' in login ? { username: 'ann', password: fetchesToken ? login.tokenUrl : login.token } : login
   return [bootstrap, ca, login.mechanism, username, password, topic, value]
@@ -20,7 +20,7 @@ function argumentsOf({ bootstrap, ca, login, topic, value }: Entrance, fetchesTo
 
 const linesOf = (printed: Buffer): readonly string[] => printed.toString().trim().split('\n')
 
-function withPython(library: 'confluent_kafka' | 'kafka'): EnterWith {
+function withPython(library: 'confluent_kafka' | 'kafka'): SecureRoundTrip {
   return async target => {
     const python = await pythonWithClients()
     if (python === null) return NO_PYTHON_CLIENTS
@@ -31,7 +31,7 @@ function withPython(library: 'confluent_kafka' | 'kafka'): EnterWith {
 export const withConfluentPython = withPython('confluent_kafka')
 export const withKafkaPython = withPython('kafka')
 
-export const withJava: EnterWith = async target => {
+export const withJava: SecureRoundTrip = async target => {
   if (!(await hasJava())) return 'java is not on the PATH'
   const classpath = await kafkaClasspath()
   if (classpath === null) return NO_KAFKA
@@ -59,7 +59,7 @@ async function compile(): Promise<string | null> {
   return path.join(home, 'secured')
 }
 
-export const withFranzGo: EnterWith = async target => {
+export const withFranzGo: SecureRoundTrip = async target => {
   compiled ??= compile()
   const program = await compiled
   return program === null ? 'go is not on the PATH' : linesOf(await runOk(program, argumentsOf(target, false)))

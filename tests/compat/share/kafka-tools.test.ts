@@ -1,5 +1,5 @@
 import { describe, expect, inject, test } from 'vitest'
-import { noTools, type ToolName, tool, toolSays } from '../tools.ts'
+import { noTools, type ToolName, tool, toolOutput } from '../tools.ts'
 import { RawMember } from './raw-member.ts'
 import { reaches } from './scenario.ts'
 import { jobs, ShareStage } from './stage.ts'
@@ -69,7 +69,7 @@ describe.skipIf(noTools !== null)("share groups, Kafka's own tools", () => {
       )
       expect(await shareGroups(`--describe --group ${name} --state`)).toMatch(/\(\d+\) Stable 1/)
       const deletion = ['--bootstrap-server', bootstrap, '--delete', '--group', name]
-      expect(await toolSays('share-groups', deletion)).toMatch(/not EMPTY|GroupNotEmptyException/)
+      expect(await toolOutput('share-groups', deletion)).toMatch(/not EMPTY|GroupNotEmptyException/)
     }))
 
   test('share-groups resets and deletes the offsets of an empty group, and deletes it', () =>

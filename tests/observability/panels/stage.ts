@@ -5,7 +5,7 @@ import { freePort, type SpawnedBroker, type SpawnOptions } from '@streambus/test
 import { Kafka, logLevel } from 'kafkajs'
 import { startBroker } from '../../durability/broker.ts'
 import type { Cleanup } from '../../durability/cleanup.ts'
-import { mountTmpfs, obstacle } from '../../durability/mounts.ts'
+import { mountTmpfs, reasonToSkip } from '../../durability/mounts.ts'
 import { Targets } from '../alerts/targets.ts'
 import { Collector } from './collector.ts'
 
@@ -71,7 +71,7 @@ export async function setStage(folder: string, cleanup: Cleanup, say: (line: str
   cleanup.add('collector', () => collector.stop())
   const mainDir = path.join(folder, 'main')
   const smallDir =
-    obstacle(['mount', 'umount'], true) === null ? path.join(mountTmpfs(SMALL_DISK_BYTES, cleanup), 'small') : null
+    reasonToSkip(['mount', 'umount'], true) === null ? path.join(mountTmpfs(SMALL_DISK_BYTES, cleanup), 'small') : null
   const logFile = path.join(folder, 'broker.log')
   const clusterPlace = `127.0.0.1:${await freePort()}`
   const [broker] = await startBroker(cleanup, {

@@ -5,7 +5,7 @@ import type { Expectation, LedgerState, WrittenBatch } from './ledger.ts'
 
 /** A violated invariant. */
 export class InvariantViolation extends Error {
-  override readonly name = 'Broken'
+  override readonly name = 'InvariantViolation'
 }
 
 export function must(isTrue: boolean, message: () => string): asserts isTrue {

@@ -28,7 +28,7 @@ export async function verify(disk: Disk, options: { noGaps?: boolean; isLive?: b
   return { findings, files, partitions }
 }
 
-export function damage(verified: Verified): Finding[] {
+export function corruptionFindings(verified: Verified): Finding[] {
   return verified.findings.filter(each => each.severity === 'damage')
 }
 

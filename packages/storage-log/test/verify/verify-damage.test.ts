@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { splitChecksumLine } from '../../src/directory/checkpoints.ts'
 import { logFileName, withChecksumLine } from '../../src/index.ts'
 import { append, DIRECTORY, openLog, SMALL } from '../helpers.ts'
-import { contents, damage, fill, names, overwrite, storedLog, verify } from './fixtures.ts'
+import { contents, corruptionFindings, fill, names, overwrite, storedLog, verify } from './fixtures.ts'
 
 const LAST_ENTRY_BYTES = 46
 
@@ -69,7 +69,7 @@ describe('one flipped bit', () => {
         const { disk } = storedLog('clean')
         const paths = pathsOf(disk, '.timeindex')
         flipBit(disk, paths[which % paths.length] as string, share)
-        expect(damage(await verify(disk))).not.toEqual([])
+        expect(corruptionFindings(await verify(disk))).not.toEqual([])
       }),
       { numRuns: 60 }
     )
@@ -82,7 +82,7 @@ describe('one flipped bit', () => {
         const paths = pathsOf(disk, '.index')
         const path = paths[which % paths.length] as string
         flipBit(disk, path, share)
-        if (damage(await verify(disk)).length === 0) expect(isIndexHarmless(disk, path)).toBe(true)
+        if (corruptionFindings(await verify(disk)).length === 0) expect(isIndexHarmless(disk, path)).toBe(true)
       }),
       { numRuns: 60 }
     )
@@ -256,7 +256,7 @@ describe('findings for corrupt files', () => {
     const { disk } = storedLog('clean')
     run(disk)
     const verified = await verify(disk, { noGaps: code === 'offset-gap' })
-    expect(damage(verified).map(each => each.code)).toContain(code)
+    expect(corruptionFindings(verified).map(each => each.code)).toContain(code)
   })
 
   it('report the byte position, and verification continues after it', async () => {
@@ -269,7 +269,7 @@ describe('findings for corrupt files', () => {
     })(disk)
     const before = (await verify(storedLog('clean').disk)).partitions[0]?.batches ?? 0
     const verified = await verify(disk)
-    expect(damage(verified).find(each => each.code === 'bad-batch')).toMatchObject({
+    expect(corruptionFindings(verified).find(each => each.code === 'bad-batch')).toMatchObject({
       path: `${DIRECTORY}/${name}`,
       position: at + 16,
       message: expect.stringContaining('the next whole batch begins at byte')
@@ -280,7 +280,7 @@ describe('findings for corrupt files', () => {
   it('include a failed read', async () => {
     const { disk } = storedLog('clean')
     disk.failNext('read', { code: 'EIO', path: nth(disk, 'log', 1) })
-    expect(damage(await verify(disk)).map(each => each.code)).toContain('unreadable')
+    expect(corruptionFindings(await verify(disk)).map(each => each.code)).toContain('unreadable')
   })
 })
 
@@ -307,7 +307,7 @@ describe('the end of a log', () => {
     const bytes = Buffer.from(Array.from({ length: 5000 }, (_, i) => (i * 37 + 11) % 251))
     const { disk } = storedLog('crash', { write: () => {} })
     overwrite(disk, `${DIRECTORY}/${nth(disk, 'log', 0)}`, bytes)
-    expect(damage(await verify(disk)).map(each => each.code)).toEqual(['bad-batch'])
+    expect(corruptionFindings(await verify(disk)).map(each => each.code)).toEqual(['bad-batch'])
     expect(() => openLog(disk)).toThrow(/does not begin with a record batch/)
     for (const length of [20, 40, 90]) {
       const { disk: first } = storedLog('crash', { write: log => void append(log, { valueBytes: 300 }) })
@@ -322,12 +322,12 @@ describe('the end of a log', () => {
     const text = `0\n1\norders 0 ${logEndOffset}\n`
     overwrite(disk, '/data/recovery-point-offset-checkpoint', sealed(text))
     edit('log', -1, cut)(disk)
-    expect(damage(await verify(disk)).map(each => each.code)).toContain('bad-batch')
+    expect(corruptionFindings(await verify(disk)).map(each => each.code)).toContain('bad-batch')
   })
 
   it('invalid before valid batches is corruption, but only a warning with a lost sector', async () => {
     const rotten = torn(bytes => ((bytes[70] = (bytes[70] as number) ^ 1), bytes))
-    expect(damage(await verify(rotten.disk)).map(each => each.code)).toContain('bad-crc')
+    expect(corruptionFindings(await verify(rotten.disk)).map(each => each.code)).toContain('bad-crc')
     const write = (log: Parameters<typeof fill>[0]) => fill(log)
     const { disk } = storedLog('crash', {
       write,

@@ -3,7 +3,7 @@ import type { MemoryDisk } from '@streambus/testkit'
 import { describe, expect, it } from 'vitest'
 import { splitChecksumLine } from '../../src/directory/checkpoints.ts'
 import { DIRECTORY } from '../helpers.ts'
-import { contents, damage, names, overwrite, storedLog, verify } from './fixtures.ts'
+import { contents, corruptionFindings, names, overwrite, storedLog, verify } from './fixtures.ts'
 
 const META = 'cluster.id=AAAAAAAAAAAAAAAAAAAAAQ\nnode.id=1\nversion=1\n'
 const JAVA_COMMENT = '#\n#Thu Jan 01 00:00:00 UTC 2026\n'
@@ -42,7 +42,7 @@ describe("Apache Kafka's log directory", () => {
     const name = 'leader-epoch-checkpoint'
     const trimmed = String(contents(disk, name)).replace(/ (\d+)\n/, (_, start) => ` ${Number(start) + 1}\n`)
     overwrite(disk, `${DIRECTORY}/${name}`, Buffer.from(trimmed))
-    expect(damage(await verify(disk))).toEqual([])
+    expect(corruptionFindings(await verify(disk))).toEqual([])
   })
 
   it('is still checked for malformed checkpoints and corrupt batches', async () => {
@@ -52,7 +52,7 @@ describe("Apache Kafka's log directory", () => {
     const bytes = Buffer.from(contents(disk, segment))
     bytes.writeUInt8(bytes.readUInt8(70) ^ 1, 70)
     overwrite(disk, `${DIRECTORY}/${segment}`, bytes)
-    expect(damage(await verify(disk)).map(({ code }) => code)).toEqual(['bad-checkpoint', 'bad-crc'])
+    expect(corruptionFindings(await verify(disk)).map(({ code }) => code)).toEqual(['bad-checkpoint', 'bad-crc'])
   })
 
   it('reports a missing segment, but only warns of later gaps, which a follower may have copied', async () => {
@@ -73,7 +73,7 @@ describe("Apache Kafka's log directory", () => {
   ])('is not assumed when %s is ours (%j)', async (name, text) => {
     const disk = kafkaDirectory()
     write(disk, name, text)
-    const codes = damage(await verify(disk)).map(({ code }) => code)
+    const codes = corruptionFindings(await verify(disk)).map(({ code }) => code)
     expect(new Set(codes)).toEqual(new Set(['bad-checkpoint', 'bad-epochs']))
   })
 })

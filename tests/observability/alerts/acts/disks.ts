@@ -6,7 +6,7 @@ import { diskScenario } from '../../../../tools/drill/disk-full.ts'
 import { injectInto } from '../../../../tools/drill/process.ts'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
-import { mountTmpfs, obstacle } from '../../../durability/mounts.ts'
+import { mountTmpfs, reasonToSkip } from '../../../durability/mounts.ts'
 import { type Act, drillOn, type Stage } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
 import { repeatAtRate } from '../steady.ts'
@@ -15,8 +15,8 @@ const MIB = 1024 * 1024
 const PAGE_BYTES = 4096
 /** The inode limit of a small filesystem. */
 const INODES = 400
-const needsMounts = (): string | null => obstacle(['mount', 'umount'], true)
-const needsStrace = (): string | null => obstacle(['strace'], false)
+const needsMounts = (): string | null => reasonToSkip(['mount', 'umount'], true)
+const needsStrace = (): string | null => reasonToSkip(['strace'], false)
 
 async function topicOn({ bootstrap }: SpawnedBroker, name: string, ...more: readonly string[]): Promise<RawClient> {
   await mustRun(bootstrap, ['topic', 'create', name, ...more])

@@ -6,7 +6,7 @@ import { tempDir } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { passwordScenario } from '../../../../tools/drill/security.ts'
-import { mountTmpfs, obstacle } from '../../../durability/mounts.ts'
+import { mountTmpfs, reasonToSkip } from '../../../durability/mounts.ts'
 import { type Act, drillOn } from '../act.ts'
 import { RawClient } from '../raw-client.ts'
 import { repeatAtRate } from '../steady.ts'
@@ -41,7 +41,7 @@ const deniedRequests: Act = {
 const lostAudit: Act = {
   name: 'an audit log without room',
   alerts: ['AuditEventsDropped'],
-  whyNot: () => obstacle(['mount', 'umount'], true),
+  whyNot: () => reasonToSkip(['mount', 'umount'], true),
   async perform(stage) {
     const disk = mountTmpfs(DISK_BYTES, stage.cleanup)
     const config = { 'audit.log.path': path.join(disk, 'audit.log') }
