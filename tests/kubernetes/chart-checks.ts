@@ -1,6 +1,6 @@
 // Checks the chart with Helm alone: lint, the generated manifests, packaging and invalid values.
 import assert from 'node:assert/strict'
-import { parseAllDocuments } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 import { CHART, renderManifests } from '../../tools/kubernetes-manifests.ts'
 import { readText } from '../stack/files.ts'
 import type { ControlPlane } from './control-plane.ts'
@@ -41,6 +41,18 @@ export async function checkChart(plane: ControlPlane, step: Step): Promise<void>
     const values = `--set=${FEATURES},external.host=192.0.2.1`
     const rendered = await plane.run('helm', ['template', CHART, values, '--show-only=templates/certificates.yaml'])
     assert.match(rendered, /\.svc'\s+ipAddresses:\s+- 192\.0\.2\.1\n/)
+  })
+  await step('service account annotations and extra volumes are passed through', async () => {
+    const serviceAccount = { annotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/streambus' } }
+    const volume = { name: 'remote', persistentVolumeClaim: { claimName: 'remote' } }
+    const mount = { name: 'remote', mountPath: '/remote' }
+    const input = JSON.stringify({ serviceAccount, extraVolumes: [volume], extraVolumeMounts: [mount] })
+    const render = async (file: string) =>
+      parse(await plane.run('helm', ['template', CHART, '--values=-', `--show-only=templates/${file}`], input))
+    assert.deepEqual((await render('service-account.yaml')).metadata.annotations, serviceAccount.annotations)
+    const pod = (await render('statefulset.yaml')).spec.template.spec
+    assert.deepEqual(pod.volumes.at(-1), volume)
+    assert.deepEqual(pod.containers[0].volumeMounts.at(-1), mount)
   })
   await step('a name that YAML would read as a boolean or null stays a string', async () => {
     const render = async (name: string): Promise<string> => {

@@ -26,6 +26,13 @@ apply: {}
 secretMounts: []
 extraEnv: []
 extraEnvFrom: []
+# Additional volumes of the pod, and their mounts in the broker's container.
+extraVolumes: []
+extraVolumeMounts: []
+
+serviceAccount:
+  # For example, eks.amazonaws.com/role-arn gives the brokers an IAM role for tiered storage.
+  annotations: {}
 
 updates:
   # Guarded: a rolling update that pauses while another broker is not ready. It needs Kubernetes 1.30 and the permission

@@ -179,6 +179,7 @@ spec:
             - name: secret-{{ $index }}
               mountPath: /etc/streambus/secrets/{{ $secret }}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         # Node's compile cache.
         - name: tmp
@@ -213,6 +214,7 @@ spec:
             secretName: {{ quote $secret }}
             defaultMode: 0440
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data
