@@ -1,15 +1,16 @@
-// Finds the Git commit of the running source code by reading the repository's files.
+// Finds the Git commit of the running code, in a clone or an installed package.
 import path from 'node:path'
 import { type Disk, DiskError, readWhole } from '@streambus/base'
 
 const COMMIT_HASH_PATTERN = /^[0-9a-f]{40}$/
 
 /**
- * The commit that is checked out in `root`, without running Git. '' if `root` is no repository or has no valid HEAD.
+ * The commit that is checked out in `root`, without running Git. An installed package has no repository, so its build
+ * records the commit in `dist/revision`. Returns '' if the commit is unknown.
  */
 export function revisionIn(disk: Disk, root: string): string {
   const directory = gitDirectoryOf(disk, root)
-  const head = readText(disk, path.join(directory, 'HEAD'))
+  const head = readText(disk, path.join(directory, 'HEAD')) || readText(disk, path.join(root, 'dist/revision'))
   const reference = /^ref: (refs\/\S+)$/.exec(head)?.[1]
   const commit = reference === undefined ? head : commitOf(disk, directory, reference)
   return COMMIT_HASH_PATTERN.test(commit) ? commit : ''

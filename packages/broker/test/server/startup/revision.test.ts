@@ -50,3 +50,8 @@ test.each([
 ])('%s', (_, files, revision) => {
   expect(revisionIn(nodeDisk, rootWith(files as Readonly<Record<string, string>>))).toBe(revision)
 })
+
+test('an installed package has the revision that its build recorded, and a clone ignores that file', () => {
+  expect(revisionIn(nodeDisk, rootWith({ 'dist/revision': `${COMMIT}\n` }))).toBe(COMMIT)
+  expect(revisionIn(nodeDisk, rootWith({ 'dist/revision': OTHER, '.git/HEAD': COMMIT }))).toBe(COMMIT)
+})
