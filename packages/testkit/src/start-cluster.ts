@@ -23,6 +23,9 @@ export interface ClusterOptions extends SetupOptions {
 
 const BROKERS_MAX = 9
 const VOTERS_MAX = 5
+const START_ATTEMPTS_MAX = 3
+/** Matches Node's error from a broker in this process, and the output of a broker in a child process. */
+const PORT_IN_USE = /EADDRINUSE|cannot start: port \d+ is in use/
 const ASSIGNED_SETTINGS = ['node.id', 'cluster.listener']
 const UNSHARED_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener']
 
@@ -63,8 +66,15 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
   checkSetupOptions(starter, options, { own: 'function' })
   rejectMemoryWithDataDir(options)
   checkSharedSettings(count, options)
-  const nodes = await planNodes(count, options)
-  return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: waitForCluster }))
+  for (let attempt = 1; ; attempt++) {
+    const nodes = await planNodes(count, options)
+    try {
+      return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: waitForCluster }))
+    } catch (error) {
+      // The ports are chosen before the brokers listen, so another process can bind one first.
+      if (attempt === START_ATTEMPTS_MAX || !PORT_IN_USE.test(String(error))) throw error
+    }
+  }
 }
 
 function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {

@@ -1,6 +1,6 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { startCluster, type TestCluster } from '../src/index.ts'
+import { startBroker, startCluster, type TestCluster } from '../src/index.ts'
 
 describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options => {
   let cluster: TestCluster
@@ -85,3 +85,24 @@ test.skipIf(process.platform === 'win32')(
     expect(broker.isRunning).toBe(true)
   }
 )
+
+describe('a port that is in use', { timeout: 300_000 }, () => {
+  /** Returns an `own` option that gives broker 2 a port in use during the first `failures` attempts. */
+  async function portConflict(failures: number) {
+    const owner = await startBroker({ memory: true })
+    onTestFinished(() => owner.stop())
+    const config = { listeners: `PLAINTEXT://${owner.bootstrap}` }
+    let attempts = 0
+    return (nodeId: number) => (nodeId === 2 && attempts++ < failures ? { config } : {})
+  }
+
+  test.each([true, false])('makes startCluster retry, with memory: %s', async memory => {
+    const cluster = await startCluster(2, { memory, own: await portConflict(1) })
+    onTestFinished(() => cluster.stop())
+    expect(cluster.brokers.map(({ isRunning }) => isRunning)).toEqual([true, true])
+  })
+
+  test('fails the start after three attempts', async () => {
+    await expect(startCluster(2, { memory: true, own: await portConflict(3) })).rejects.toThrow('EADDRINUSE')
+  })
+})
