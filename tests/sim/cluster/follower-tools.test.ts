@@ -70,7 +70,7 @@ test('followers serve Fetch and ListOffsets to replica id -2, but not to a consu
     }
   }))
 
-test('replica id -2 reads nothing above the high watermark', () =>
+test('replica id -2 fetches up to the high watermark, and its latest offset is the log end', () =>
   withOrders(async (cluster, orders) => {
     const session = cluster.session()
     await session.client.node(1)
@@ -78,6 +78,8 @@ test('replica id -2 reads nothing above the high watermark', () =>
     const produced = cluster.produce(orders, ['c'])
     await cluster.sleep(300)
     for (const id of [1, 2]) expect(await fetchCount(session, orders, { id, replicaId: -2, version: 17 })).toBe(2)
-    expect(await latest(session, 2, -2)).toBe(2)
+    for (const id of [1, 2]) expect(await latest(session, id, -2)).toBe(3)
+    // The leader has responded without waiting for the commit.
+    expect(await fetchCount(session, orders, { id: 1, replicaId: -2, version: 17 })).toBe(2)
     await produced
   }))

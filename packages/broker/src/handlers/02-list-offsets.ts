@@ -65,12 +65,12 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
   // Pipelined, so that waiting for a commit does not block Produce requests on the same connection.
   return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
     const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
+    const { timeoutMs, replicaId } = request
     const endOffsetLeaders = request.topics.flatMap(({ name, partitions: partitionRequests }) =>
       partitionRequests
-        .filter(partition => !START_TIMESTAMPS.has(partition.timestamp))
+        .filter(({ timestamp }) => !START_TIMESTAMPS.has(timestamp) && !requestsLogEnd(replicaId, timestamp))
         .map(partition => partitions.leader(name, partition.partitionIndex))
     )
-    const { timeoutMs, replicaId } = request
     const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
     const commitWait = untilAllCommitted(
       endOffsetLeaders.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
@@ -94,6 +94,11 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
     }
     return commitWait === null ? respond(NO_PARTITIONS) : commitWait.then(respond)
   })
+}
+
+/** As in Kafka, the latest offset for the debugging replica id is the log end offset, even if it is uncommitted. */
+function requestsLogEnd(replicaId: number, timestamp: number): boolean {
+  return replicaId === DEBUGGING_REPLICA_ID && timestamp === LATEST_TIMESTAMP
 }
 
 /** The parameters and state that all partitions of one request share. */
@@ -221,7 +226,7 @@ function partitionResponse(
 function findOffset(
   replica: Replica,
   timestamp: number,
-  { isolation, needsRemoteEpochs }: Lookup,
+  { isolation, needsRemoteEpochs, replicaId }: Lookup,
   leaderEpoch?: number
 ): TimestampAndOffset {
   const { log } = replica
@@ -231,7 +236,7 @@ function findOffset(
     const includesEpoch = needsRemoteEpochs || remoteRange(replica, offset) === null
     return { offset, timestamp: -1, leaderEpoch: includesEpoch ? epochAt(replica, offset) : -1 }
   }
-  const endOffset = replica.readableEndOffset(isolation)
+  const endOffset = requestsLogEnd(replicaId, timestamp) ? log.logEndOffset : replica.readableEndOffset(isolation)
   if (timestamp === LATEST_TIMESTAMP)
     return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
   if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOT_FOUND

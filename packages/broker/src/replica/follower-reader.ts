@@ -7,7 +7,7 @@ import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import type { Leadership } from './leadership.ts'
 import type { Isolation, Replica } from './replica.ts'
 
-/** Kafka's replica id for tools that read any replica. They have a consumer's ACLs and high watermark. */
+/** Kafka's replica id for tools that read any replica. They need a consumer's ACLs, and fetch committed records. */
 export const DEBUGGING_REPLICA_ID = -2
 
 /** The interface through which a consumer's fetch reads a leader or follower replica. */
