@@ -13,6 +13,7 @@ import {
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { type LagStatus, worstOf } from '../../cluster-view/lag/burrow.ts'
 import { type GroupLagView, type LagSum, type PartitionLagView, sumOf } from '../../cluster-view/lag/lag-view.ts'
+import { splitGroups } from './split-groups.ts'
 
 type GaugeFamily = {
   [Key in MetricKey]: Cells[Key] extends Family<Gauge, infer _> ? Key : never
@@ -167,8 +168,7 @@ export class LagSeries {
   *fill(groups: readonly GroupLagView[]): Generator<void, void> {
     const { groupsMax, seriesMax } = this.#limits
     const sortedGroups = groups.toSorted(byLag)
-    const topGroups = sortedGroups.slice(0, groupsMax)
-    const otherGroups = sortedGroups.slice(groupsMax)
+    const [topGroups, otherGroups] = splitGroups(sortedGroups, groupsMax, ({ group }) => group.groupId)
     this.#seriesLeft = seriesMax - topGroups.length * SERIES_PER_GROUP
     for (const group of topGroups) {
       this.#countGroup(group)

@@ -26,6 +26,7 @@ import type {
 import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { type LagGauge, sampleIfKnown } from './lag.ts'
+import { splitGroups } from './split-groups.ts'
 
 const JOB_STATES = Object.entries({
   ready: 'ready',
@@ -103,7 +104,7 @@ function fillGauges(
   const sortedQueues = queues
     .map(withTotals)
     .sort((a, b) => b.knownBacklog - a.knownBacklog || (a.groupId < b.groupId ? -1 : 1))
-  const [topQueues, otherQueues] = [sortedQueues.slice(0, limits.groupsMax), sortedQueues.slice(limits.groupsMax)]
+  const [topQueues, otherQueues] = splitGroups(sortedQueues, limits.groupsMax, ({ groupId }) => groupId)
   for (const queue of topQueues) setGauges(cells, QUEUE_GAUGES, queue)
   if (otherQueues.length > 0) {
     const workerCount = otherQueues.reduce((sum, each) => sum + each.workerCount, 0)

@@ -1,4 +1,6 @@
 // Chooses which topics get metric series of their own, up to the limit `metrics.topics.max`.
+import { OVERFLOW_LABEL } from '@streambus/metrics'
+
 /**
  * A slot entitles a topic to its own series. Topics that pass the filter get slots on a first-come basis. The others
  * share the label `__other__` until a topic with a slot is deleted or filtered out.
@@ -38,9 +40,9 @@ export class TopicSlots {
     this.#topicsWithSlot.delete(topic)
   }
 
-  /** Whether the topic is internal or filtered out, as opposed to beyond the limit. */
+  /** Whether the topic is internal, filtered out or named `__other__`, as opposed to beyond the limit. */
   isExcluded(topic: string): boolean {
-    return this.#isInternal(topic) || this.#filter?.has(topic) === false
+    return this.#isInternal(topic) || this.#filter?.has(topic) === false || topic === OVERFLOW_LABEL
   }
 
   /** Applies a changed filter. Returns the topics that have lost their slots. */

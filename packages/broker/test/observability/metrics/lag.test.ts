@@ -185,3 +185,11 @@ test('the other groups are not shown as 0 s behind and OK while one of them is u
   const series = (await metrics.render()).split('\n').filter(line => line.includes(`{group="${OVERFLOW_LABEL}"`))
   expect(series.filter(line => /lag_seconds|status|lost/.test(line))).toEqual([])
 })
+
+test('a group named __other__ is added to the aggregate', async () => {
+  const { metrics, view, cells } = setup({ groupsMax: 1 })
+  view.groupLags = [group(OVERFLOW_LABEL, [70]), group('a', [5]), group('b', [1])]
+  await metrics.render()
+  expect(cells.consumerGroupLag.child(OVERFLOW_LABEL).value).toBe(71)
+  expect(cells.consumerGroupLag.child('a').value).toBe(5)
+})

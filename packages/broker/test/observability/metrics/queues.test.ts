@@ -78,3 +78,11 @@ test('topics beyond metrics.series.max report their shortest headroom together',
     'streambus_queue_retention_headroom_seconds{group="__other__",topic="__other__"} 991'
   ])
 })
+
+test('a share group named __other__ is added to the aggregate', async () => {
+  const lines = await setup({ groupsMax: 1 })(queue('__other__', 50), queue('a', 7), queue('b', 1))
+  expect(lines.filter(line => line.includes('_backlog'))).toEqual([
+    'streambus_queue_backlog_jobs{group="a"} 22',
+    'streambus_queue_backlog_jobs{group="__other__"} 81'
+  ])
+})

@@ -182,3 +182,11 @@ test('a topic without a slot counts as dropped once, and an internal topic never
   expect(cells.topicMessagesIn.droppedCount).toBe(3)
   expect(valuesOf(cells.topicMessagesIn)).toEqual({ a: 2, [OVERFLOW_LABEL]: 8 })
 })
+
+test('a topic named __other__ gets no series of its own', () => {
+  const slots = new TopicSlots(
+    () => 1,
+    () => false
+  )
+  expect([slots.claim(OVERFLOW_LABEL), slots.claim('a')]).toEqual([false, true])
+})
