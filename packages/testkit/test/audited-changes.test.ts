@@ -45,7 +45,8 @@ const EXPECTED_ENTRIES = [
   'UnregisterBroker: broker 7: unregistered: rejected, BROKER_ID_NOT_REGISTERED',
   'RemoveRaftVoter: broker 7: removed as a voter: rejected, VOTER_NOT_FOUND',
   'AddRaftVoter: broker 7: added as a voter: rejected, INVALID_REQUEST',
-  'DeleteTopics: topic old: deleted'
+  'DeleteTopics: topic old: deleted',
+  'Metadata: topic new: auto-created'
 ]
 
 async function sendAll(connection: Connection): Promise<void> {
@@ -105,6 +106,10 @@ async function sendAll(connection: Connection): Promise<void> {
     topics: [{ name: null, topicId: old?.topicId ?? '' }],
     topicNames: [],
     timeoutMs
+  })
+  await connection.send(protocol.metadataApi, {
+    topics: ['orders', 'new', 'bad/name'].map(name => ({ name, topicId: protocol.ZERO_UUID })),
+    allowAutoTopicCreation: true
   })
 }
 

@@ -32,7 +32,7 @@ interface MetadataCall {
 }
 
 type MetadataServices = Services<
-  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic'
+  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic' | 'onTopicAutoCreated'
 >
 
 interface MetadataSources extends MetadataServices {
@@ -88,6 +88,9 @@ async function createAndDescribe(
   // The offsets topic has its own settings, and may be requested before any group exists.
   const isOffsetsTopicMissing = missing.delete(OFFSETS_TOPIC)
   const creationErrors = new Map(await controller.ensureTopics([...missing]))
+  for (const name of missing) {
+    if (!creationErrors.has(name)) services.onTopicAutoCreated?.(name, call.context)
+  }
   if (isOffsetsTopicMissing) {
     const errorName = await offsetsTopic.ensure()
     if (errorName !== 'NONE') creationErrors.set(OFFSETS_TOPIC, Errors[errorName].code)

@@ -169,6 +169,15 @@ export class AuditEvents implements AccessProbe {
     this.#allowedEvents.record('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
   }
 
+  /** Audits a topic that a Metadata request created. Concurrent requests for the same topic each get an event. */
+  topicAutoCreated(topic: string, { principal, host, connectionId }: Session, clientId: string): void {
+    this.#writerFor(principal !== ANONYMOUS)('change', 'done', {
+      common: { api: 'Metadata', principal: clientText(principal), host, client_id: clientText(clientId) },
+      own: { what: [topic], changes: [`topic ${topic}: auto-created`], errors: [] },
+      id: { connection_id: connectionId }
+    })
+  }
+
   /** Returns the probe for requests that change something. */
   requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
     const context = { image, isShown: this.#options.isShown }
