@@ -20,15 +20,10 @@ export function throwIfSecondCluster(disk: Disk, logDirectories: readonly string
   throw new Error(`${readWhole(disk, marker).toString()}. If that no longer applies, delete ${marker}`)
 }
 
-/** Skips the fsync, to keep the first startup fast. If the file is lost, a split brain is only logged. */
+/** Stores the creation time durably. A disk error is ignored: without the file, a split brain is only logged. */
 export function recordClusterCreation(disk: Disk, logDirectory: string, nowMs: number): void {
   try {
-    const file = disk.open(`${logDirectory}/${CREATED_FILE}`, { create: true })
-    try {
-      file.write([Buffer.from(nowMs.toFixed(0))], 0)
-    } finally {
-      file.close()
-    }
+    replaceWhole(disk, `${logDirectory}/${CREATED_FILE}`, Buffer.from(nowMs.toFixed(0)))
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
   }
