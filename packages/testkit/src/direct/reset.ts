@@ -51,6 +51,7 @@ async function attemptReset(rig: Rig, baseline: Baseline): Promise<void> {
   // Delete groups last, so that no running consumer leaves an offset of an old topic behind.
   checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))
   await catchUp()
+  await Promise.all(agents.map(agent => agent.restoreLogLevels()))
 }
 
 function checkCleared(coordinator: string, counts: readonly ShardCount[]): void {
