@@ -1,5 +1,6 @@
 // Backups of one broker or of a cluster, and their restores. This entry point does not load tiered storage.
 
+export { SECURE_DIRECTORY } from '@streambus/storage-log'
 export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
 export { verifyLogDirs } from './directory/copy-logs.ts'
 export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
@@ -10,8 +11,7 @@ export {
   copySecure,
   namedDirectories,
   nodeIdOf,
-  requireLocalLogDirs,
-  SECURE_DIRECTORY
+  requireLocalLogDirs
 } from './log-directories.ts'
 export { type BrokerManifest, readManifest } from './manifest.ts'
 export { backupCluster } from './network/backup-cluster.ts'

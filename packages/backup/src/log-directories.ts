@@ -3,12 +3,10 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
+import { SECURE_DIRECTORY } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 import { BackupUsageError } from './errors.ts'
 import { copyFile, makeDirectory, OWNER_ONLY_MODE, syncPath } from './files.ts'
-
-/** Holds the keys and passwords of `start --secure`, under the same name in a log directory and in a backup. */
-export const SECURE_DIRECTORY = '.secure'
 
 /** Parses a comma-separated --log-dirs value into absolute paths. */
 export function namedDirectories(text: string): readonly string[] {

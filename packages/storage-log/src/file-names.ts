@@ -22,6 +22,8 @@ export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
 /** The subdirectory of a log directory that holds the console's history. It may be deleted and is not backed up. */
 export const HISTORY_DIRECTORY = '.history'
+/** The subdirectory of the first log directory, or of a backup, with the keys and passwords of `start --secure`. */
+export const SECURE_DIRECTORY = '.secure'
 
 /** Builds a file name as Kafka does: the base offset is padded to 20 digits, so that names sort by offset. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {

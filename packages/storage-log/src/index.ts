@@ -47,7 +47,8 @@ export {
   METADATA_LOG,
   parseLogFileName,
   parsePartitionDirectoryName,
-  partitionDirectoryName
+  partitionDirectoryName,
+  SECURE_DIRECTORY
 } from './file-names.ts'
 export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'

@@ -1,4 +1,5 @@
 /** The generated files and settings of a secured broker, for `streambus start --secure` and the testkit. */
+export { SECURE_DIRECTORY } from '@streambus/storage-log'
 export {
   ADMIN,
   certificateHosts,
@@ -6,7 +7,6 @@ export {
   hostsWithoutCertificate,
   makeFiles,
   newPassword,
-  SECURE_DIRECTORY,
   type SecureFiles
 } from './make-files.ts'
 export {

@@ -6,9 +6,6 @@ import path from 'node:path'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import { saltedPassword } from '@streambus/wire-client'
 
-/** The generated files are inside the first log directory, so that they persist with the data. */
-export const SECURE_DIRECTORY = '.secure'
-
 export const ADMIN = 'admin'
 const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
 /** The mechanisms with which `admin` can log in, the best first. */
