@@ -1,10 +1,10 @@
 // The cut protocol of network and continuous backups. A cut is an end offset for each partition, with the metadata,
 // such that no transaction is partly committed and nothing refers to a record or a schema beyond the cut.
-// The broker loads this module, so it imports nothing.
+// The broker loads this module, so it imports only modules that the broker has already loaded.
 
-export const OFFSETS_TOPIC = '__consumer_offsets'
-export const TRANSACTIONS_TOPIC = '__transaction_state'
-export const SCHEMAS_TOPIC = '_schemas'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+
 const INTERNAL_TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC]
 
 /** A partition and its leader, as the metadata listed them at one moment. */

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import type { Clock } from '@streambus/base'
 import { lockHolder, nodeDisk } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
+import { TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import {
   buildEndMarker,
   forEachRecord,
@@ -20,7 +21,6 @@ import {
 } from '@streambus/protocol/records'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
 import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
-import { TRANSACTIONS_TOPIC } from '../cut/protocol.ts'
 import { modeOf, restrictTree } from '../files.ts'
 import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import type { LogsCopy } from './copy-logs.ts'

@@ -1,8 +1,9 @@
 // Copies a running cluster up to consistent end offsets (see cut/protocol.ts), and retries while it makes progress.
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
+import { TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
-import { type CutRequests, RetriableCutError, requireLoaded, TRANSACTIONS_TOPIC, takeCut } from '../cut/protocol.ts'
+import { type CutRequests, RetriableCutError, requireLoaded, takeCut } from '../cut/protocol.ts'
 import { Copier, type CopierOptions, type CopyTarget, mapConcurrently } from './copier.ts'
 import type { ClusterMetadata, SourcePartition } from './source.ts'
 

@@ -1,4 +1,8 @@
 // Checks whether a topic name is valid and whether it collides with another.
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+
+export { OFFSETS_TOPIC, TRANSACTIONS_TOPIC }
+
 const NAME_PATTERN = /^[a-zA-Z0-9._-]+$/
 const NAME_LENGTH_MAX = 249
 /** A topic with this name would share the directory of the metadata log. */
@@ -6,8 +10,6 @@ const METADATA_TOPIC = '__cluster_metadata'
 /** The directories of a topic with this name would collide with the journal files. */
 const JOURNAL_TOPIC = '.journal'
 
-export const OFFSETS_TOPIC = '__consumer_offsets'
-export const TRANSACTIONS_TOPIC = '__transaction_state'
 /** Topics in which the broker stores its own state. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC])
 

@@ -1,6 +1,6 @@
 // Lists the groups of all brokers.
 
-import { listGroupsApi } from '@streambus/protocol'
+import { listGroupsApi, OFFSETS_TOPIC } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import type { MissingBrokers } from './missing-brokers.ts'
@@ -14,8 +14,6 @@ export interface ListedGroup {
   /** Lower case: 'classic', 'consumer', 'share', 'streams'. */
   readonly type: string
 }
-
-const OFFSETS_TOPIC = '__consumer_offsets'
 
 /**
  * The groups of all brokers, sorted by id. With `missing`, unavailable coordinators are recorded there instead of

@@ -1,0 +1,4 @@
+// The names of the topics in which the group and transaction coordinators store their state.
+
+export const OFFSETS_TOPIC = '__consumer_offsets'
+export const TRANSACTIONS_TOPIC = '__transaction_state'
