@@ -1,7 +1,7 @@
 // What the caller of a backup or a restore provides: progress reporting, and the broker's code for cluster metadata.
 
 import type { Clock, Disk, Prng } from '@streambus/base'
-import type { PartitionId, SegmentName, SegmentSummary } from '@streambus/tiered-storage'
+import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 
 /** Reports how many more bytes were processed. Throws to cancel the task. */
 export type OnBytes = (bytes: number) => void
@@ -10,24 +10,6 @@ export interface TaskHost {
   readonly clock: Clock
   /** Runs the long part of a task, which starts after the arguments are checked. */
   readonly withProgress: <T>(run: (onBytes: OnBytes) => Promise<T>) => Promise<T>
-}
-
-/** The broker's metadata/remote-table.ts documents the fields of remote segments and remote logs. */
-interface RemoteSegment extends SegmentName, SegmentSummary {
-  /** The stores of earlier clusters that hold the segment until the restored cluster has copied it. */
-  readonly origin?: string
-}
-
-export interface PartitionRemoteLog extends PartitionId {
-  readonly topic: string
-  readonly log: {
-    readonly startOffset: number
-    readonly endOffset: number
-    readonly sequence: number
-    readonly leaderEpoch: number
-    readonly sizeBytes: number
-    readonly segments: readonly RemoteSegment[]
-  }
 }
 
 /** Returns the store URLs in a remote segment's `origin`. */

@@ -1,11 +1,12 @@
 // Backups of one broker or of a cluster, and their restores. This entry point does not load tiered storage.
 
 export { SECURE_DIRECTORY } from '@streambus/storage-log'
+export type { PartitionRemoteLog } from '@streambus/tiered-storage'
 export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
 export { verifyLogDirs } from './directory/copy-logs.ts'
 export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
 export { BackupUsageError, CorruptBackupError, StoreUnreachableError } from './errors.ts'
-export type { CopiedMetadata, PartitionRemoteLog, RestorePlan, RestorePlanner, TaskHost } from './host.ts'
+export type { CopiedMetadata, RestorePlan, RestorePlanner, TaskHost } from './host.ts'
 export {
   clusterIdOf,
   copySecure,

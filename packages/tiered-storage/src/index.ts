@@ -3,6 +3,7 @@ export * from './keys.ts'
 export * from './object-store.ts'
 export * from './owner.ts'
 export * from './probe.ts'
+export type { PartitionRemoteLog, RemoteBounds, RemoteLog, RemoteSegment } from './remote-log.ts'
 export {
   type AbortedRange,
   checkChunk,

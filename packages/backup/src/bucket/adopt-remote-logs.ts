@@ -1,9 +1,10 @@
 // Reconciles the remote logs in a broker's restored metadata with its local logs, and with the objects that the store
 // still has.
 import fs from 'node:fs'
+import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { BackupUsageError } from '../errors.ts'
-import type { CopiedMetadata, OnBytes, PartitionRemoteLog } from '../host.ts'
+import type { CopiedMetadata, OnBytes } from '../host.ts'
 import { nameOfLog } from '../restore/saved-cluster.ts'
 import { requireOwner } from './choose-cut.ts'
 import { findCorruptSegments, type OriginStores, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'

@@ -1,13 +1,14 @@
 // Checks that a restored cluster's remote segments exist at their origin: the object stores of earlier clusters.
 import {
   type OpenStore,
+  type PartitionRemoteLog,
   parseSegmentIndex,
   SEGMENTS_PREFIX,
   StoreError,
   segmentKey,
   verifySegmentObject
 } from '@streambus/tiered-storage'
-import type { PartitionRemoteLog, UrlsOfOrigin } from '../host.ts'
+import type { UrlsOfOrigin } from '../host.ts'
 import { nameOfLog, type RemoteCheck } from '../restore/saved-cluster.ts'
 import { asCorruption, forEachParallel } from './store-access.ts'
 

@@ -1,9 +1,10 @@
 // Restores the backup of one broker's log directories, as a new single-broker cluster.
 import fs from 'node:fs'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 import { BackupUsageError } from '../errors.ts'
 import { modeOf, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
-import type { CopiedMetadata, PartitionRemoteLog, TaskHost } from '../host.ts'
+import type { CopiedMetadata, TaskHost } from '../host.ts'
 import { namedDirectories } from '../log-directories.ts'
 import type { BrokerManifest } from '../manifest.ts'
 import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'

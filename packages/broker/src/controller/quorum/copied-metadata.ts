@@ -5,9 +5,10 @@ import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
+import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { type MetaProperties, raftIdentity, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
-import { enablesTiering, type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
+import { enablesTiering, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
 
 export { withOrigin } from './restored-remote-logs.ts'
 export type { PartitionRemoteLog }

@@ -5,18 +5,13 @@ import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
+import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
 import { placeReplicas } from '../placement.ts'
 import { originalReplicas } from '../reassignment.ts'
 import { markerOf, writeMetaProperties } from './meta-properties.ts'
-import {
-  enablesTiering,
-  type PartitionRemoteLog,
-  remoteLogsOf,
-  remoteRecordsOf,
-  withOrigin
-} from './restored-remote-logs.ts'
+import { enablesTiering, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
 
 export { urlsOf } from '../../metadata/remote-table.ts'
 export type { PartitionRemoteLog }

@@ -1,16 +1,9 @@
 // The remote logs of a restored cluster, whose segments stay in the store of the cluster that wrote them.
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import { type RemoteLog, RemoteTable } from '../../metadata/remote-table.ts'
+import { type PartitionRemoteLog, RemoteTable } from '../../metadata/remote-table.ts'
 
 const TIERING_SWITCHES = ['remote.storage.enable', 'remote.log.storage.system.enable']
-
-export interface PartitionRemoteLog {
-  readonly topic: string
-  readonly topicId: string
-  readonly index: number
-  readonly log: RemoteLog
-}
 
 export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
   return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
