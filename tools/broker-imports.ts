@@ -174,7 +174,8 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log/compaction',
     'wire-client'
   ],
-  metadata: ['admin/acl', 'protocol', 'rpc', 'security'],
+  // Imports only types from tiered-storage, which is loaded on first use.
+  metadata: ['admin/acl', 'protocol', 'rpc', 'security', 'tiered-storage'],
   config: ['admin/acl', 'protocol/records', 'security', 'storage-log'],
   security: ['admin/acl', 'base/certificates', 'base/keystore'],
   rpc: ['protocol']

@@ -35,6 +35,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol',
     'protocol/records',
     'protocol/transaction-records',
+    'schema-registry/log',
     'storage-log',
     'storage-log/verify',
     // Loaded by a restore from an object store.

@@ -100,6 +100,12 @@ export function writeLicences(output) {
   writeFileSync(path.join(DIST, 'LICENSES.txt'), licences.join('\n---\n\n'))
 }
 
+/** Records the Git commit for `streambus_build_info`. The file is empty if the sources are not a Git checkout. */
+function writeRevision() {
+  const { stdout } = spawnSync('git', ['--git-dir=.git', 'rev-parse', '--verify', 'HEAD'], { cwd: ROOT })
+  writeFileSync(path.join(DIST, 'revision'), stdout ?? '')
+}
+
 async function build() {
   const compiler = path.join(ROOT, 'node_modules/typescript/bin/tsc')
   if (!existsSync(compiler)) {
@@ -128,6 +134,7 @@ async function build() {
   for (const file of files) if (!reached.has(file)) rmSync(path.join(DIST, file))
   await bundle([`${QUEUE}.ts`], DIST)
   writeLicences([...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
+  writeRevision()
   return 0
 }
 
