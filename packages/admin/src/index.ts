@@ -43,6 +43,7 @@ export {
 } from './groups/offset-stores.ts'
 export { type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
 export { planReset, type ResetPlan, type ResetRow, type ResetTarget } from './groups/reset-plan.ts'
+export { type ConfigEdit, dataLossWarnings, diffConfig } from './previews/config-diff.ts'
 export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
 export {
   alterConfigs,

@@ -1,5 +1,6 @@
 // Warns of topic configurations that lose data, or reduce durability or availability.
 import { counted } from '../format.ts'
+import { addedPolicies, dataLossWarnings } from './config-diff.ts'
 
 /** Effective values by configuration name. */
 export type EffectiveConfigValues = ReadonlyMap<string, string | null>
@@ -11,7 +12,7 @@ export function configWarnings(
   replicationFactor: number
 ): string[] {
   const isChanged = (name: string): boolean => before === null || before.get(name) !== after.get(name)
-  const warnings = before === null ? [] : dataLossWarnings(before, after)
+  const warnings = before === null ? [] : topicDataLoss(before, after)
   const minIsr = Number(after.get('min.insync.replicas') ?? Number.NaN)
   if (isChanged('min.insync.replicas') && replicationFactor > 1) {
     const previousMinIsr =
@@ -35,25 +36,26 @@ export function minIsrWarning(minIsr: number, replicationFactor: number): string
   return `Reduced availability: with ${setup}, writes with acks=all fail while any replica is down.`
 }
 
-function dataLossWarnings(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {
-  const hasPolicy = (values: EffectiveConfigValues, policy: string): boolean =>
-    values.get('cleanup.policy')?.includes(policy) === true
-  const limit = (values: EffectiveConfigValues, name: string): number => {
-    const value = Number(values.get(name) ?? -1)
-    return value < 0 || !hasPolicy(values, 'delete') ? Number.POSITIVE_INFINITY : value
-  }
+const DATA_LOSS_BY_CONFIG = {
+  'retention.ms': 'records older than retention.ms will be deleted, whether or not they were consumed',
+  'retention.bytes': 'partitions larger than retention.bytes will lose their oldest records',
+  'remote.storage.enable': 'records that are only in the object store will be deleted'
+}
+
+function topicDataLoss(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {
   const warnings: string[] = []
-  if (limit(after, 'retention.ms') < limit(before, 'retention.ms')) {
-    warnings.push('Data loss: records older than retention.ms will be deleted, whether or not they were consumed.')
+  for (const [name, consequence] of Object.entries(DATA_LOSS_BY_CONFIG)) {
+    const edit = { name, before: enforcedValue(before, name), value: enforcedValue(after, name) }
+    if (dataLossWarnings(edit).length > 0) warnings.push(`Data loss: ${consequence}.`)
   }
-  if (limit(after, 'retention.bytes') < limit(before, 'retention.bytes')) {
-    warnings.push('Data loss: partitions larger than retention.bytes will lose their oldest records.')
-  }
-  if (before.get('remote.storage.enable') === 'true' && after.get('remote.storage.enable') !== 'true') {
-    warnings.push('Data loss: records that are only in the object store will be deleted.')
-  }
-  if (hasPolicy(after, 'compact') && !hasPolicy(before, 'compact')) {
+  if (addedPolicies(before.get('cleanup.policy') ?? null, after.get('cleanup.policy') ?? '').includes('compact')) {
     warnings.push('Data loss: compaction keeps only the latest record of each key. Records without a key are rejected.')
   }
   return warnings
+}
+
+/** Retention is unlimited (−1) unless the cleanup policy includes `delete`. */
+function enforcedValue(values: EffectiveConfigValues, name: string): string | null {
+  if (!name.startsWith('retention.')) return values.get(name) ?? null
+  return values.get('cleanup.policy')?.includes('delete') ? (values.get(name) ?? '-1') : '-1'
 }

@@ -1,10 +1,12 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
 import {
-  type ConfigChange,
+  type ConfigEdit,
   type ConfigKind,
   ConfigResourceType,
   type Configs,
   configuredGroups,
+  dataLossWarnings,
+  diffConfig,
   incrementalAlterConfigs,
   isStreamBus,
   readConfigs,
@@ -13,10 +15,6 @@ import {
 import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
-
-interface ConfigEdit extends ConfigChange {
-  readonly before: string | null
-}
 
 export interface DesiredConfigs extends Located {
   readonly name: string
@@ -37,7 +35,6 @@ const VENDOR_PREFIXES = [
   'message.downconversion.enable'
 ]
 const GROUP_LIMIT = /^(group|errors\.deadletterqueue)\./
-const RETENTION_SETTING = /^(log\.)?retention\.(ms|bytes)$/
 
 /** Whether a topic setting belongs to another product or version. Such settings are skipped, but typos are errors. */
 export function isForeignSetting(name: string, knownSettings: ReadonlyMap<string, unknown>): boolean {
@@ -64,10 +61,9 @@ export function editsOf(
       plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
     }
-    const before = currentConfig?.value ?? null
-    const isEffective = before !== null && normalizeValue(before) === normalizeValue(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    if (!isEffective || (needsOverride && currentConfig?.isOwn !== true)) edits.push({ name, before, value })
+    const edit = diffConfig(current, name, value, needsOverride)
+    if (edit !== null) edits.push(edit)
   }
   const undeclaredConfigs = [...current].filter(
     ([name, { isOwn, value }]) =>
@@ -84,14 +80,6 @@ export function editsOf(
   ]
 }
 
-/** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
-function normalizeValue(value: string): string {
-  const text = value.trim().replace(/\s*,\s*/g, ',')
-  if (/^[+-]?\d+$/.test(text)) return String(BigInt(text))
-  if (/^[+-]?\d*\.?\d+(e[+-]?\d+)?$/i.test(text)) return String(Number(text))
-  return /^(true|false)$/i.test(text) ? text.toLowerCase() : text
-}
-
 /** The position of the setting that a broker's error message names, or else that of the resource. */
 export function positionOf({ at, config, defaults = new Map() }: DesiredConfigs, message: string): string {
   const words = wordsOf(message)
@@ -100,23 +88,6 @@ export function positionOf({ at, config, defaults = new Map() }: DesiredConfigs,
 
 function wordsOf(message: string): ReadonlySet<string> {
   return new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
-}
-
-function dataLoss({ name, before, value: after }: ConfigEdit): string[] {
-  if (RETENTION_SETTING.test(name)) {
-    if (after === null) return [`the default of ${name} may be lower and delete records`]
-    if (before === null) return Number(after) < 0 ? [] : [`${name} deletes records if it is below the current default`]
-    const isLower = Number(after) >= 0 && (Number(before) < 0 || Number(after) < Number(before))
-    return isLower ? [`a lower ${name} deletes the records beyond the new limit`] : []
-  }
-  if (name === 'remote.storage.enable' && before === 'true' && normalizeValue(after ?? '') !== 'true')
-    return [`disabling ${name} deletes the records that are only in the object store`]
-  if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
-  if (after === null) return [`the default of ${name} may delete records`]
-  const addedPolicies = normalizeValue(after)
-    .split(',')
-    .filter(policy => before?.includes(policy) !== true)
-  return addedPolicies.map(policy => `${name} ${policy} removes records that are kept now`)
 }
 
 /** Returns the planned edits. */
@@ -138,7 +109,7 @@ export async function planConfigs(
     )
     const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, desired.name, details)
     const locate = (message: string): string => positionOf(desired, message)
-    return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
+    return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLossWarnings) } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
