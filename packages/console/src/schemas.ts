@@ -1,4 +1,5 @@
 // The subjects of the schema registry, and one of them with two of its versions side by side.
+import type { SchemaReference } from '@streambus/admin/changes'
 import { ROWS_MAX } from './groups.ts'
 
 export interface SchemaVersionFacts {
@@ -7,7 +8,7 @@ export interface SchemaVersionFacts {
   readonly id: number
   readonly schemaType: string
   readonly schema: string
-  readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[]
+  readonly references: readonly SchemaReference[]
   /** When the version was registered, in epoch milliseconds. */
   readonly timestampMs: number
 }

@@ -1,8 +1,9 @@
 // Tests the console's HTTP routes on a real broker, without a browser.
+
+import type { OffsetReset } from '@streambus/admin/changes'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { OffsetReset } from '../src/changes/reset-types.ts'
 import type { GroupPage } from '../src/groups.ts'
 import type { Home } from '../src/home.ts'
 import type { RecordJson, ScanResult } from '../src/records/record-json.ts'

@@ -16,5 +16,17 @@ export {
   type SchemaReference,
   type Volume
 } from './changes.ts'
+export {
+  applyReset,
+  type CommitOffsets,
+  type GroupOffset,
+  type OffsetReset,
+  type PartitionOffsets,
+  type PreviewTarget,
+  previewReset,
+  type ResetPreviewRequest,
+  type ResetRequest
+} from './offset-reset.ts'
 export { type OffsetTarget, resolveOffsetTarget } from './offset-target.ts'
+export { abortProblem, resetProblem } from './outcomes.ts'
 export { isObject, parseChange } from './parse-change.ts'

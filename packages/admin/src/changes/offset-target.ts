@@ -5,7 +5,7 @@ export type OffsetTarget =
   | { readonly kind: 'shift'; readonly by: number }
   | { readonly kind: 'time'; readonly timestampMs: number }
 
-interface PartitionOffsets {
+interface ReferenceOffsets {
   readonly start: number
   readonly end: number
   readonly committed: number
@@ -14,12 +14,12 @@ interface PartitionOffsets {
 }
 
 /** `wanted` is the requested offset. `offset` is clamped to the log, as in Kafka's tool. */
-export function resolveOffsetTarget(target: OffsetTarget, offsets: PartitionOffsets) {
+export function resolveOffsetTarget(target: OffsetTarget, offsets: ReferenceOffsets) {
   const wanted = requestedOffset(target, offsets)
   return { wanted, offset: Math.min(Math.max(wanted, offsets.start), offsets.end) }
 }
 
-function requestedOffset(target: OffsetTarget, { start, end, committed, atTimestamp }: PartitionOffsets): number {
+function requestedOffset(target: OffsetTarget, { start, end, committed, atTimestamp }: ReferenceOffsets): number {
   switch (target.kind) {
     case 'earliest':
       return start

@@ -1,14 +1,15 @@
 // Resets the offsets of a group after a preview.
+
+import type { OffsetReset, PreviewTarget, ResetPreviewRequest, ResetRequest } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import type { OffsetReset, ResetPreviewRequest, ResetRequest, Target } from '../../src/changes/reset-types.ts'
 import type { GroupPage } from '../../src/groups.ts'
 import { changeErrorOf, ResponseError, requestErrorOf, requestJson } from '../broker.ts'
 import { ErrorNotice } from '../components.ts'
 import { counted, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
 
-const TARGETS: readonly (readonly [Target['kind'], string])[] = [
+const TARGETS: readonly (readonly [PreviewTarget['kind'], string])[] = [
   ['skip', 'past the next record'],
   ['oldest', 'to the oldest record'],
   ['newest', 'to the end'],
@@ -28,7 +29,7 @@ const idOf = ({ topic, partition }: Pick<OffsetReset, 'topic' | 'partition'>): s
 export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | null {
   // The selection is stored by name, because the order of the partitions changes with their lag.
   const [selectedId, setSelectedId] = useState(() => group.offsets.map(idOf)[0] ?? ALL_PARTITIONS)
-  const [kind, setKind] = useState<Target['kind']>('skip')
+  const [kind, setKind] = useState<PreviewTarget['kind']>('skip')
   const [preview, setPreview] = useState<ResetPreview | null>(null)
   const [problem, setProblem] = useState<ResponseError | null>(null)
   const latestRequestId = useRef(0)
@@ -65,7 +66,7 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
         ${group.offsets.map(each => html`<option key=${idOf(each)} value=${idOf(each)}>${each.topic} ${each.partition}</option>`)}
         <option key=${ALL_PARTITIONS} value=${ALL_PARTITIONS}>All partitions</option>
       </select>
-      <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as Target['kind']))}>
+      <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as PreviewTarget['kind']))}>
         ${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}
       </select>
       ${kind === 'time' ? html`<input name="time" type="datetime-local" step="1" aria-label="Time" required />` : null}
@@ -84,7 +85,7 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
   `
 }
 
-function targetOf(kind: Target['kind'], form: FormData): Target {
+function targetOf(kind: PreviewTarget['kind'], form: FormData): PreviewTarget {
   const text = (name: string): string => {
     const value = form.get(name)
     return typeof value === 'string' ? value : ''

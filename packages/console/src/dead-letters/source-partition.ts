@@ -1,4 +1,6 @@
 // Sends the jobs of dead letters back to one source partition, except those that were redriven before.
+
+import type { PartitionOffsets } from '@streambus/admin/changes'
 import {
   DELAY_HEADER,
   type DeadLetterOrigin,
@@ -9,7 +11,7 @@ import {
 } from '@streambus/protocol/records'
 import { bytesOf, CopyWriter, cloneRecord, type RecordCopy } from '../records/copy-writer.ts'
 import type { RecordPosition } from '../records/record-json.ts'
-import type { NewRecord, PartitionOffsets } from '../records/record-store.ts'
+import type { NewRecord } from '../records/record-store.ts'
 import { throwIfUnavailable } from '../records/redrive-target.ts'
 import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
 import { RedrivenJobs, type SourceName } from './redriven-jobs.ts'

@@ -1,5 +1,7 @@
 // The interface through which the console can read and write records. An unavailable partition is a result, not an
 // exception: its reason is a string that continues "Partition 3 cannot be read: ". A denial by the ACLs is thrown.
+import type { PartitionOffsets } from '@streambus/admin/changes'
+
 export interface NewRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -12,14 +14,6 @@ export interface UncommittedTransaction {
   readonly firstOffset: number
   /** The offset of the abort marker. Null while the transaction is open. */
   readonly abortedAt: number | null
-}
-
-export interface PartitionOffsets {
-  readonly logStartOffset: number
-  readonly highWatermark: number
-  readonly lastStableOffset: number
-  /** The first offset at or after `timeMs`. Null if there is none, or no time was requested. */
-  readonly timestampOffset: number | null
 }
 
 export interface ReadRequest {

@@ -1,6 +1,8 @@
 // Determines the offset ranges that a redrive reads.
+
+import type { PartitionOffsets } from '@streambus/admin/changes'
 import type { Position, RecordQuery } from './query.ts'
-import type { PartitionOffsets, RecordStore } from './record-store.ts'
+import type { RecordStore } from './record-store.ts'
 import type { Range } from './redrive-cursor.ts'
 import { throwIfUnavailable } from './redrive-target.ts'
 import { offsetAt, timeOf } from './scanner.ts'

@@ -1,10 +1,12 @@
 // The reader for forward and backward scans: concurrent reads, time slicing, and tracking of partition errors.
+
+import type { PartitionOffsets } from '@streambus/admin/changes'
 import type { RecordView } from '@streambus/protocol/records'
 import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
 import { matcher, type Position, type RecordPredicate, type RecordQuery } from './query.ts'
 import type { PartitionProblem, ScanResult, TransactionStatus } from './record-json.ts'
-import type { PartitionOffsets, RecordStore } from './record-store.ts'
+import type { RecordStore } from './record-store.ts'
 
 /** Copies what is needed of a record, whose bytes are valid only during the call. */
 export type RecordMapper<T> = (record: RecordView, partition: number, status: TransactionStatus | null) => T

@@ -1,5 +1,6 @@
 // Sends the console's offset resets and transaction aborts to the responsible coordinator or partition leader.
-import type { AbortTarget, ConsoleSources } from '@streambus/console'
+import { abortProblem, type CommitOffsets, type GroupOffset, resetProblem } from '@streambus/admin/changes'
+import type { AbortTarget } from '@streambus/console'
 import type { Commands } from '../../controller/controller.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
 import { leaderOf, WRITE_LEADERLESS_MS, WRITE_TIMEOUT_MS } from '../../partition-access/cluster-access.ts'
@@ -11,26 +12,18 @@ import type { HttpAccess } from '../../security/acl/http-access.ts'
 
 export const NOT_RUNNING = 'The broker is starting or shutting down: try again.'
 
-const ACTIVE_GROUP_ERRORS: ReadonlySet<string> = new Set([
-  'UNKNOWN_MEMBER_ID',
-  'ILLEGAL_GENERATION',
-  'STALE_MEMBER_EPOCH'
-])
-const STOP_CONSUMERS_MESSAGE = 'The group has active members: stop the consumers of the group first.'
-
 export interface CoordinatorParts {
   readonly coordinators: Pick<Coordinators, 'groups' | 'transactions'>
   readonly data: { readonly router: Router; readonly broker: (brokerId: number) => PeerCall }
 }
 
-export interface RoutedOutcome<T> {
+interface RoutedOutcome<T> {
   readonly outcome: Outcome<T>
   /** Whether any attempt may have taken effect although it got no response. */
   readonly wasUncertain: boolean
 }
 
-type NewOffsets = Parameters<ConsoleSources['commitOffsets']>[1]
-type GroupOffsets = Awaited<ReturnType<NonNullable<ConsoleSources['committedOffsets']>>>
+type ResetResult = RpcResponse<'resetOffsets'>[number]
 
 /** Sends a request to the broker that `locate` returns, and retries after a failover. */
 async function sendToBroker<T>(
@@ -49,7 +42,7 @@ async function sendToBroker<T>(
   return { outcome, wasUncertain: wasUncertain || (outcome instanceof DataAccessError && outcome.isUncertain) }
 }
 
-export function coordinatorOf(topic: Coordinators['groups']['topic'], key: string): () => Outcome<number> {
+function coordinatorOf(topic: Coordinators['groups']['topic'], key: string): () => Outcome<number> {
   return () => {
     const brokerId = topic.coordinatorOf(key)
     if (brokerId >= 0) return brokerId
@@ -62,7 +55,7 @@ export async function committedOffsets(
   broker: CoordinatorParts | null,
   groupId: string,
   access: HttpAccess | undefined
-): Promise<GroupOffsets> {
+): Promise<readonly GroupOffset[] | string | null> {
   if (broker === null) return NOT_RUNNING
   const { topic } = broker.coordinators.groups
   if (topic.partitionCount === 0 || access?.wouldAllow('DESCRIBE', 'GROUP', groupId) === false) return null
@@ -77,60 +70,35 @@ export async function committedOffsets(
 export async function commitOffsets(
   broker: CoordinatorParts | null,
   groupId: string,
-  offsets: NewOffsets
+  offsets: Parameters<CommitOffsets>[1]
 ): Promise<readonly (string | null)[]> {
   if (broker === null) return offsets.map(() => NOT_RUNNING)
   const locate = coordinatorOf(broker.coordinators.groups.topic, groupId)
   const { outcome, wasUncertain } = await sendToBroker(broker.data, locate, call =>
     call('resetOffsets', [groupId, offsets])
   )
-  if (!(outcome instanceof DataAccessError))
-    return offsets.map((reset, index) => problemOf(reset, outcome[index] as ResetResult, wasUncertain))
-  if (ACTIVE_GROUP_ERRORS.has(outcome.errorName)) return offsets.map(() => STOP_CONSUMERS_MESSAGE)
-  const result = wasUncertain ? 'The reset is not confirmed and may have taken effect' : 'The offset was not reset'
-  return offsets.map(() => `${result}: ${outcome.message}.`)
+  return offsets.map((reset, index) => {
+    const result = outcome instanceof DataAccessError ? outcome : (outcome[index] as ResetResult)
+    return resetProblem(reset, result, wasUncertain)
+  })
 }
-
-type ResetResult = RpcResponse<'resetOffsets'>[number]
-
-function problemOf(
-  { from, offset }: NewOffsets[number],
-  { previous, error }: ResetResult,
-  isRetry: boolean
-): string | null {
-  if (previous === null) return 'The group no longer has an offset for this partition.'
-  if (previous !== from)
-    return isRetry && previous === offset ? null : `The committed offset is now ${previous}: preview the reset again.`
-  if (error === 'NONE') return null
-  return ACTIVE_GROUP_ERRORS.has(error) ? STOP_CONSUMERS_MESSAGE : `The coordinator rejected the offset (${error}).`
-}
-
-const ALREADY_ENDED_MESSAGE = 'The transaction has already ended.'
 
 type BrokerParts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
 
 /** Resolves with an error message, or with null once the abort is decided. */
 export async function abortTransaction(broker: BrokerParts | null, target: AbortTarget): Promise<string | null> {
   if (broker === null) return NOT_RUNNING
-  if (target.kind === 'known' && broker.coordinators.transactions.topic.partitionCount === 0)
-    return ALREADY_ENDED_MESSAGE
   const { outcome, wasUncertain } = await sendAbort(broker, target)
-  if (outcome === true) return null
-  if (outcome instanceof DataAccessError) {
-    const result = wasUncertain ? 'The abort is not confirmed and may have taken effect' : 'The abort failed'
-    return `${result}: ${outcome.message}.`
-  }
-  return wasUncertain
-    ? 'The transaction ended during a failover, either by this abort or by its producer.'
-    : ALREADY_ENDED_MESSAGE
+  return abortProblem(outcome, wasUncertain)
 }
 
-function sendAbort(
+async function sendAbort(
   { data, coordinators, controller }: BrokerParts,
   target: AbortTarget
 ): Promise<RoutedOutcome<boolean>> {
   const { producerId, producerEpoch } = target
   if (target.kind === 'known') {
+    if (coordinators.transactions.topic.partitionCount === 0) return { outcome: false, wasUncertain: false }
     const locate = coordinatorOf(coordinators.transactions.topic, target.id)
     return sendToBroker(data, locate, call => call('abortTransaction', [target.id, { producerId, producerEpoch }]))
   }
