@@ -42,7 +42,7 @@ export {
   SHARE_OFFSETS
 } from './groups/offset-stores.ts'
 export { type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
-export { planReset, type ResetPlan, type ResetRow, type ResetTarget } from './groups/reset-plan.ts'
+export { planReset, type ResetPlan, type ResetRow, type ResetTarget, resetGroup } from './groups/reset-plan.ts'
 export { type ConfigEdit, dataLossWarnings, diffConfig } from './previews/config-diff.ts'
 export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
 export {

@@ -1,8 +1,9 @@
-// Computes the new offset of each partition for `group reset-offsets`, clamped to the partition's log.
+// Computes and commits the new offset of each partition for `group reset-offsets`, clamped to the partition's log.
 import { EARLIEST, LATEST, LogOffsets, logOffsets, type PartitionOffset, type Partitions } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { type OffsetTarget, resolveOffsetTarget } from '../changes/offset-target.ts'
+import { type OffsetStore, partitionsByTopic, requireNoMembers } from './offset-stores.ts'
 import { byTopicAndPartition } from './partition-lag.ts'
 
 /** `file` has an offset per partition; `current` keeps the committed offsets. */
@@ -36,6 +37,41 @@ export interface PlanOptions {
   readonly fromFile: readonly PartitionOffset[]
   /** Skip missing partitions with a warning instead of failing. */
   readonly skipsMissing: boolean
+}
+
+interface GroupReset extends Pick<PlanOptions, 'target' | 'fromFile'> {
+  readonly groupId: string
+  /** Null selects the partitions of the file, or else those of the group. */
+  readonly selectPartitions: (() => Promise<Partitions>) | null
+  readonly shouldCommit: boolean
+}
+
+interface GroupResetResult extends ResetPlan {
+  readonly isNewGroup: boolean
+  /** The first commit error. `rows` omits the partitions whose commit failed. */
+  readonly error: Error | null
+}
+
+/** Plans the reset of a group without members, and optionally commits it. Returns null if no partition is selected. */
+export async function resetGroup(
+  cluster: ClusterClient,
+  store: OffsetStore,
+  { groupId, target, selectPartitions, fromFile, shouldCommit }: GroupReset
+): Promise<GroupResetResult | null> {
+  const isNewGroup = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
+  const storedOffsets = await store.fetch(cluster, groupId)
+  const committed = storedOffsets.filter((each): each is PartitionOffset => each.offset !== null)
+  const isFile = target.kind === 'file'
+  const partitions = (await selectPartitions?.()) ?? partitionsByTopic(isFile ? fromFile : storedOffsets)
+  if (partitions.size === 0) return null
+  const skipsMissing = selectPartitions === null && !isFile
+  const plan = await planReset(cluster, { target, partitions, committed, fromFile, skipsMissing })
+  const commits = plan.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
+  const failed = shouldCommit ? await store.commit(cluster, groupId, commits) : []
+  const rows = plan.rows.filter(
+    row => !failed.some(({ topic, partition }) => topic === row.topic && partition === row.partition)
+  )
+  return { ...plan, rows, isNewGroup, error: failed[0]?.error ?? null }
 }
 
 /**

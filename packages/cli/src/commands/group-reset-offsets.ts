@@ -1,16 +1,6 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
-import {
-  CONSUMER_OFFSETS,
-  type OffsetStore,
-  partitionsByTopic,
-  planReset,
-  type ResetPlan,
-  type ResetRow,
-  type ResetTarget,
-  requireNoMembers
-} from '@streambus/admin'
+import { CONSUMER_OFFSETS, type OffsetStore, type ResetRow, type ResetTarget, resetGroup } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
-import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -47,22 +37,19 @@ export function groupResetOffsets(call: ResetCall): Promise<number> {
 /** Shows what would be committed for a group without members, and with --execute commits it. */
 export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise<number> {
   const { io, options } = call
-  const request = await parseRequest(call)
-  const { groupId, target } = request
+  const { groupId, target, topics, file } = await parseRequest(call)
   const shouldCommit = options.execute === true
-  const { plan, failed } = await withCluster(call, async cluster => {
-    const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
-    const resetPlan = await makePlan(cluster, store, request)
-    if (isNew) resetPlan.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
-    const commits = resetPlan.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
-    return { plan: resetPlan, failed: shouldCommit ? await store.commit(cluster, groupId, commits) : [] }
+  const result = await withCluster(call, cluster => {
+    const selectPartitions = topics === null ? null : () => resolveTopics(cluster, topics)
+    return resetGroup(cluster, store, { groupId, target, selectPartitions, fromFile: file.offsets, shouldCommit })
   })
-  for (const warning of plan.warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
-  const rows = plan.rows.filter(
-    row => !failed.some(({ topic, partition }) => topic === row.topic && partition === row.partition)
-  )
-  report(call, rows)
-  if (failed[0] !== undefined) throw failed[0].error
+  if (result === null) throw noOffsetsError(groupId, target.kind === 'file', file)
+  const warnings = [...result.warnings]
+  if (file.otherCount > 0) warnings.push(`ignored ${file.otherCount} line(s) of the file that belong to other groups`)
+  if (result.isNewGroup) warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
+  for (const warning of warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
+  report(call, result.rows)
+  if (result.error !== null) throw result.error
   return ExitCode.ok
 }
 
@@ -89,22 +76,6 @@ async function parseRequest({ io, args, options }: ResetCall): Promise<ResetRequ
     )
   }
   return { groupId, target, topics: texts === undefined ? null : parseTopics(texts), file: NO_FILE }
-}
-
-async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: ResetRequest) {
-  const storedOffsets = await store.fetch(cluster, groupId)
-  const committed = storedOffsets.flatMap(({ offset, ...partition }) =>
-    offset === null ? [] : [{ ...partition, offset }]
-  )
-  const isFile = target.kind === 'file'
-  const partitions =
-    topics === null ? partitionsByTopic(isFile ? file.offsets : storedOffsets) : await resolveTopics(cluster, topics)
-  if (partitions.size === 0) throw noOffsetsError(groupId, isFile, file)
-  const skipsMissing = topics === null && !isFile
-  const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
-  const warnings = [...plan.warnings]
-  if (file.otherCount > 0) warnings.push(`ignored ${file.otherCount} line(s) of the file that belong to other groups`)
-  return { rows: plan.rows, warnings } satisfies ResetPlan
 }
 
 function noOffsetsError(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
