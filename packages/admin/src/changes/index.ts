@@ -28,5 +28,5 @@ export {
   type ResetRequest
 } from './offset-reset.ts'
 export { type OffsetTarget, resolveOffsetTarget } from './offset-target.ts'
-export { abortProblem, resetProblem } from './outcomes.ts'
+export { abortProblem, isUnconfirmed, resetProblem } from './outcomes.ts'
 export { isObject, parseChange } from './parse-change.ts'

@@ -3,6 +3,7 @@ import {
   applyReset,
   type CommitOffsets,
   type GroupOffset,
+  isUnconfirmed,
   type OffsetReset,
   type PreviewTarget,
   previewReset,
@@ -48,7 +49,7 @@ export function changeHandlers(sources: ChangeSources): readonly (readonly [stri
     ),
     resetRoute(sources, 'move-offsets', readResetRequest, async (request, committed, caller) => {
       const resets = await applyReset(request, committed, sources.commitOffsets)
-      for (const reset of resets) if (reset.problem === null) auditReset(sources, caller, request, reset)
+      for (const reset of resets) auditReset(sources, caller, request, reset)
       return resets
     }),
     ['POST abort', forTrusted(({ body, caller }) => abort(sources, caller, readAbortTarget(body)))]
@@ -80,8 +81,10 @@ async function committedOffsets(sources: ChangeSources, id: string): Promise<Com
 }
 
 function auditReset({ changed }: ChangeAudit, caller: Caller, { id }: ResetRequest, reset: OffsetReset): void {
-  const { topic, partition, from, to } = reset
-  changed('offset moved', caller, { group: id, topic, partition, from, to })
+  const { topic, partition, from, to, problem } = reset
+  if (problem !== null && !isUnconfirmed(problem)) return
+  const action = problem === null ? 'offset moved' : 'offset reset not confirmed'
+  changed(action, caller, { group: id, topic, partition, from, to })
 }
 
 async function abort(
@@ -92,12 +95,13 @@ async function abort(
   const route = `${API_PREFIX}abort`
   if (target === null) return errorResponse(route, 400, 'The request body does not identify a transaction.')
   const problem = await abortTransaction(target)
-  if (problem !== null) return errorResponse(route, 409, problem)
+  if (problem !== null && !isUnconfirmed(problem)) return errorResponse(route, 409, problem)
   const { producerId: producer_id } = target
   const subject =
     target.kind === 'known' ? { transactional_id: target.id } : { topic: target.topic, partition: target.partition }
-  changed('transaction aborted', caller, { ...subject, producer_id })
-  return json(route, {})
+  const action = problem === null ? 'transaction aborted' : 'transaction abort not confirmed'
+  changed(action, caller, { ...subject, producer_id })
+  return problem === null ? json(route, {}) : errorResponse(route, 409, problem)
 }
 
 /** Returns null if the body is invalid. */
