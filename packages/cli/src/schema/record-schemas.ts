@@ -6,12 +6,19 @@ import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/sch
 import { InputError } from '../errors.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
+/** The magic byte selects a schema id or a GUID. */
+const MAGIC_ID = 0
+const MAGIC_GUID = 1
 const ID_BYTES = 5
+const GUID_BYTES = 17
 /** Maximum number of distinct warnings per run. */
 const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
 export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
+
+/** A numeric id, or a GUID. */
+type SchemaId = number | string
 
 /** Prints each warning once. */
 export function warningPrinter(stderr: { line(text: string): void }): (text: string) => void {
@@ -28,9 +35,9 @@ export class SchemaRecordDecoder {
   readonly #registry: SchemaRegistry
   readonly #options: CodecOptions
   /** Codecs by schema id. Null if the id has no usable schema. */
-  readonly #codecs = new Map<number, RecordCodec | null>()
+  readonly #codecs = new Map<SchemaId, RecordCodec | null>()
   /** The schema ids for which a decoding failure has been reported. */
-  readonly #failedSchemaIds = new Set<number>()
+  readonly #failedSchemaIds = new Set<SchemaId>()
 
   constructor(registry: SchemaRegistry, options: CodecOptions = {}) {
     this.#registry = registry
@@ -39,12 +46,13 @@ export class SchemaRecordDecoder {
 
   /** Fetches the schemas that these batches use and that are not cached yet. */
   async loadSchemas(batches: Buffer): Promise<void> {
-    const missingIds = new Set<number>()
-    const addIfMissing = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missingIds.add(id))
+    const missingIds = new Set<SchemaId>()
     try {
-      walkRecords(batches, ({ key, value }) => {
-        addIfMissing(idOf(key))
-        addIfMissing(idOf(value))
+      walkRecords(batches, record => {
+        for (const field of ['key', 'value'] as const) {
+          const id = encodedField(record, field)?.id
+          if (id !== undefined && !this.#codecs.has(id)) missingIds.add(id)
+        }
         return true
       })
     } catch (error) {
@@ -54,12 +62,14 @@ export class SchemaRecordDecoder {
     for (const id of missingIds) this.#codecs.set(id, await this.#codecOf(id))
   }
 
-  decoded({ offset, timestamp, key, value, headers }: PrintableRecord): PrintableRecord {
-    return { offset, timestamp, headers, key: this.#decode(key, offset), value: this.#decode(value, offset) }
+  decoded(record: PrintableRecord): PrintableRecord {
+    const { offset, timestamp, headers } = record
+    return { offset, timestamp, headers, key: this.#decode(record, 'key'), value: this.#decode(record, 'value') }
   }
 
-  async #codecOf(id: number): Promise<RecordCodec | null> {
-    const registeredSchema = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
+  async #codecOf(id: SchemaId): Promise<RecordCodec | null> {
+    const path = typeof id === 'number' ? `/schemas/ids/${id}?subject=` : `/schemas/guids/${id}`
+    const registeredSchema = await this.#registry.find<RegisteredSchema>(path)
     if (registeredSchema === null) return null
     const { schemaType = 'AVRO', schema } = registeredSchema
     const references = await this.#registry.referenced(registeredSchema)
@@ -72,17 +82,18 @@ export class SchemaRecordDecoder {
     }
   }
 
-  #decode(bytes: Buffer | null, offset: number): Buffer | null {
-    const id = idOf(bytes) ?? -1
-    const codec = this.#codecs.get(id) ?? null
-    if (bytes === null || codec === null) return bytes
+  #decode(record: PrintableRecord, field: 'key' | 'value'): Buffer | null {
+    const encoded = encodedField(record, field)
+    const codec = encoded && this.#codecs.get(encoded.id)
+    if (!codec) return record[field]
+    const { id, payload } = encoded
     try {
-      return Buffer.from(codec.decode(bytes.subarray(ID_BYTES)))
+      return Buffer.from(codec.decode(payload))
     } catch (error) {
-      const text = `offset ${offset} does not match schema ${id} (${(error as Error).message})`
+      const text = `offset ${record.offset} does not match schema ${id} (${(error as Error).message})`
       if (!this.#failedSchemaIds.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
       this.#failedSchemaIds.add(id)
-      return bytes
+      return record[field]
     }
   }
 }
@@ -112,6 +123,20 @@ export async function fieldEncoder(
   }
 }
 
-function idOf(bytes: Buffer | null): number | null {
-  return bytes !== null && bytes.length >= ID_BYTES && bytes[0] === 0 ? bytes.readInt32BE(1) : null
+/** Splits a key or value into its schema id and payload. An id in a header takes precedence over a prefix. */
+function encodedField(record: PrintableRecord, field: 'key' | 'value'): { id: SchemaId; payload: Buffer } | null {
+  const bytes = record[field]
+  if (bytes === null) return null
+  const header = record.headers.findLast(({ key }) => key === `__${field}_schema_id`)?.value
+  // In a header, Protobuf's message indexes follow the id. The codec expects them at the start of the payload.
+  if (header?.[0] === MAGIC_GUID && header.length >= GUID_BYTES) {
+    const guid = header.toString('hex', 1, GUID_BYTES).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+    return { id: guid, payload: Buffer.concat([header.subarray(GUID_BYTES), bytes]) }
+  }
+  const prefixed = header && startsWithId(header) ? Buffer.concat([header, bytes]) : bytes
+  return startsWithId(prefixed) ? { id: prefixed.readInt32BE(1), payload: prefixed.subarray(ID_BYTES) } : null
+}
+
+function startsWithId(bytes: Buffer): boolean {
+  return bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES
 }

@@ -131,3 +131,26 @@ test('keys, logical types, and files as Windows saves them', async () => {
   const read = await run(['consume', 'saved', '--logical-types', '--keys', ...at])
   expect(read.stdout.toString().trim().split('\n').toSorted()).toEqual([`7\t${value}`, `8\t${value}`])
 })
+
+test('a record is decoded with the schema id or GUID in its header', async () => {
+  const register = async (subject: string, file: string) => {
+    await schema('register', subject, file)
+    const response = await fetch(`${broker.adminUrl}/subjects/${subject}/versions/1`)
+    return (await response.json()) as { id: number; guid: string }
+  }
+  const { id } = await register('headed-key', write('h.avsc', '"int"'))
+  const proto = 'syntax = "proto3"; message First { string name = 1; } message Second { int32 count = 1; }'
+  const { guid } = await register('headed-value', write('h.proto', proto))
+  const secondMessageIndexes = '0202'
+  const headers = {
+    __key_schema_id: Buffer.from([0, 0, 0, 0, id]),
+    __value_schema_id: Buffer.from(`01${guid.replaceAll('-', '')}${secondMessageIndexes}`, 'hex')
+  }
+  await broker.produce('headed', [
+    { key: Buffer.from([14]), value: Buffer.from([8, 3]), headers },
+    { key: Buffer.from([0, 0, 0, 0, id, 16]), value: Buffer.from('text'), headers: { __key_schema_id: 'not an id' } }
+  ])
+  const at = ['-b', broker.bootstrap, '--admin', new URL(broker.adminUrl).host]
+  const { stdout } = await run(['consume', 'headed', '--schema', '--keys', ...at])
+  expect(stdout.toString()).toBe('7\t{"count":3}\n8\ttext\n')
+})
