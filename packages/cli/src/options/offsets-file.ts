@@ -60,7 +60,7 @@ export function parseOffsets(
     if (excelSeparator !== null) continue
     const rawColumns = splitColumns(line, separator)
     if (rawColumns === null) throw new UsageError(`${location}: unterminated quote`)
-    if (isFirst && rawColumns.some(column => column.toLowerCase() === 'offset')) {
+    if (isFirst && isHeaderRow(rawColumns)) {
       headers = rawColumns.map(column => column.toLowerCase())
       continue
     }
@@ -105,6 +105,11 @@ export function formatOffset({ topic, partition, offset }: PartitionOffset): str
 function splitColumns(line: string, separator: string): string[] | null {
   const columns = splitRow(line, separator)
   return columns && trimEmptyColumns(columns, COLUMNS_MIN).map(column => column.trim())
+}
+
+/** A row that ends with a number is data, even if its topic or group is named "offset". */
+function isHeaderRow(columns: readonly string[]): boolean {
+  return columns.some(column => column.toLowerCase() === 'offset') && !/^[\d.]+$/.test(columns.at(-1) ?? '')
 }
 
 /** Reorders the columns by the header row, if it names all required ones. */

@@ -67,3 +67,8 @@ describe('a file of offsets', () => {
     )
   })
 })
+
+it.each(['offset,0,5', 'g,offset,0,5'])('does not skip the first line %s as a header', text => {
+  const { offsets } = parseOffsets(text, { path: 'saved.csv', groupId: 'g' })
+  expect(offsets).toEqual([{ topic: 'offset', partition: 0, offset: 5 }])
+})
