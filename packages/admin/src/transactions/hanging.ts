@@ -2,21 +2,26 @@
 import { check } from '@streambus/client'
 import {
   describeProducersApi,
+  describeTransactionsApi,
   Errors,
   errorByCode,
   type MetadataResponse,
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
+import { WILDCARD } from '../acl/rule.ts'
 import { partitionsByTopic, type TopicPartition } from '../groups/offset-stores.ts'
 import { byTopicAndPartition } from '../groups/partition-lag.ts'
+import { readAcls } from '../requests/acls.ts'
+import { viaAnyBroker } from '../requests/sender.ts'
 import {
   describeTransactions,
   isOpen,
   listTransactions,
   type OfflinePartition,
   offlinePartitionsIn,
-  offlineText
+  offlineText,
+  STATE_TOPIC
 } from './transactions.ts'
 
 const PARTITIONS_PER_REQUEST = 500
@@ -51,7 +56,7 @@ export async function everyPartition(cluster: ClusterClient): Promise<Partitions
   )
 }
 
-/** Finds hanging transactions. Throws BrokerError, including when a transaction's coordinator may be offline. */
+/** Finds hanging transactions. Throws BrokerError, also if an offline coordinator or an ACL may hide a transaction. */
 export async function findHanging(
   cluster: ClusterClient,
   partitionsToSearch: PartitionsByTopic
@@ -99,10 +104,35 @@ async function withoutCoordinator(
       for (const partition of partitions) targets.add(producerPartitionKey({ topic, partition, producerId }))
   }
   const suspects = candidates.filter(each => !targets.has(producerPartitionKey(each)))
+  const listedProducers = new Set(transactions.map(({ producerId }) => producerId))
+  if (suspects.some(({ producerId }) => !listedProducers.has(producerId))) await requireDescribeAccess(cluster)
   if (suspects.length === 0 || offline.length === 0) return suspects
   // The offline coordinator may have decided to commit, so an abort could break the transaction's atomicity.
   const detail = `${offlineText(offline)}, so open transactions cannot be told from hanging ones`
   throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, 'transaction coordinator', detail)
+}
+
+/**
+ * ListTransactions silently omits the ids that the caller may not describe. This check therefore describes the wildcard
+ * and, if the caller may list the ACLs, every id or prefix that an ACL names. Throws BrokerError if one is denied.
+ */
+async function requireDescribeAccess(cluster: ClusterClient): Promise<void> {
+  const sender = viaAnyBroker(cluster)
+  const acls = await readAcls(sender).catch((error: unknown) => {
+    if (error instanceof BrokerError && error.code === Errors.CLUSTER_AUTHORIZATION_FAILED.code) return []
+    throw error
+  })
+  if (acls === null) return
+  const names = acls.filter(acl => acl.resourceType === 'TRANSACTIONAL_ID').map(acl => acl.resourceName)
+  const transactionalIds = [...new Set([WILDCARD, ...names])]
+  // A broker checks the ACLs even if it is not the coordinator.
+  const { transactionStates } = await sender.send(describeTransactionsApi, { transactionalIds })
+  const { TRANSACTIONAL_ID_AUTHORIZATION_FAILED: idDenied, TOPIC_AUTHORIZATION_FAILED: topicDenied } = Errors
+  const detail = 'the Describe ACL is required to distinguish open transactions from hanging ones'
+  const hidden = transactionStates.find(({ errorCode }) => errorCode === idDenied.code)
+  if (hidden !== undefined) throw new BrokerError(idDenied, `transactional id ${hidden.transactionalId}`, detail)
+  const { topics } = await cluster.retry(() => cluster.metadata([STATE_TOPIC]))
+  if (topics[0]?.errorCode === topicDenied.code) throw new BrokerError(topicDenied, `topic ${STATE_TOPIC}`, detail)
 }
 
 function openTransactions(

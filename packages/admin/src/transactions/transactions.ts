@@ -11,7 +11,7 @@ import {
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { printable } from '../format.ts'
 
-const STATE_TOPIC = '__transaction_state'
+export const STATE_TOPIC = '__transaction_state'
 
 export interface ListedTransaction {
   readonly transactionalId: string

@@ -1,5 +1,5 @@
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { run } from '../fake-io.ts'
 
 let broker: TestBroker
@@ -66,4 +66,36 @@ test.each([
   [['abort', 'billing', '--topic', 'orders'], /--topic requires --hanging/]
 ])('rejects %j', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
+})
+
+/** Starts a broker with an open transaction. The caller may access every resource that has no ACL. */
+async function cliWithAuthorizer(): Promise<typeof cli> {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': true
+  }
+  const secured = await startBroker({ memory: true, config, topics: ['orders'] })
+  onTestFinished(() => secured.stop())
+  await beginTransaction(secured.bootstrap, { transactionalId: 'billing', topic: 'orders', partitions: [0] })
+  return (...args) => run(['-b', secured.bootstrap, ...args])
+}
+
+test.each([
+  ['billing', true],
+  ['*', false]
+])('a transaction that an ACL on %s hides is not reported as hanging', async (id, mayListAcls) => {
+  const securedCli = await cliWithAuthorizer()
+  expect((await securedCli('acl', 'add', 'ann', 'describe', '--transactional-id', id)).exitCode).toBe(0)
+  if (!mayListAcls) await securedCli('acl', 'add', 'ann', 'describe', '--cluster')
+  const denied = { exitCode: 1, stderr: expect.stringContaining('TRANSACTIONAL_ID_AUTHORIZATION_FAILED') }
+  expect(await securedCli('txn', 'find-hanging')).toMatchObject(denied)
+  expect(await securedCli('txn', 'abort', '--hanging', '--yes')).toMatchObject(denied)
+})
+
+test('a hanging transaction is reported only if the caller can see offline coordinators', async () => {
+  const securedCli = await cliWithAuthorizer()
+  await securedCli('topic', 'delete', '__transaction_state')
+  expect((await securedCli('txn', 'find-hanging')).stdout.toString()).toContain('orders')
+  await securedCli('acl', 'add', 'ann', 'describe', '--topic', '__transaction_state')
+  expect((await securedCli('txn', 'find-hanging')).stderr).toContain('TOPIC_AUTHORIZATION_FAILED')
 })
