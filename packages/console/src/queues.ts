@@ -1,26 +1,11 @@
 // The list of job queues (share groups), one queue's page, and the queues' problems for the home page.
-import { durationText } from '@streambus/admin/lag'
+import { durationText, type JobFacts, type QueueWorker } from '@streambus/admin/lag'
 import { type ClusterResult, type Completeness, valueOrThrow } from './cluster-source.ts'
 import { type Finding, HEADROOM_SECONDS } from './findings.ts'
 
 /** The threshold of the alert QueueJobsOld. */
 const OLD_JOB_SECONDS = 900
 const FINDINGS_MAX = 10
-
-type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLettersPending'
-type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
-
-/** The jobs of a queue or of one partition. Null means unknown. */
-export interface JobFacts {
-  readonly jobs: Readonly<Record<JobState, number>> | null
-  readonly backlog: number | null
-  readonly knownBacklog: number
-  /** Event counts since the partition leaders loaded the queue. */
-  readonly totals: Readonly<Record<JobEvent, number>> | null
-  readonly oldestAgeSeconds: number | null
-  /** Seconds until retention may delete an unfinished job. Infinity (null in JSON) if it never will. */
-  readonly headroomSeconds: number | null
-}
 
 export interface QueueFacts extends JobFacts {
   readonly id: string
@@ -31,12 +16,7 @@ export interface QueueFacts extends JobFacts {
 }
 
 export interface QueueDetailFacts extends QueueFacts {
-  readonly workers: readonly {
-    readonly memberId: string
-    readonly clientId: string
-    readonly clientHost: string
-    readonly topics: readonly string[]
-  }[]
+  readonly workers: readonly QueueWorker[]
   readonly partitions: readonly (JobFacts & {
     readonly topic: string
     readonly partition: number

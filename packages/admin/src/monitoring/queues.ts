@@ -1,20 +1,20 @@
 // Reads the state of job queues (share groups) from the admin API. Null values are unknown.
+
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { unknownQueueError } from '../groups/delete-groups.ts'
+import type { JobCounts, JobTotals, QueueWorker } from '../lag/queue-facts.ts'
 import { type AdminRequest, getInCamelCase as get } from './admin-http.ts'
-
-type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
-type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
 
 export interface QueueStats {
   readonly backlog: number | null
   readonly runnable: number | null
-  readonly jobs: Readonly<Record<JobState, number>> | null
+  /** The admin API spells one state in the singular. */
+  readonly jobs: (Omit<JobCounts, 'deadLettersPending'> & { readonly deadLetterPending: number }) | null
   readonly oldestAgeSeconds: number | null
   /** Time until retention may delete an unfinished job; null if that is unknown or will never happen. */
   readonly retentionHeadroomSeconds: number | null
-  readonly totals: Readonly<Record<JobEvent, number>> | null
+  readonly totals: JobTotals | null
 }
 
 export interface Queue extends QueueStats {
@@ -34,12 +34,7 @@ export interface QueuePartition extends QueueStats {
 }
 
 export interface QueueDetails extends Queue {
-  readonly members: readonly {
-    readonly memberId: string
-    readonly clientId: string
-    readonly clientHost: string
-    readonly topics: readonly string[]
-  }[]
+  readonly members: readonly QueueWorker[]
   readonly partitions: readonly QueuePartition[]
   readonly settings: readonly { readonly name: string; readonly value: string; readonly isDefault: boolean }[] | null
 }

@@ -1,6 +1,8 @@
 // All job queues (share groups), sorted by backlog.
+
+import type { JobFacts } from '@streambus/admin/lag'
 import type { VNode } from 'preact'
-import type { JobFacts, QueueList, QueueStatus } from '../../src/queues.ts'
+import type { QueueList, QueueStatus } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
 import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
 import { formatInteger, orUnknown } from '../format.ts'
