@@ -63,17 +63,17 @@ export interface TopicCreation {
   readonly name: string
   readonly partitions?: number | null | undefined
   readonly replicationFactor?: number | null | undefined
-  readonly configs: readonly ConfigChange[]
+  readonly configs?: readonly ConfigChange[]
 }
 
 /** A missing partition count or replication factor is sent as −1, which selects the broker's default (KIP-464). */
 export async function createTopics(
-  sender: Sender,
+  sender: Pick<Sender, 'send'>,
   creations: readonly TopicCreation[],
   validateOnly: boolean,
   timeoutMs = TIMEOUT_MS
 ): Promise<CreateTopicsResponse['topics']> {
-  const topics = creations.map(({ name, partitions, replicationFactor, configs }) => ({
+  const topics = creations.map(({ name, partitions, replicationFactor, configs = [] }) => ({
     name,
     numPartitions: partitions ?? -1,
     replicationFactor: replicationFactor ?? -1,
