@@ -46,10 +46,10 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   broker: [
     'backup/cut',
     'admin/acl',
+    'admin/changes',
     'admin/replica-plan',
     // Loaded by the console's first preview.
     'admin',
-    'admin/changes',
     'admin/previews',
     // Types only.
     'admin/lag',
@@ -139,6 +139,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // The testkit creates topics through a client, and exposes the broker's metrics in a prom-client registry.
   testkit: [
+    'admin/requests',
     'apply',
     'base',
     'base/node',

@@ -1,14 +1,11 @@
 // Agent commands for startup: they wait for the cluster, and apply the options `apply`, `topics` and `registry`. They
 // bypass the listeners, so they work with any security settings.
+import { createTopics } from '@streambus/admin/requests'
 import type { Spec } from '@streambus/apply'
 import { type BrokerMetrics, type Sample, samplesOf } from '@streambus/metrics'
-import { createTopicsApi, describeQuorumApi, metadataApi } from '@streambus/protocol'
+import { describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { newTopicsOf, type TopicSchema, type Topics, throwIfNotCreated, topicEntries } from '../create-topics.ts'
 import type { AgentContext } from './context.ts'
-
-const TIMEOUT_MS = 30_000
-/** Selects the broker's default partition count or replication factor in CreateTopics (KIP-464). */
-const BROKER_DEFAULT = -1
 
 export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: BrokerMetrics) {
   const registerSchema = async (topic: string, schema: TopicSchema): Promise<void> => {
@@ -33,14 +30,7 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
     },
     /** Creates the topics that do not exist, and registers their schemas. */
     async setUpTopics(requestedTopics: Topics) {
-      const topics = newTopicsOf(requestedTopics).map(({ name, partitions, replicationFactor, configs = [] }) => ({
-        name,
-        numPartitions: partitions ?? BROKER_DEFAULT,
-        replicationFactor: replicationFactor ?? BROKER_DEFAULT,
-        assignments: [],
-        configs: [...configs]
-      }))
-      throwIfNotCreated((await admin().send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS })).topics)
+      throwIfNotCreated(await createTopics(admin(), newTopicsOf(requestedTopics), false))
       for (const [topic, { schema }] of topicEntries(requestedTopics)) if (schema) await registerSchema(topic, schema)
     },
     /** Whether this broker knows the topics, and serves the partitions that it leads. */

@@ -1,28 +1,8 @@
 // The jobs of a share group, as metrics, the admin API and the console show them. Null always means unknown.
+import type { JobCounts, JobFacts, JobTotals, QueueWorker } from '@streambus/admin/lag'
 import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
 
-/** The number of unfinished jobs in each state. Every job is in exactly one state. */
-export interface JobCounts {
-  /** Available to a worker now. Includes the records that the leader has not read yet. */
-  readonly ready: number
-  readonly inFlight: number
-  /** Waiting for the time in their delay header. */
-  readonly delayed: number
-  readonly backingOff: number
-  /** Jobs that wait for an earlier job with the same key, an open transaction, or capacity in the share partition. */
-  readonly blocked: number
-  readonly deadLettersPending: number
-}
-
-/** Events since the partition's leader loaded the share partition; a failover resets them. */
-export interface JobTotals {
-  readonly delivered: number
-  readonly completed: number
-  readonly retried: number
-  readonly deadLettered: number
-  readonly discarded: number
-  readonly deleted: number
-}
+export type { JobCounts, JobTotals, QueueWorker }
 
 /** What the leader reports about one share partition. */
 export interface QueueMeasurement {
@@ -53,13 +33,6 @@ export interface QueueView {
   readonly hiddenPartitions?: number
 }
 
-export interface QueueWorker {
-  readonly memberId: string
-  readonly clientId: string
-  readonly clientHost: string
-  readonly topics: readonly string[]
-}
-
 export interface QueueSetting {
   readonly name: string
   readonly value: string
@@ -73,18 +46,13 @@ export interface QueueDetails extends QueueView {
   readonly settings: readonly QueueSetting[] | null
 }
 
-/** The totals of several partitions. A total is unknown if it is unknown for any partition. */
-export interface QueueSum {
-  readonly jobs: JobCounts | null
-  readonly backlog: number | null
-  /** The backlog of the measured partitions: a lower bound. */
-  readonly knownBacklog: number
+/**
+ * The totals of several partitions. A total is unknown if it is unknown for any partition, except that the shortest
+ * `headroomSeconds` is reported if it is finite.
+ */
+export interface QueueSum extends JobFacts {
   /** Ready and in-flight jobs: the work that an autoscaler should provide workers for. */
   readonly runnable: number | null
-  readonly totals: JobTotals | null
-  readonly oldestAgeSeconds: number | null
-  /** The shortest time until retention may delete a job. A finite value is reported even if a partition is unknown. */
-  readonly headroomSeconds: number | null
   readonly unknownPartitions: number
 }
 
