@@ -47,7 +47,7 @@ export function formatTimestamp(timestampMs: number): string {
   return timestampMs < 0 || timestampMs > 8.64e15 ? '-' : new Date(timestampMs).toISOString()
 }
 
-// Control characters of a topic name or config value must not reach a terminal as commands.
+// Matches control characters, which a terminal could interpret if a topic name or config value contained them.
 // oxlint-disable-next-line no-control-regex -- the pattern detects control characters
 const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f-\u009f]/g
 
@@ -74,7 +74,7 @@ export function shellArguments(words: readonly string[]): string {
 
 export const UNKNOWN = '?'
 
-/** One line that names the missing brokers; none if the result is complete. */
+/** One output line that names the brokers that did not respond; no line if all responded. */
 export function partialNotice(missingBrokers: readonly number[]): string[] {
   if (missingBrokers.length === 0) return []
   return [`partial result: no response from broker ${missingBrokers.join(', ')}`]

@@ -1,4 +1,4 @@
-// Compares a file with a cluster, validates every change, and then makes the changes.
+// Compares a resource file (topics, ACLs and so on, in YAML) with a cluster, then validates and applies the changes.
 import { readTopics } from '@streambus/admin'
 import { isAuthorized } from '@streambus/admin/acl'
 import { describeClusterApi } from '@streambus/protocol'
@@ -33,9 +33,11 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
       file
     )
   }
-  // Change broker configs after topics, so that a lower default retention never affects a topic that overrides it.
+  // Change broker configs after topics. Otherwise a lower default retention could delete a topic's records before its
+  // own override is set.
   plan.steps.push(...brokerSteps)
-  // Change groups after the broker and topic configs, which limit group settings and enable dead-letter topics.
+  // Change group configs after broker and topic configs, because they are validated against the broker's limits and the
+  // config of their dead-letter topic.
   if (groups !== undefined) await planGroups(plan, groups, file)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
   // Quotas, users and ACLs come last, because they can throttle the caller or revoke its access.

@@ -38,7 +38,7 @@ export interface Export {
 
 const FORBIDDEN = 403
 
-/** A section that cannot be read is omitted and reported as a gap. Throws WireError if a connection fails. */
+/** A section that cannot be read is omitted and listed in `gaps`. Throws WireError if a connection fails. */
 export async function exportCluster(target: Target): Promise<Export> {
   const gaps: string[] = []
   const notes: string[] = []
@@ -85,8 +85,8 @@ export async function exportCluster(target: Target): Promise<Export> {
 }
 
 /**
- * Names that reveal hidden resources: a random name, and each name in an ACL. A listing silently omits resources that
- * the caller may not describe, but a request by name is denied.
+ * The names to request to detect that ACLs hide resources from the caller: a random name, and each name in an ACL. A
+ * listing silently omits hidden resources, but a request by name fails with an authorization error.
  */
 function probeNames(acls: readonly AclRule[], type: AclRule['resourceType']): string[] {
   const namedAcls = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')

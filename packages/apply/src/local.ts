@@ -84,7 +84,8 @@ export interface StartupOptions {
 
 /**
  * Resolves when the file is applied, or at once if more brokers must join first; it is then applied in the background.
- * Only a single broker rejects on failure: in a cluster, a bad file must not take down each broker that restarts.
+ * A failure rejects only in a single-broker cluster. Otherwise it is logged, so that a bad file does not take down each
+ * broker that restarts.
  */
 export async function applyAtStartup(spec: Spec, broker: LocalAdmin, options: StartupOptions): Promise<void> {
   const admin = untilAborted(broker, options.signal)
@@ -122,7 +123,7 @@ function untilAborted(admin: LocalAdmin, signal: AbortSignal): LocalAdmin {
 
 async function brokersNeeded({ topics = [], schemas }: Spec, target: Target, defaultReplicas: number): Promise<number> {
   const existingTopics = await readTopics(target)
-  // The first schema creates the registry's topic with the default replication factor.
+  // Schemas need `defaultReplicas` brokers, because registering the first schema creates the registry's topic.
   return topics
     .filter(({ name }) => !existingTopics.has(name))
     .reduce(

@@ -20,7 +20,7 @@ export interface TopicSpec extends Located {
   readonly replicationFactor: number | undefined
   /** Topic-level overrides. */
   readonly config: Settings
-  /** Effective values, which become overrides only where the cluster's default differs. */
+  /** Values that the topic must have. Each is set as an override only if the cluster's default differs from it. */
   readonly defaults: Settings
 }
 

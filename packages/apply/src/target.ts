@@ -7,7 +7,7 @@ export interface Target extends Sender {
   readonly clock: Clock
   /** Null if no schema registry is known. */
   readonly registry: Registry | null
-  /** The caller, whose own access is never pruned; null if unknown. */
+  /** The caller's principal; null if unknown. Pruning never removes the caller's own access. */
   readonly principal: string | null
   /** Whether the stored credential matches the password; null if that cannot be checked. */
   hasPassword(user: string, mechanism: ScramName, password: string): Promise<boolean | null>

@@ -17,9 +17,12 @@ export type UrlsOfOrigin = (origin: string) => readonly string[]
 
 /** Reads the metadata in a copy of one broker's log directories. */
 export interface CopiedMetadata {
-  /** Reads the remote logs, and whether the broker used an object store. Null for a release without clusters. */
+  /**
+   * Reads the remote logs, and whether the broker used an object store. Null if the directories were written by a
+   * release that predates cluster support.
+   */
   readRemote(directories: readonly string[]): Promise<{ hadStore: boolean; logs: readonly PartitionRemoteLog[] } | null>
-  /** Adds the store `url` to the origin of every segment. */
+  /** Adds `url` to each segment's `origin`, the list of object stores that may contain the segment. */
   withOrigin(logs: readonly PartitionRemoteLog[], url: string): readonly PartitionRemoteLog[]
   readonly urlsOf: UrlsOfOrigin
 }
@@ -28,7 +31,7 @@ export interface CopiedMetadata {
 export interface RestorePlan {
   /** The value of the clean shutdown marker in each restored log directory. */
   readonly cleanMarker: number
-  /** The remote logs. Each segment names its origin: the store of the old cluster. */
+  /** The remote logs. Each segment's `origin` names the old cluster's object store, which contains the segment. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
   readonly urlsOf: UrlsOfOrigin
   /** The SCRAM users of the old cluster. */

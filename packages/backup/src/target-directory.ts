@@ -15,7 +15,7 @@ interface DiskSpace {
   readonly needed: number
   readonly free: number
   readonly total: number
-  /** The broker writes to the same disk. */
+  /** Whether the target directory is on the same disk as the broker's log directories. */
   readonly isShared: boolean
 }
 
@@ -97,8 +97,8 @@ function entriesOf(directory: string): string[] {
 }
 
 /**
- * Creates `target` with mode 0700, because the copied files may rely on a parent directory's permissions. Returns false
- * if it exists and belongs to another user.
+ * Creates `target` with mode 0700, because the original files may have been private only through a parent directory's
+ * permissions. Returns false if `target` exists and belongs to another user.
  */
 export function makePrivate(target: string): boolean {
   makeDirectory(target, OWNER_ONLY_MODE)

@@ -19,8 +19,9 @@ export interface Clock {
 }
 
 /**
- * Time that a test has skipped: `durationMs` passed between the wall times `atMs` and `atMs + 1`. Timestamps stay real,
- * and only ages include it. It is plain data, because it crosses threads and processes.
+ * A simulated jump forward in a test: `durationMs` is treated as having passed between the wall times `atMs` and `atMs
+ * + 1`. It adds to the result of `ageMs` and leaves timestamps unchanged. It is plain data, because it is sent to other
+ * threads and processes.
  */
 export interface TimeSkip {
   readonly atMs: number
@@ -40,7 +41,10 @@ export function skippedMs(skips: TimeSkips, sinceMs: number): number {
   return totalMs
 }
 
-/** An age that includes skipped time, for data expiry. Timeouts that detect a dead client or broker must not use it. */
+/**
+ * The time from `sinceMs` to `nowMs`, plus any time that a test has skipped. Use it for data expiry, and never for
+ * timeouts that detect a dead client or broker.
+ */
 export function ageMs(skips: TimeSkips, sinceMs: number, nowMs: number): number {
   return nowMs - sinceMs + skippedMs(skips, sinceMs)
 }

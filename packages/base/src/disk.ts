@@ -79,7 +79,10 @@ export class DiskError extends Error {
   readonly code: string
   readonly operation: string
   readonly path: string
-  /** Whether an open file may be the cause, on Windows. On POSIX the same codes mean no permission or a mount point. */
+  /**
+   * True on Windows if the operation may have failed because a file is open. On POSIX the same error codes mean a
+   * missing permission or a mount point.
+   */
   mayBeInUse = false
 
   constructor(options: { code: string; operation: string; path: string; cause?: unknown; message?: string }) {
@@ -127,8 +130,8 @@ export function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): void 
 }
 
 /**
- * A sequence of disk operations that yields its fsyncs. Many can then run in lockstep and fsync together, which is
- * faster because file systems block directory changes during an fsync.
+ * A generator of disk operations that yields each fsync for its caller to run. The caller can then run the fsyncs of
+ * many generators together, which is faster because file systems block directory changes during an fsync.
  */
 export type DiskWork = Generator<() => Promise<void>, void, void>
 

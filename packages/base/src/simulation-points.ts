@@ -1,7 +1,10 @@
-// Coverage marks and fault injection points for the cluster simulator, which replaces this module with its own. Nothing
-// can enable them in a broker, and the compiler removes the calls.
+// No-op hooks for branch coverage and fault injection. The cluster simulator replaces this module with its own. Nothing
+// can enable them in a real broker, and the compiler removes the calls.
 
-/** Names a rare branch. A simulation campaign fails unless some seed reaches it. `name` must be a string literal. */
+/**
+ * Records that a rare branch was reached. A set of simulator runs fails unless at least one run reaches the branch.
+ * `name` must be a string literal.
+ */
 export function mark(_name: string): void {}
 
 /** A fault injection point. If it returns true, the caller simulates a retriable failure or a lower limit. */

@@ -46,7 +46,7 @@ export interface Addresses {
   readonly admin: BoundHttpAddress | null
   /** Null when the schema registry has no port of its own. */
   readonly schemaRegistry: BoundHttpAddress | null
-  /** The entries of `log.dirs`, and whether each was empty before this start. */
+  /** The entries of `log.dirs`, and whether each was empty when the broker started. */
   readonly logDirs: readonly { readonly path: string; readonly isNew: boolean }[]
 }
 
@@ -91,7 +91,7 @@ export class Broker {
     this.schemas = new SchemaService(this.#context)
   }
 
-  /** Null until the log directories are claimed. Remains set after shutdown, for the last log lines. */
+  /** Null until startup has locked the log directories. Remains set after shutdown, for the final log messages. */
   get clusterId(): string | null {
     return this.#clusterId
   }
@@ -258,7 +258,7 @@ export class Broker {
       const commandsSettled = waitAtMost(this.#context.clock, DRAIN_TIMEOUT_MS, controller.settled())
       await Promise.all([commandsSettled, ...directories.map(({ journal }) => journal.flushLogs())])
     }
-    // Stop the disk monitors only now, because the steps above may wait for an fsync that never completes.
+    // Keep the disk monitors running until here, so that they detect an fsync that hangs in the steps above.
     diskWatch.stop()
     this.#context.diskProbe.close()
     if (isClean) for (const { ballast } of directories) ballast.drop()

@@ -81,7 +81,7 @@ function unavailablePort(reason: string): AdminPort {
 /** The connected broker's `admin.listener`; null if it has no such setting, DENIED if the ACLs hide it. */
 async function listenerOf(connection: Connection): Promise<string | typeof DENIED | null> {
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
-  // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
+  // A broker returns only its own settings, and its id is unknown here, so request the settings of every broker id.
   const resources = brokers.map(({ nodeId }) => {
     return {
       resourceType: ConfigResourceType.broker,

@@ -115,6 +115,6 @@ async function main([task = '', ...command]: readonly string[]): Promise<number>
 
 if (import.meta.main) {
   enableCompileCache()
-  // The broker itself reports invalid settings.
+  // Fail without a message, because the broker itself reports invalid settings.
   process.exitCode = await main(process.argv.slice(2)).catch(() => 1)
 }

@@ -37,7 +37,7 @@ function epochMs(text: string): number | null {
   const digits = integerPart.replace(/^0+(?=\d)/, '').length
   if (digits >= 9 && digits <= 11) return Math.floor(Number(`${integerPart}.${fraction ?? 0}`) * 1000)
   if (fraction !== undefined || digits > 20) return null
-  // With fewer than 9 digits, the time is in the early 1970s in any unit.
+  // Fewer than 9 digits are read as milliseconds; such a time is in the early 1970s in any unit.
   return Number(digits <= 14 ? integerPart : integerPart.slice(0, digits <= 17 ? -3 : -6))
 }
 

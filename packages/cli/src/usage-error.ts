@@ -21,7 +21,10 @@ export function parsePairs(pairs: readonly string[], option: string): { name: st
   })
 }
 
-/** A malformed pair is quoted only if it is a plain setting name; anything else may be a secret. */
+/**
+ * Identifies a malformed pair in an error: by its text if that is a plain setting name, and otherwise by its position,
+ * because the text may be a secret.
+ */
 function describePair(pair: string, index: number): string {
   const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
   return isName ? `'${pair}'` : `number ${index + 1}`

@@ -14,7 +14,7 @@ export function consumeCommand(topic: string, query: URLSearchParams, bootstrap:
   if (kind === 'live') words.push('-o end --follow')
   else if (kind === 'offset') words.push('-o', shellQuote(value))
   else if (kind === 'time') words.push('-t', shellQuote(formatIsoTime(Number(value) || 0)))
-  // A search reads the whole topic.
+  // Print the last 100 records by default, except for a search, which must read the whole topic.
   else if (kind !== 'oldest' && searchText === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)

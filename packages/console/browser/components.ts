@@ -69,7 +69,7 @@ export function Command({ text, label = 'Equivalent command:' }: CommandProps): 
       await navigator.clipboard.writeText(text)
       setLastCopy({ text, outcome: 'Copied' })
     } catch {
-      // Browsers offer the clipboard only over HTTPS and on localhost.
+      // The clipboard API works only over HTTPS and on localhost, so select the text for the user to copy.
       if (code.current !== null) getSelection()?.selectAllChildren(code.current)
       setLastCopy({ text, outcome: 'Selected: press Ctrl-C' })
     }

@@ -1,4 +1,5 @@
-// Runs a redrive as a series of short requests, and keeps its cursor in the browser so that it survives a reload.
+// Runs a redrive (a copy of selected records to another topic) as a series of short requests. Its cursor is kept in
+// localStorage, so that it can resume after a page reload.
 import type { RecordPosition, RedriveBody, RedriveLine, RedriveProgress } from '../src/records/record-json.ts'
 import { ResponseError, request, requestErrorOf } from './broker.ts'
 import { linesOf } from './record-stream.ts'
@@ -9,7 +10,10 @@ const REQUEST_DURATION_MS = 2_000
 export interface Run {
   /** The query parameters of the redrive requests, including the target topic `to`. */
   readonly parameters: string
-  /** `counting` and `counted` belong to a dry run, which also finds out what an interrupted redrive has written. */
+  /**
+   * `counting` and `counted` are the phases of a dry run. After an interruption, a dry run also determines which
+   * records were already written.
+   */
   readonly phase: 'counting' | 'counted' | 'sending' | 'stopped' | 'done'
   /** The position from which the redrive resumes. Null until the broker has planned the redrive. */
   readonly cursor: string | null
@@ -67,7 +71,7 @@ export async function countRecords(initialRun: Run, { signal, isStopping, onProg
       const body = { durationMs: REQUEST_DURATION_MS, ...(cursor !== null && { cursor }) }
       for await (const line of progressOf(`${run.parameters}&dry=1`, body, signal)) {
         ;({ cursor, isAll } = line)
-        // Keep the first cursor, so that sending starts where the count started.
+        // Keep the dry run's first cursor, so that the redrive sends from the position at which counting began.
         run = { ...run, cursor: run.cursor ?? cursor, remaining: previousCount + line.sent, progress: line }
         onProgress(run)
       }
@@ -126,7 +130,7 @@ async function* progressOf(
   if (!hasLine) throw new Error('the response is empty')
 }
 
-/** One origin may serve several clusters under different paths. */
+/** The key includes the URL path, because one host may serve several clusters' consoles, which share localStorage. */
 function storageKey(topic: string): string {
   return `streambus-redrive ${location.pathname} ${topic}`
 }

@@ -31,7 +31,7 @@ export interface AccessTestRequest {
 
 export interface Verdict {
   readonly isAllowed: boolean
-  /** Names the ACL that decided. */
+  /** Explains the decision, naming the ACL that allowed or denied the request. */
   readonly text: string
 }
 

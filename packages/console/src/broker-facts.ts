@@ -195,7 +195,7 @@ export interface RemoteFacts {
   readonly url: string | null
   readonly sizeBytes: number
   readonly segments: number
-  /** Segments that a restored cluster has yet to copy to its own prefix. */
+  /** Segments that a restored cluster has yet to copy from the backup to its own prefix in the object store. */
   readonly originSegments: number
   readonly uploadLag: UploadLag | null
   readonly backup: {

@@ -125,7 +125,7 @@ export class ConsoleApi {
     if (path === `${ASSET_PREFIX}index.html`)
       return { ...errorResponse(ASSET_PREFIX, 302, 'The console is at /.'), headers: { Location: '../' } }
     if (!path.startsWith(API_PREFIX)) return this.#file(path.slice(ASSET_PREFIX.length), acceptEncoding)
-    // A broker that is starting or stopping would appear to have lost its topics.
+    // Respond with 503 during startup and shutdown, when the broker would otherwise appear to have lost its topics.
     const status = this.#sources.facts.status()
     if (status !== 'running') return errorResponse(API_PREFIX, 503, `The broker is ${status}.`)
     const denial = CLUSTER_ROUTES.has(path.slice(API_PREFIX.length)) ? (this.#sources.clusterRefusal?.() ?? null) : null
@@ -158,7 +158,7 @@ export class ConsoleApi {
   }
 }
 
-/** Defines a GET route that needs no trust check, because it returns only names and statistics. */
+/** Defines a GET route that is also open to callers that may not read records. It returns only names and statistics. */
 function getRoute(name: string, read: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
   const route = `${API_PREFIX}${name}`
   return [

@@ -1,4 +1,4 @@
-// Derives the cluster's current problems, each with a next step.
+// Derives the findings: the cluster's current problems, each with a recommended action.
 import { durationText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
 import type { ClusterSummary, HangingFacts } from './broker-facts.ts'
 import { replicasOf } from './cluster.ts'

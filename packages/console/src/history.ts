@@ -1,4 +1,4 @@
-// The data of the console's graphs, which need no Prometheus: the last 24 hours in memory, and a week in an archive.
+// Keeps the metrics for the console's graphs without Prometheus: the last 24 hours in memory, and a week on disk.
 import { type Combine, type Points, Ring } from './ring.ts'
 
 export type { Combine, Points }

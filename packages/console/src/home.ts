@@ -168,7 +168,10 @@ export function mostLagging(groups: readonly GroupFacts[], count = GROUPS_SHOWN)
     .map(({ group }) => group)
 }
 
-/** The sort key of a group. A lag of unknown age sorts first, and an unknown lag counts as `BEHIND_SECONDS`. */
+/**
+ * A group's sort key: its lag in seconds. A partition counts as infinite if it lags by an unknown time, and as
+ * `BEHIND_SECONDS` if its lag in records is unknown too.
+ */
 function rankingSeconds({ lagSeconds, partitions }: GroupFacts): number {
   const secondsIn = ({ lag, lagSeconds: knownSeconds }: GroupFacts['partitions'][number]): number =>
     knownSeconds ?? (lag === null ? BEHIND_SECONDS : lag > 0 ? Number.POSITIVE_INFINITY : 0)

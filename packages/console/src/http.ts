@@ -1,4 +1,4 @@
-// The console's HTTP requests and responses, and what all routes share: body parsing, the trust check and auditing.
+// The console's HTTP requests and responses, and what all routes share: body parsing, access checks and auditing.
 
 /** `trusted` callers may read records and make changes. The other values give the reason why a caller may not. */
 export type Trust = 'trusted' | 'token-needed' | 'only-local'

@@ -83,7 +83,10 @@ export async function queuePage(source: QueueSource, id: string): Promise<QueueP
   }
 }
 
-/** The queues' problems. Having no workers counts only once jobs are old, because workers may scale to zero. */
+/**
+ * The queues' problems. A queue without workers is reported only once its jobs are old, because an autoscaler may stop
+ * all workers of an idle queue.
+ */
 export function queueFindings(queues: readonly QueueFacts[]): Finding[] {
   const findings = queues.flatMap((queue): Finding[] => {
     const { tone, label, problem } = statusOf(queue)

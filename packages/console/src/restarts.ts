@@ -34,7 +34,10 @@ function isDeparture(kind: GroupDetails['events'][number]['kind']): boolean {
   return kind === 'left' || kind === 'expired'
 }
 
-/** The next record of a partition without a commit, or else of the lagging partition with the oldest commit. */
+/**
+ * The record that probably crashes the consumer: the first record of a partition without a committed offset, or else
+ * the next record of the lagging partition with the oldest commit.
+ */
 async function suspectedRecord(
   { lag, description: { members } }: GroupDetails,
   cluster: Pick<ClusterSource, 'topics'>

@@ -29,7 +29,10 @@ export interface TopicRow {
   readonly size: number
   /** The number of offsets in the logs, which exceeds the record count after compaction. */
   readonly records: number
-  /** Records per second (`growth`: bytes) since the last request. Null at first, and while a partition is offline. */
+  /**
+   * `rate` is in records per second and `growth` in bytes per second, both since the previous console request. Null on
+   * the first request, and while a partition is offline.
+   */
   readonly rate: number | null
   readonly growth: number | null
   readonly lastAppendMs: number
@@ -90,7 +93,7 @@ interface TopicTotals {
 type Rates = Pick<TopicRow, 'rate' | 'growth'>
 const NO_RATES: Rates = { rate: null, growth: null }
 
-/** Each topic's growth between two requests. Costs nothing while no browser is open. */
+/** Computes each topic's produce rate and growth between two console requests, so it needs no background sampling. */
 class TopicRates {
   #totals: ReadonlyMap<string, TopicTotals> = new Map()
   #atMs = Number.NEGATIVE_INFINITY

@@ -4,7 +4,7 @@ import { type ClusterResult, type ClusterSource, type Completeness, missingIn, v
 import { ROWS_MAX } from './groups.ts'
 import { isNonNegativeInteger, parseJsonObject } from './http.ts'
 
-/** Identifies the transaction that the user has seen, so that a later one is not aborted by mistake. */
+/** Identifies the transaction shown to the user, so that the producer's next transaction is not aborted by mistake. */
 export type AbortTarget =
   | { readonly kind: 'known'; readonly id: string; readonly producerId: number; readonly producerEpoch: number }
   | ({ readonly kind: 'hanging' } & Omit<HangingFacts, 'lastTimestampMs'>)
@@ -21,7 +21,7 @@ export interface TransactionRow {
   readonly updatedMs: number
 }
 
-/** A partition, and how many of its records `read_committed` consumers wait for. */
+/** A partition of an open transaction, with the number of records that `read_committed` consumers cannot read yet. */
 export interface BlockedPartition {
   readonly topic: string
   readonly partition: number

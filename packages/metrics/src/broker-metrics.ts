@@ -9,7 +9,7 @@ import { type MetricSnapshot, Snapshots } from './exposition/snapshot.ts'
 import { CONTENT_TYPES, type Format, negotiate, writeSnapshot } from './exposition/write.ts'
 import { Family } from './family.ts'
 
-/** The lines rendered per event loop turn: 0.6 ms, or 5 ms before their label strings are cached. */
+/** The lines rendered per event loop turn. They take 0.6 ms, or 5 ms if their label strings are not cached yet. */
 const LINES_PER_TURN = 2_500
 
 /** The values of one scrape, with their text in each format that has been requested. */
@@ -81,7 +81,7 @@ export class BrokerMetrics {
     return { contentType: CONTENT_TYPES[format], pieces }
   }
 
-  /** The text of one scrape. Scrapes that arrive while one is prepared or written get the same numbers. */
+  /** The text of one scrape. Calls made while a scrape is being collected or rendered get the same values. */
   async render(format: Format = 'text'): Promise<string> {
     return (await this.#renderPieces(format)).join('')
   }
@@ -129,7 +129,7 @@ export class BrokerMetrics {
     return pieces
   }
 
-  /** Brings computed gauges up to date without rendering, for readers of `cells`. */
+  /** Updates the computed gauges without rendering, for callers that read the metric objects in `cells` directly. */
   collect(): void {
     for (const collect of this.#collectors) collect()
     this.#countSeries()
@@ -161,7 +161,7 @@ export class BrokerMetrics {
   async #runHooks(): Promise<void> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
     await Promise.all(this.#beforeCollectHooks.map(prepare => prepare()))
-    // Yield before the collectors run, because the last hook has already used time in this event loop turn.
+    // Run the collectors in the next event loop turn, because the last `beforeCollect` hook has used part of this one.
     if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await nextTurn(this.#clock)
   }
 
@@ -245,13 +245,14 @@ function createCell({ type, buckets: bucketSet }: Definition): Cell {
   }
 }
 
-/** The kinds of series that share the budget, in order of priority. */
+/** The kinds of series that share the `metrics.series.max` limit, highest priority first. */
 const SERIES_KINDS = ['queues', 'groups', 'partitions'] as const
 export type SeriesUser = (typeof SERIES_KINDS)[number]
 
 /**
- * Divides `metrics.series.max` among queue, group and partition series. Before a scrape, each kind reads its limit and
- * then reports its usage. A kind may displace series of lower priority, whose limit is recomputed too.
+ * Divides `metrics.series.max` among queue, group and partition series. Before a scrape, the collector of each kind
+ * gets its limit from `roomFor` and reports its series count to `serve`. A kind's limit ignores the series of lower
+ * priority, which get only what remains.
  */
 export class SeriesBudget {
   readonly #metrics: BrokerMetrics

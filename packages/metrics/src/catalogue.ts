@@ -1,4 +1,4 @@
-// The catalogue of all metrics, put together from its sections; the types of their cells follow from it.
+// The catalogue of all metrics, assembled from its sections. The types of the metric objects are derived from it.
 import { adminMetrics } from './catalogue/admin.ts'
 import { brokerMetrics } from './catalogue/broker.ts'
 import { connectionMetrics } from './catalogue/connections.ts'

@@ -12,7 +12,7 @@ export type LabelValues<Labels extends readonly string[]> = { readonly [Index in
 export interface Child<Cell> {
   readonly labels: Readonly<Record<string, string>>
   readonly cell: Cell
-  /** The cached name and labels of each of the cell's lines; null before its first scrape. */
+  /** The cached name and labels of each output line of this series; null before its first scrape. */
   prefixes: readonly string[] | null
 }
 
@@ -47,7 +47,8 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
   }
 
   /**
-   * Removes the children whose first label is `labelValue`. `add` merges each into the overflow child, to keep the sum.
+   * Removes the series whose first label is `labelValue`. `add` merges each into the `__other__` series, so that the
+   * family's sum does not change.
    */
   evict(labelValue: string, add: (into: Cell, from: Cell) => void): void {
     const [name = ''] = this.#labelNames
@@ -82,7 +83,7 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     this.#droppedCount += blank.#droppedCount
   }
 
-  /** How many times a label set was aggregated into the overflow child. Never decreases. */
+  /** How many times a label set was aggregated into the `__other__` series. Never decreases. */
   get droppedCount(): number {
     return this.#droppedCount
   }

@@ -53,7 +53,8 @@ export class ProcessCollectors {
     cells.heapTotal.set(valueOf('nodejs_heap_size_total_bytes'))
     cells.heapUsed.set(valueOf('nodejs_heap_size_used_bytes'))
     cells.externalMemory.set(valueOf('nodejs_external_memory_bytes'))
-    // Restore the `_space` suffix that prom-client strips, because our released label values are V8's names.
+    // Restore the `_space` suffix that prom-client strips, so that the label values stay V8's heap space names, as in
+    // earlier releases.
     const spaceLabel = ({ labels }: Sample): string => `${labels['space']}_space`
     replaceSeries(cells.heapSpaceUsed, samples.get('nodejs_heap_space_size_used_bytes'), spaceLabel)
     replaceSeries(cells.heapSpaceTotal, samples.get('nodejs_heap_space_size_total_bytes'), spaceLabel)

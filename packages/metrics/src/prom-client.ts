@@ -83,7 +83,7 @@ function familyOf({ name, help, type, labels }: Definition, collect: Collect): M
   return family as unknown as Metric
 }
 
-/** The names and labels of a cell's lines, in the order of the snapshot's values. */
+/** The name and labels for each output line of one series, in the order of the snapshot's values. */
 function linesOf(name: string, labels: Sample['labels'], cell: Cell): readonly Omit<Sample, 'value'>[] {
   const sumAndCount = [
     { metricName: `${name}_sum`, labels },

@@ -2,7 +2,7 @@
 
 /**
  * The values of `acknowledgeTypes` in ShareFetch and ShareAcknowledge. `gap` marks an offset without a record.
- * `unstarted` is StreamBus's own: a release that counts no attempt and causes no backoff.
+ * `unstarted` is a StreamBus extension: a release that does not count as a delivery attempt and causes no backoff.
  */
 export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4, unstarted: 100 } as const
 export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeType]
@@ -15,5 +15,8 @@ export const DELAY_HEADER = 'streambus.delay.ms'
 /** The maximum delay of a record: seven days. */
 export const DELAY_MS_MAX = 604_800_000
 
-/** The header that names a redriven record's source, as `topic-partition@offset`. If repeated, the last is newest. */
+/**
+ * The header that a redrive (resending records, such as dead letters) adds to each copy. It identifies the original as
+ * `topic-partition@offset`. If it occurs more than once, the last is the newest.
+ */
 export const ORIGIN_HEADER = 'streambus.redriven.from'

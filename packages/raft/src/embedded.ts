@@ -1,4 +1,5 @@
-// Entry point for a host with its own clock, network and startup: exports the core, its driver and its storage.
+// Entry point for an application with its own clock, network and startup: exports the Raft core, its driver and its
+// storage.
 export type { Member, Membership, NodeId, Position } from './core/entry.ts'
 export type { MembershipChange } from './core/membership.ts'
 export type { Role, StoredState } from './core/raft.ts'

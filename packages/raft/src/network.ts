@@ -1,4 +1,4 @@
-// Entry point for a host that drives its own node: exports the TCP transport.
+// Entry point for an application that runs the Raft driver itself: exports the TCP transport.
 
 export { greet, type OnRefused, type Welcome, whoIsAt } from './deprecated.ts'
 export type { HandshakeResponse } from './transport/handshake.ts'

@@ -11,10 +11,10 @@ export interface SchemaVersion extends StoredSchema {
   readonly timestampMs: number
 }
 
-/** The ids of one context. Contexts do not share ids. */
+/** The schema ids of one context (a namespace of subjects). Each context assigns its ids independently. */
 interface ContextIds {
   max: number
-  /** The id in the last `max-id` record. */
+  /** The id in the last `max-id` record, which preserves the highest assigned id after its schema is deleted. */
   recordedMax: number
   /** The versions by id and subject; several subjects may have the same schema. */
   readonly versions: Map<number, Map<string, SchemaVersion>>
@@ -68,7 +68,7 @@ export class RegistryState {
     return this.versions(subject).findLast(({ isDeleted }) => !isDeleted)
   }
 
-  /** Like `version`, but −1 selects the latest live version. */
+  /** Like `version`, but −1 selects the latest version that is not soft-deleted. */
   resolveVersion(subject: string, version: number): SchemaVersion | undefined {
     return version === -1 ? this.latest(subject) : this.version(subject, version)
   }
@@ -170,7 +170,7 @@ export class RegistryState {
     const { subject, version, id, guid } = schema
     const ids = this.#idsOf(contextOf(subject))
     const [idOwner] = ids.versions.get(id)?.values() ?? []
-    // An id never changes its schema. If two concurrent registries assigned it twice, the first record wins.
+    // If two registry instances concurrently assigned the same id to different schemas, the first record wins.
     if (idOwner !== undefined && idOwner.schema !== schema.schema) return
     this.#remove(subject, version)
     this.#sortedVersionCache.delete(subject)

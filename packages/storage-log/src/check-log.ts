@@ -34,8 +34,8 @@ export function checkLog(options: LogOptions): CheckedLog {
 }
 
 /**
- * Estimates from the indexes how many bytes of the last segment are above `recoveryPoint`. For a large segment it
- * includes the bytes since the last producer snapshot. Costs a few small reads. Throws DiskError.
+ * Estimates from the indexes how many bytes of the last segment are above `recoveryPoint`. If the segment exceeds
+ * REPLAY_BYTES_MAX, includes the bytes since the last producer snapshot. Costs a few small reads. Throws DiskError.
  */
 export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: number): number {
   let baseOffset = -1

@@ -1,4 +1,4 @@
-// Records the segments whose batches legitimately end before the next segment begins (compaction-gaps).
+// The compaction-gaps file, which lists the segments where compaction left an offset gap before the next segment.
 import type { Disk } from '@streambus/base'
 import { readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTION_GAPS_FILE } from './file-names.ts'
@@ -38,7 +38,7 @@ export class CompactionGaps {
     }))
   }
 
-  /** The entries for a base offset. After a segment swap there are two, for the old and the new data file. */
+  /** The entries for a base offset. After compaction replaces a segment, the old and new data file have one each. */
   extentsAt(baseOffset: number): readonly SegmentExtent[] {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
@@ -53,7 +53,7 @@ export class CompactionGaps {
     )
   }
 
-  /** Adds entries and drops those that match none of `segments`. Durable when it returns. */
+  /** Adds `newExtents` and drops the existing entries that match none of `segments`. Durable when it returns. */
   record(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
     const currentRows = new Set(segments.map(rowOf))
     const extents = [...this.#extents.filter(extent => currentRows.has(rowOf(extent))), ...newExtents]

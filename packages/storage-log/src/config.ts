@@ -59,7 +59,7 @@ export const LOG_CONFIG_DEFAULTS: LogConfig = {
   producerIdExpirationMs: 24 * 3_600_000
 }
 
-/** A log's effective segment.ms: subtracts `jitterShare` (0 to 1) of the jitter, to stagger segment rolls. */
+/** A log's effective segment.ms, reduced by `jitterShare` (0 to 1) × segment.jitter.ms to stagger segment rolls. */
 export function segmentMsOf(config: LogConfig, jitterShare: number): number {
   return config.segmentMs - Math.floor((config.segmentJitterMs ?? 0) * jitterShare)
 }

@@ -1,5 +1,5 @@
-// Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log has a second
-// copy (compacted-epochs), because its batches no longer show where each epoch began.
+// Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
+// that file (compacted-epochs), because its batches no longer show where each epoch began.
 import { assert, type Disk, readWhole, withFile } from '@streambus/base'
 import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
@@ -88,8 +88,8 @@ export class EpochCache {
   }
 
   /**
-   * Writes the epochs added by `recordBatch`. A new file is not fsynced: after a power loss it is either complete, or
-   * blank and treated as missing.
+   * Writes the epochs added by `recordBatch` to the checkpoint file. A new file is not fsynced: after a power loss it
+   * is either complete, or empty or zero-filled and treated as missing.
    */
   save(): void {
     if (this.#writtenEpoch <= this.#savedEpoch) return
@@ -146,8 +146,8 @@ export class EpochCache {
   }
 
   /**
-   * Removes the epochs without records when the replica becomes a follower, because the next batches may have an older
-   * epoch. Rewrites the file only if it lists such an epoch.
+   * Removes the epochs without records when the replica becomes a follower, because batches fetched from the leader may
+   * have an older epoch. Rewrites the file only if it lists a removed epoch.
    */
   removeEmpty(endOffset: number): void {
     const retainedCount = this.#countBelow(endOffset)

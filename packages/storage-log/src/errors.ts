@@ -50,7 +50,7 @@ export class LogCorrupt extends Error {
   readonly reason: string
   readonly quarantined: string | null
 
-  /** `way` replaces the default remedy in the error message. */
+  /** `way` tells the operator how to repair the log. It replaces the default advice in the error message. */
   constructor(options: { path: string; position: number; reason: string; quarantined: string | null; way?: string }) {
     const { quarantined } = options
     const defaultRemedy =
@@ -77,7 +77,7 @@ export class SegmentOffline extends Error {
   }
 }
 
-/** The records of a deferred read were truncated before they could be read. */
+/** The log was truncated before a streamed read (`ReadResult.late`) had read all its records from the file. */
 export class RecordsGone extends Error {
   override readonly name = 'RecordsGone'
 

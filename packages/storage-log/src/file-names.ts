@@ -20,7 +20,7 @@ export const CORRUPT_SUFFIX = '.corrupt'
 /** The subdirectory of a log directory that holds the metadata log, its snapshots and the Raft vote. */
 export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
-/** The subdirectory of a log directory that holds the console's history. It may be deleted and is not backed up. */
+/** The subdirectory of a log directory with the web console's history data. It may be deleted and is not backed up. */
 export const HISTORY_DIRECTORY = '.history'
 /** The subdirectory of the first log directory, or of a backup, with the keys and passwords of `start --secure`. */
 export const SECURE_DIRECTORY = '.secure'

@@ -56,8 +56,9 @@ export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits:
 }
 
 /**
- * The leader's filler batch (see `fillerFor`) may begin below the follower's log end offset. Returns the part that the
- * follower lacks, or null if `bytes` begin with any other batch. Throws AppendError as `runEnd` does.
+ * An empty batch that fills a compaction gap on the leader (see `fillerFor`) may begin below the follower's log end
+ * offset. Returns the part that the follower lacks, or null if `bytes` begin with any other batch. Throws AppendError
+ * as `runEnd` does.
  */
 export function restOfFiller(bytes: Buffer, limits: Omit<RunLimits, 'bytesMax' | 'offsetMax'>): Buffer | null {
   if (bytes.length < HEADER_BYTES || !isFiller(bytes) || readBaseOffset(bytes, 0) >= limits.endOffset) return null

@@ -71,7 +71,7 @@ export class LogLayout {
     return this.#logStart.offset
   }
 
-  /** The log start offset on disk. It is ahead of `logStartOffset` while a deletion is being prepared. */
+  /** The log start offset on disk. It is ahead of `logStartOffset` between `storeLogStart` and `moveLogStart`. */
   get storedStartOffset(): number {
     return this.#logStart.storedOffset
   }
@@ -88,9 +88,9 @@ export class LogLayout {
   }
 
   /**
-   * Prepares a clean shutdown. It skips the producer snapshot if startup has little to replay, which saves thousands of
-   * fsyncs. A snapshot at or above the active segment's base offset is required, or producers of deleted records would
-   * be lost.
+   * Prepares a clean shutdown. To save an fsync per partition, it skips the producer snapshot if startup has little to
+   * replay. It still writes one if none is at or above the active segment's base offset, because the state of producers
+   * whose records were deleted cannot be rebuilt from the log.
    */
   saveForShutdown(): void {
     const { baseOffset, sizeBytes } = this.active
@@ -137,7 +137,7 @@ export class LogLayout {
     this.#logStart.saveCopy()
   }
 
-  /** Cancels pending log start writes, so that no file is renamed after the log is closed. */
+  /** Cancels pending writes of the log start offset file, so that no file is renamed after the log is closed. */
   close(): void {
     this.#logStart.abandon()
   }
@@ -161,8 +161,9 @@ export class LogLayout {
   }
 
   /**
-   * Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. If it is too high,
-   * `truncateTo(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
+   * Throws LogCorrupt if the batches around `offset` overlap, which means that a base offset is corrupt. With a base
+   * offset that is too high, `truncateTo(offset)` would remove earlier records; with one that is too low, it would keep
+   * a batch that must be removed.
    */
   checkTruncation(offset: number): void {
     const index = this.segments.floorIndex(offset - 1)

@@ -92,8 +92,8 @@ export interface LogOptions {
   readonly logStartOffset?: number
   readonly firstDirtyOffset?: number
   /**
-   * Reports the progress of crash recovery in the active segment. Recovery reads and then rewrites the bytes, so each
-   * pass reports half their number. Must not throw.
+   * Reports the bytes of the active segment that crash recovery has processed. Each byte is read and then rewritten,
+   * and counts as half a byte each time. Must not throw.
    */
   readonly onChecked?: (bytes: number) => void
   /**

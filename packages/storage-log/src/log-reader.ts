@@ -14,7 +14,9 @@ export class LogReader implements ReadHost {
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
-  /** The CRC verifier and corruption listener. Null until `onCorruption`; only consumers verify CRCs until then. */
+  /**
+   * The CRC verifier and corruption listener. Null until `onCorruption` is called; until then, reads skip CRC checks.
+   */
   #verification: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
   #lastSegment: Segment | null = null
@@ -59,7 +61,7 @@ export class LogReader implements ReadHost {
     return this.attempt(() => this.#bytesBetween(fromOffset, untilOffset))
   }
 
-  /** Reads the next chunk of a streamed result, and reports the bytes and duration to the probe. */
+  /** Reads the next chunk of a streamed result, and reports the bytes and duration to the metrics. */
   runDeferredRead(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
     this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
@@ -84,7 +86,8 @@ export class LogReader implements ReadHost {
 
   /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
   #verifyLastRead(result: ReadResult, batches: Buffer): void {
-    // Out-of-order offsets force verification even of recent batches, as a consumer's CRC check cannot detect them.
+    // If offsets are out of order, verify even recently written or verified batches. A consumer's CRC check would miss
+    // this corruption, because the CRC does not cover the base offset.
     if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>

@@ -49,7 +49,7 @@ export class LogTail {
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
     const name = basename(options.directory)
-    // An empty log's journal entries are stale: the journal was already replayed, so their files were removed.
+    // If the log is empty even after the journal replay, its files were removed, so its journal entries are stale.
     if (layout.segments.sizeBytes === 0) options.journal?.invalidate([name])
     this.flusher = new Flusher({
       name,
@@ -243,7 +243,8 @@ export class LogTail {
   }
 
   /**
-   * Like `guarded`, but retries once with the reserved space if the disk is full. For changes that help to free space.
+   * Like `guarded`, but if the disk is full, frees the reserved disk space and retries once. Use it for changes that
+   * help to free space.
    */
   withReserve<T>(change: () => T): T {
     try {

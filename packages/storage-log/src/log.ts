@@ -49,7 +49,10 @@ export class Log {
    * counts: it can be true although the log lost its tail in an earlier crash.
    */
   readonly isEndVerified: boolean
-  /** Whether `open` found lost records, or a segment that differs from the file that compaction wrote. */
+  /**
+   * Whether an operator may have restored segments from a backup: `open` found a record of lost offsets, or a segment
+   * that differs from the file that compaction wrote.
+   */
   readonly mayHaveRestoredSegments: boolean
   readonly #clock: Clock
   readonly #probe: LogProbe
@@ -144,16 +147,20 @@ export class Log {
     return this.#flusher.durableEndOffset
   }
 
-  /** The recovery point to checkpoint. It never passes an unsaved leader epoch, which recovery must find again. */
+  /**
+   * The recovery point to checkpoint. It never passes the start of a leader epoch that is missing from the epoch
+   * checkpoint file, because crash recovery must read that epoch from the batches.
+   */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
   }
 
   /**
-   * The offsets that this or an earlier open found missing, ascending; never a compaction gap. A range stays until
-   * deletion or retention moves the log start past it. If the first segment is lost, `logStartOffset` is already the
-   * end of its range, and must not be passed on to other replicas. A last segment that ends below the recovery point
-   * makes `open` throw LogCorrupt; its range is listed once the quarantined file has been moved away.
+   * The offset ranges that this or an earlier `open` found missing, ascending, without compaction gaps. A range stays
+   * listed until deletion or retention moves the log start offset past it. If the first segment is lost,
+   * `logStartOffset` is already the end of the lost range, and must not be sent to other replicas. If the last segment
+   * ends below the recovery point, `open` throws LogCorrupt; that range is listed once an operator has moved the
+   * `.corrupt` file away.
    */
   get lostRanges(): readonly LostRange[] {
     return this.#layout.lost.all

@@ -54,14 +54,19 @@ export class LostRanges {
     this.#isSaved = false
   }
 
-  /** Drops the lost offsets below `logStartOffset`. The file is not updated, because the next open repeats this. */
+  /**
+   * Drops the lost offsets below `logStartOffset`, in memory only: recovery drops them again when the log is reopened.
+   */
   truncateFromStart(logStartOffset: number): void {
     this.#ranges = this.#ranges
       .filter(range => range.untilOffset > logStartOffset)
       .map(range => ({ ...range, fromOffset: Math.max(range.fromOffset, logStartOffset) }))
   }
 
-  /** Call before any change that destroys the evidence of a loss. Durable when it returns. Throws DiskError. */
+  /**
+   * Durably writes the ranges to the file. Call it before any change that hides a loss, such as lowering the recovery
+   * point. Throws DiskError.
+   */
   save(): void {
     if (this.#isSaved || !this.#isStored) return
     const rows = this.#ranges.map(range => `${range.fromOffset} ${range.untilOffset}`)

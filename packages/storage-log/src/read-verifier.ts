@@ -16,7 +16,7 @@ const VERIFICATION_TTL_MS = 3_600_000
 export type CorruptionListener = (error: Error, endOffset: number) => boolean
 
 interface VerifiedRange {
-  /** The segment's size when the verification period began. Later bytes are new, and are not verified. */
+  /** The segment's size when the verified ranges were last reset. Bytes appended since then are trusted unverified. */
   readonly initialBytes: number
   from: number
   until: number

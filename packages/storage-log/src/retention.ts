@@ -2,7 +2,7 @@
 import { skippedMs, type TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 
-/** The largest fraction of the retention limit in one segment. It bounds how far a log can exceed that limit. */
+/** A segment covers at most this fraction of the retention limit, which bounds how far a log can exceed that limit. */
 const SEGMENT_RETENTION_FRACTION = 1 / 4
 /**
  * Lower bounds for the segment limits derived from retention. Retention runs only every few minutes, and each roll
@@ -10,11 +10,17 @@ const SEGMENT_RETENTION_FRACTION = 1 / 4
  */
 const SEGMENT_MS_MIN = 60_000
 const SEGMENT_BYTES_MIN = 1024 * 1024
-/** The minimum size for rolling a fully deleted active segment, so that not every DeleteRecords causes a roll. */
+/**
+ * An active segment entirely below the log start offset is rolled and deleted only if it has at least this size, so
+ * that not every DeleteRecords request causes a roll.
+ */
 const DELETED_BYTES_MIN = 1024 * 1024
 /** Limits the segments examined per call, because finding a segment's age may need a disk read. */
 const SEGMENTS_PER_CHECK_MAX = 100
-/** The minimum age for rolling a tiered segment under 1 MiB, because each upload costs a PUT and metadata. */
+/**
+ * With tiered storage, local retention rolls a segment under 1 MiB only at this age, because each uploaded segment
+ * costs a PUT request and a metadata entry.
+ */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
 
 export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
@@ -157,7 +163,10 @@ function totalBytes(segments: readonly RetainedSegment[]): number {
 }
 
 export interface AppendTimes {
-  /** The wall time of the segment's first append, or −1 unless this broker made it as leader since the log opened. */
+  /**
+   * The wall-clock time of the segment's first append. It is −1 unless this broker appended that batch as the leader,
+   * after the log was last opened.
+   */
   readonly firstAppendMs?: number
   /** Like `firstAppendMs`, for the last append. */
   readonly lastAppendMs?: number

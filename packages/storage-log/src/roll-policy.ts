@@ -40,8 +40,8 @@ export class RollPolicy {
   }
 
   /**
-   * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that
-   * replayed old records roll as the originals did.
+   * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that old
+   * records that are produced again are split into segments by their original times.
    */
   isRollTimeElapsed(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false

@@ -1,4 +1,5 @@
-// `advanceTime`: ages the brokers' stored data, and waits for retention, compaction and expiry.
+// `advanceTime`: makes the brokers treat their stored data as older, and waits for retention, compaction and expiry.
+// Each simulated jump forward in time is called a time skip.
 
 import { inspect } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
@@ -10,11 +11,12 @@ import { Pending, retryWhilePending } from './direct/poll.ts'
 import type { Rig } from './rig/rig.ts'
 
 /**
- * The fractions of the duration at which the brokers run retention and expiry. One expiry starts the next (a segment
- * rolls, is compacted, and then its tombstones age), so a single step would leave such a chain unfinished.
+ * Time advances in steps, to these fractions of the duration, and retention and expiry run after each. One step is not
+ * enough, because some delays start only when another ends: a segment rolls, is compacted, and only then does its
+ * tombstone retention start.
  */
 const STEP_FRACTIONS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
-/** The timeout is longer than the failover of a paused broker. */
+/** The timeout must exceed the time that a failover away from a paused broker takes. */
 const POLL_OPTIONS = { timeoutMs: 30_000, intervalMs: 2 }
 
 /** Advances broker time by `duration`. Concurrent calls run sequentially. */
@@ -31,7 +33,9 @@ export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Pro
   await agent.saveTimeSkips()
 }
 
-/** Clears the time skips for `reset()`, so that they do not age a later test's records that have old timestamps. */
+/**
+ * Clears the time skips for `reset()`. They would otherwise also apply to a later test's records with old timestamps.
+ */
 export function clearTimeSkips(rig: Rig): Promise<void> {
   return runSerially(rig, async () => {
     rig.state.timeSkips.length = 0

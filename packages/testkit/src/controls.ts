@@ -17,7 +17,8 @@ export class Controls {
   readonly rig: Rig
   /**
    * Makes all stored records, offsets and transactions older by a duration (`'7d'`, `'1h 30m'`, or milliseconds).
-   * Resolves when retention, compaction, expiry and transaction timeouts have run. Sessions and timestamps stay real.
+   * Resolves when retention, compaction, expiry and transaction timeouts have run. Session timeouts and record
+   * timestamps still follow the real clock.
    */
   readonly advanceTime = (duration: string | number): Promise<void> => advanceTime(this.rig, duration)
 
@@ -59,7 +60,10 @@ export class Controls {
   readonly committedOffsets = (group: string, ...extra: never[]): Promise<Data.CommittedOffsets> =>
     rejectExtraArguments('committedOffsets(group)', extra, () => committedOffsets(this.rig, group))
 
-  /** Restores the initial state: deletes records, groups, transactions, and later topics, schemas and settings. */
+  /**
+   * Restores the initial state: deletes all records, groups and transactions, and the topics, schemas and settings
+   * added since startup.
+   */
   readonly reset = (): Promise<void> => reset(this.rig)
 
   readonly faults: Faults

@@ -129,7 +129,7 @@ export class MemoryDisk implements Disk {
     return this.#pendingSyncs.length
   }
 
-  /** Records every change until the next crash. Throws if the disk has unsynced changes. */
+  /** Starts a trace of every disk change until the next `crash`. Throws if the disk has unsynced changes. */
   record<Mark>(): DiskTrace<Mark> {
     if (this.#tree.pending().length > 0) throw new Error('a recording begins on a disk with nothing unsynced')
     const trace = new DiskTrace<Mark>(this.#tree)

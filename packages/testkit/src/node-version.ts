@@ -1,7 +1,7 @@
 // Rejects Bun, Deno and a Node version that is too old, before the broker fails obscurely.
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
-/** The CLI repeats this check in its entry point, which any Node can run. */
+/** Throws on an unsupported runtime. The CLI has its own copy of this check, which must run on any Node version. */
 export function requireSupportedNode(version: string = process.versions.node): void {
   // Check for Bun and Deno by name, because both report a recent Node version.
   const otherRuntime = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)

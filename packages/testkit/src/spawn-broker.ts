@@ -65,7 +65,10 @@ export class SpawnedBroker extends TestSetup {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
   }
 
-  /** Restarts the broker on its ports and data, unless `stop` removed the data. Throws if running or with `memory`. */
+  /**
+   * Restarts the broker on its ports, and on its data unless `stop` removed that. Throws if the broker is still running
+   * or was started with `memory`.
+   */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)
   }

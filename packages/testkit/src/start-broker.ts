@@ -9,7 +9,7 @@ import { Setup } from './setup/setup.ts'
 import { forwardGetters, TestSetup } from './setup/test-setup.ts'
 
 export interface StartOptions extends SetupOptions {
-  /** @internal Replaces the real or in-memory disk, for example to outlive the broker or to inject faults. */
+  /** @internal Replaces the broker's disk, for example to inject faults or to keep in-memory data after it stops. */
   readonly disk?: Disk
   /** @internal */
   readonly clock?: Clock

@@ -48,7 +48,8 @@ function sharedFixture<Value extends TestBroker | TestCluster>(
     let setup = await start()
     let previousTest: Promise<unknown> = Promise.resolve()
     const resetAndRun = async (useInTest: Use<Value>): Promise<void> => {
-      // Restart stopped brokers: new ones would treat the previous test's data in `dataDir` as their initial state.
+      // With `dataDir`, restart stopped brokers instead of replacing them. New brokers would take the previous test's
+      // data as the initial state that `reset()` restores.
       if (setup.rig.agents.length === 0 && dataDir !== undefined) await setup.start()
       // Reset running brokers. Replace stopped ones, because without `dataDir` their `stop()` removed the data.
       if (setup.rig.agents.length > 0) await setup.reset()

@@ -30,7 +30,10 @@ export interface CutPartition {
    * first may begin below `startOffset`, and the last ends at `endOffset`. Empty if those offsets are equal.
    */
   readonly extents: readonly Extent[]
-  /** Remote segments in use, as first and last sequence pairs, so garbage collection need not decode `metadata`. */
+  /**
+   * The remote segments that this restore point needs, as flattened [first, last] ranges of `SegmentName.sequence`.
+   * They let garbage collection find the segments without decoding `metadata`.
+   */
   readonly segmentRuns?: readonly number[]
   /** Whether compaction may have removed tombstones or transaction markers that another replica still has. */
   readonly isPurged?: boolean
@@ -54,13 +57,13 @@ export interface Cut {
   /** The wall-clock time of the restore point, which includes everything acknowledged before then. */
   readonly atMs: number
   readonly brokerIds: readonly number[]
-  /** The metadata records, as ExportMetadata returns them. They include the remote logs. */
+  /** The cluster metadata records, as ExportMetadata returns them, including each partition's remote segment list. */
   readonly metadata: Uint8Array
   /** Every topic but `__transaction_state`. */
   readonly topics: readonly CutTopic[]
 }
 
-/** The fields of a restore point's object key. Restore points are ordered by `sequence`, then by `term`. */
+/** The fields of a restore point's object key. `sequence` numbers the restore points, and `term` breaks ties. */
 export interface CutName {
   readonly sequence: number
   /** The Raft term of the controller that created the restore point. */
@@ -97,7 +100,7 @@ export function cutKey({ sequence, term, atMs }: CutName): string {
   return `${CUTS_PREFIX}${digits(sequence, 12)}-${digits(term, 10)}-${Math.floor(atMs)}`
 }
 
-/** The key of a backup data object, from its restore point's sequence and term. `nonce` is 16 random hex digits. */
+/** The key of a backup data object, from its restore point's number and Raft term. `nonce` is 16 random hex digits. */
 export function packKey({ sequence, term }: Omit<CutName, 'atMs'>, nonce: string): string {
   return `${PACKS_PREFIX}${digits(sequence, 12)}-${term}-${nonce}`
 }
@@ -106,7 +109,7 @@ export function isPackKey(key: string): boolean {
   return PACK_KEY.test(key)
 }
 
-/** Lists the restore points by sequence and term, so clock skew cannot reorder them. Rejects with StoreError. */
+/** Lists the restore points by number and Raft term, so clock skew cannot reorder them. Rejects with StoreError. */
 export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
   const cuts: ListedCut[] = []
   for await (const { key } of store.list(CUTS_PREFIX)) {

@@ -1,4 +1,4 @@
-// The object keys below a cluster's prefix. Only `cluster.json` and access-check objects are ever written twice.
+// The object keys below a cluster's prefix. Only `cluster.json` and `probeStore`'s test objects are ever rewritten.
 
 export const OWNER_KEY = 'cluster.json'
 export const SEGMENTS_PREFIX = 'segments/'
@@ -14,7 +14,7 @@ export interface PartitionId {
 /** What a remote segment's key consists of, besides its partition. */
 export interface SegmentName {
   readonly baseOffset: number
-  /** The sequence of the partition's remote log when the upload began. */
+  /** The remote log's change counter when the upload began. It increases whenever that log's end offset changes. */
   readonly sequence: number
   /** A random 31-bit number that keeps the uploads of different leaders from using the same key. */
   readonly nonce: number

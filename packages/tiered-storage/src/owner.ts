@@ -26,7 +26,7 @@ export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owne
   } catch (error) {
     if (!(error instanceof StoreError) || error.kind !== 'exists') throw error
   }
-  // Read the file back: some stores ignore `ifAbsent`, and `exists` may come from a retry of this same write.
+  // Read the object back: some stores ignore `ifAbsent`, and an `exists` error may come from a retry of this write.
   return parseOwner(store, await store.get(OWNER_KEY))
 }
 

@@ -7,7 +7,7 @@ const RANGE = { start: 10, length: 6 }
 
 /**
  * Tests each store operation on an object called `name`, and rejects with a StoreError that names the failed step.
- * Concurrent probes need different names. Otherwise reuse the name, so that failed probes do not accumulate objects.
+ * Concurrent calls need different names. Sequential calls should reuse one, so that failures do not accumulate objects.
  */
 export async function probeStore(store: ObjectStore, name: string): Promise<void> {
   const key = `${PROBES_PREFIX}${name}`

@@ -51,7 +51,7 @@ export interface SegmentExtent {
   readonly baseOffset: number
   /** The exclusive end of the valid offsets. The object may contain later batches. */
   readonly endOffset: number
-  /** The size of the batches, which is also the position of the index. */
+  /** The total size of the batches, which is also the byte position of the index in the object. */
   readonly sizeBytes: number
   readonly indexBytes: number
 }

@@ -44,7 +44,7 @@ export class ClusterClient {
   readonly #brokers = new Map<number, Address>()
   /** Addresses that accepted a connection before, so a later failure is not an advertised.listeners mistake. */
   readonly #reachedAddresses = new Set<string>()
-  /** The addresses that `any` tries first. */
+  /** The addresses that the `any()` method tries first. */
   #seeds: readonly Address[]
   /** The broker addresses from the latest metadata. They are kept when the metadata cache is cleared. */
   #lastBrokers: readonly Address[] = []
@@ -176,8 +176,8 @@ export class ClusterClient {
   }
 
   /**
-   * Makes `any` try this broker last, after all others of the latest metadata. A long-running client calls it for a
-   * broker that is down or does not respond, which may be its only bootstrap address.
+   * Makes `any()` try this broker after all others in the latest metadata. A long-running client calls it when a broker
+   * is down or unresponsive, because that broker may be its only bootstrap address.
    */
   avoid(address: Address): void {
     const knownAddresses = new Set([...this.#options.bootstrap, ...this.#lastBrokers].map(formatAddress))

@@ -63,7 +63,9 @@ export interface SendOptions {
 
 /** Splits a socket's bytes into response frames, without the length prefix. */
 export interface ResponseSource {
-  /** Registers the callbacks. A frame is a view that is valid only until the response's receiver next awaits. */
+  /**
+   * Registers the callbacks. A frame is a buffer view, valid only until the next `await` in the code that receives it.
+   */
   listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
@@ -306,7 +308,8 @@ export class Connection {
     if (this.#versions === null && !this.#isClosing) return closedEarlyError(this.address, cause)
     const reason = cause ? ` (${cause.code ?? cause.message})` : ''
     const addressText = formatAddress(this.address)
-    // A SASL listener closes the connection on the first request after ApiVersions, as does a stopping broker.
+    // A SASL listener closes an unauthenticated connection at the first request after ApiVersions. A broker that is
+    // shutting down can look the same, so the error only suggests SASL.
     const mayNeedSasl = !this.#isClosing && this.#responseCount === 1 && !this.#options.security?.login
     const hint = mayNeedSasl
       ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password'

@@ -1,7 +1,7 @@
 // The errors of the wire client, with messages that say how to fix a failed connection.
 import { type Address, formatAddress } from './address.ts'
 
-/** The kind of a connection failure. The last eight are not retriable. */
+/** The kind of a connection failure. Only those in RETRIABLE_FAILURES are retriable. */
 export type WireFailure =
   | 'refused'
   | 'unreachable'
@@ -151,7 +151,7 @@ export function advertisedError(via: Address, error: WireError): WireError {
   )
 }
 
-/** Just the fields of the protocol's error table that matter here. */
+/** The fields of a Kafka error code's definition that BrokerError needs. */
 export interface ErrorEntry {
   readonly code: number
   readonly name: string

@@ -56,7 +56,7 @@ export function wordOf<EnumName extends string>(
   return (Object.keys(codes) as EnumName[]).find(enumName => codes[enumName] === code)
 }
 
-/** A host that matches no ACL's address. */
+/** A stand-in for an unspecified client address. Only ACLs whose host is `*` match it. */
 export const UNLISTED_HOST = 'anywhere'
 
 export interface AclRule {
@@ -78,7 +78,8 @@ export function ruleKey(rule: AclRule): string {
 }
 
 /**
- * Returns a validation error, or null. An ACL that can never match is invalid: as a DENY it would be a security gap.
+ * Returns a validation error, or null. An ACL that can never match is invalid, because such a DENY would appear to
+ * protect a resource and block nothing.
  */
 export function ruleProblem({ resourceType, resourceName, patternType, principal, host }: AclRule): string | null {
   if (resourceName === '') return 'the resource name is empty'

@@ -55,7 +55,7 @@ export interface ChangeArguments {
     readonly schema: string
     readonly references: readonly SchemaReference[]
   }
-  /** A null subject is the registry's default. A null level removes the override. */
+  /** A null subject sets the schema registry's default level. A null level removes the override. */
   readonly 'set-compatibility': { readonly subject: string | null; readonly level: string | null }
   /** A soft delete. A null version deletes all versions. */
   readonly 'delete-schema': { readonly subject: string; readonly version: number | null }
@@ -90,7 +90,7 @@ export interface ChangeDescription {
   readonly warnings: readonly string[]
   /** The user must type this text before the change can be applied. */
   readonly confirmation?: string
-  /** The amount of data that the change deletes or copies. Its growth does not make a preview stale. */
+  /** The amount of data that the change deletes or copies. A preview stays valid if this amount grows. */
   readonly volume?: Volume
 }
 
@@ -106,7 +106,7 @@ export interface Preview extends ChangeDescription {
   readonly differenceCount: number
   /** Identifies the change together with the state that it was planned on. */
   readonly fingerprint: string
-  /** This broker's address, for the equivalent CLI command. */
+  /** The address of the broker that made the preview, shown in the equivalent CLI command. */
   readonly bootstrap: string
 }
 

@@ -148,7 +148,8 @@ async function reassignReplicas(
   await submitReassignments(cluster, plan.moves)
   const offlinePartitions = offlinePartitionsOn(state, id)
   const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
-  // Unregister first: the controller elects no empty replica while a registered broker may return with the records.
+  // Unregister the dead broker before the election. While it is registered, the controller waits for it to return with
+  // its records and does not elect an empty replica.
   if (offlinePartitions.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
   if (offlinePartitions.length > 0) await electLeaders(cluster, offlinePartitions, { isUnclean: true })
   const reassignments = [...plan.moves, ...ongoingRemovals]
@@ -163,8 +164,8 @@ async function reassignReplicas(
 }
 
 /**
- * Partitions whose target includes another broker that is down. They may stay below the minimum ISR until that broker
- * leaves too, so waiting for them would make it impossible to remove two dead brokers.
+ * Partitions whose target replicas include another broker that is down. They may stay below the minimum ISR until that
+ * broker is decommissioned too, so waiting for them would make it impossible to remove two dead brokers.
  */
 async function blockedByDownBrokers(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
   const state = await readClusterState(cluster)

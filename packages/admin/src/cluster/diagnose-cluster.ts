@@ -60,7 +60,10 @@ function unreadableFindings(state: ClusterState): ClusterFinding[] {
   })
 }
 
-/** The remedy stops the broker before the unclean election, because in earlier releases a live broker stays leader. */
+/**
+ * The remedy for a failed disk. It stops the broker before the unclean election, because in earlier releases a running
+ * broker stays the leader even if its replica is offline.
+ */
 export function diskRecoveryRemedy(id: number): string {
   const fallbackRemedy = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
   return `restore the disk of broker ${id} and restart it; ${fallbackRemedy}`
@@ -87,8 +90,8 @@ function downBrokerFindings({ brokers, partitions, quorum }: ClusterState): Clus
   const partitionsOn = (id: number): string =>
     counted(partitions.filter(({ replicas }) => replicas.includes(id)).length, 'partition')
   const members = [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map(({ id }) => id)
-  // With its old data, a broker removed by cluster.voters.lost could form a second cluster with the other removed
-  // voters.
+  // A voter that the setting `cluster.voters.lost` removed from the quorum must restart empty. With its old data, it
+  // could form a second cluster with the other removed voters.
   const startRemedy = (id: number): string =>
     quorum === null || quorum.leaderId < 0 || members.includes(id)
       ? 'restart it'
@@ -108,7 +111,7 @@ function downBrokerFindings({ brokers, partitions, quorum }: ClusterState): Clus
 function quorumFindings({ quorum, brokers, unreachable = [] }: ClusterState): readonly ClusterFinding[] {
   if (quorum === null) return []
   if (quorum.leaderId < 0) return [lostQuorumFinding(quorum, unreachable)]
-  // A voter that has left the cluster is removed from the quorum automatically.
+  // Only registered brokers count as down: an unregistered voter is removed from the quorum automatically.
   const downIds = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
   const downVoters = quorum.voters.filter(({ id }) => downIds.has(id))
   const [firstVoter] = quorum.voters

@@ -36,7 +36,7 @@ export async function planElection(
   for (const topic of topics) await cluster.topic(topic)
   const state = await readStateForChange(cluster)
   const isChosen = ({ topic }: { readonly topic: string }): boolean => topics.length === 0 || topics.includes(topic)
-  // These partitions have a live leader, so an election does not apply to them.
+  // Skip partitions whose only ISR member is an offline replica on a live broker, which is still their leader.
   const unreadable = isUnclean ? offlineSoleIsrReplicas(state).filter(isChosen) : []
   const names = new Set(unreadable.map(partitionName))
   const selectedPartitions = state.partitions
@@ -106,7 +106,10 @@ async function findEmptyCandidates(
   return problems
 }
 
-/** Describes the risk that the first live replica, which is elected without log comparison, is empty. */
+/**
+ * Below metadata.version 26, an unclean election picks the first live replica without comparing logs. Returns a warning
+ * if that replica is empty and another may have records.
+ */
 function emptyCandidateProblem(
   partition: PartitionState,
   brokers: readonly BrokerState[],

@@ -34,7 +34,7 @@ export async function describeFeatures(
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** From this level on, the controller compares the replicas' logs before it elects one after a restart. */
+/** From this metadata.version on, the controller compares replica logs to elect a leader after a broker restart. */
 export const LOG_COMPARISON_LEVEL = 26
 
 export interface PendingUpgrade {

@@ -54,7 +54,8 @@ export function planAssignment(state: Assignment, request: ChangeArguments['reas
   if (position >= 0) return { kind: 'target-not-live', position, liveIds }
   const names = new Set(topics)
   const isChosen = ({ topic }: HeldPartition): boolean => names.size === 0 || names.has(topic)
-  // Without this check, the replicas of a broker that is only restarting would be moved.
+  // Unless the request names target brokers, reject it while a replica's broker is down. That broker may only be
+  // restarting, and the plan would move its replicas away.
   const replicaBrokerIds = new Set(state.partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
   const downBroker = state.brokers.find(({ id, isThere }) => !isThere && replicaBrokerIds.has(id))
   if (targetIds === null && downBroker !== undefined) return { kind: 'replica-down', brokerId: downBroker.id }
@@ -121,7 +122,10 @@ export async function alterReassignments(
   return { response, failures: results.filter(({ errorCode }) => errorCode !== 0) }
 }
 
-/** Starts the reassignments. Throws BrokerError for a rejected partition; the rest of that request has started. */
+/**
+ * Starts the reassignments. Throws BrokerError if a partition is rejected, in which case the accepted reassignments
+ * keep running.
+ */
 export async function submitReassignments(
   cluster: ClusterClient,
   targets: readonly ReassignmentTarget[]

@@ -20,7 +20,7 @@ export interface ReplicaPlanOptions {
   /** All partitions of the cluster, which determine each broker's load. */
   readonly partitions: readonly HeldPartition[]
   readonly isChosen: (partition: HeldPartition) => boolean
-  /** The brokers that may hold the chosen partitions. */
+  /** The brokers that may have replicas of the partitions that `isChosen` selects. */
   readonly brokers: readonly Candidate[]
   /** Brokers that keep the replicas they have and get no new ones, because they are down. Default: none. */
   readonly down?: readonly Candidate[]
@@ -105,7 +105,8 @@ class Planner {
         continue
       const totalGap = this.#replicaCount('', from) - this.#replicaCount('', to)
       const topicGap = this.#replicaCount(topic, from) - this.#replicaCount(topic, to)
-      // Move only if that reduces the total imbalance, or else the topic's, so that rebalancing terminates.
+      // A move must reduce either the overall or the topic's imbalance between the two brokers, and worsen neither.
+      // This guarantees that rebalancing terminates.
       if (!((totalGap > 1 && topicGap > 0) || (totalGap > 0 && topicGap > 1))) continue
       this.#countReplica(topic, from, -1)
       this.#countReplica(topic, to, 1)
@@ -120,7 +121,8 @@ class Planner {
   }
 
   /**
-   * Prefers another replica as leader if its broker leads fewer of the topic's partitions, or fewer in total on a tie.
+   * Makes another replica the preferred leader if its broker leads fewer of the topic's partitions or, on a tie, fewer
+   * partitions in total.
    */
   balanceLeader({ partition: { topic }, target }: DraftAssignment): void {
     const [preferredLeader] = target as [number]

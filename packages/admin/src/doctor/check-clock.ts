@@ -12,7 +12,7 @@ const RESOLUTION_MS = 1_000
 const CLOCK_STEPS_METRIC = 'streambus_retention_clock_steps_total'
 const SYNCHRONIZE_REMEDY = 'synchronize both clocks (chrony, systemd-timesyncd)'
 
-/** Checks clock skew, and clock steps that the broker has detected. */
+/** Checks clock skew, and reports wall-clock jumps that the broker has detected. */
 export function checkClock({ admin }: DoctorFacts): Finding[] {
   const health = admin?.health.value
   if (!health) return [skipped(CHECK, 'requires the admin port, which is unavailable')]

@@ -64,7 +64,10 @@ function checkStatuses({ groups }: GroupFacts): Finding[] {
   })
 }
 
-/** A broker's metrics cover only the groups that it coordinates. The series without a group name is a placeholder. */
+/**
+ * Reads group lag and status from a broker's metrics, which cover only the groups that it coordinates. Ignores the
+ * placeholder series, which has no group name.
+ */
 function factsOfMetrics({ scrape }: TimedScrape): GroupFacts {
   const samples = (name: string): readonly Sample[] => scrape.get(`streambus_consumer_group_${name}`) ?? []
   const lags = new Map(samples('lag').map(({ labels, value }) => [labels['group'] ?? '', value]))

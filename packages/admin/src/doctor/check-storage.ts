@@ -5,7 +5,7 @@ import type { BrokerFacts, DoctorFacts, LogDirectoryFacts, RemoteFacts, Settings
 import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'disk'
-/** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
+/** The broker caps its free-space thresholds at these fractions of the disk size, so small disks stay writable. */
 const WARN_SHARE_MAX = 0.15
 const REJECT_SHARE_MAX = 0.05
 /** The free-space warning threshold for brokers without `log.dir.free.*` settings, such as Apache Kafka. */
@@ -208,7 +208,7 @@ const STORE_CHECK = 'object store'
 const STORE_REMEDY =
   'correct it; a broker checks again within a minute, but reads its URL and environment only at startup'
 
-/** Reports each broker's own probe of the object store, because only the broker has the credentials. */
+/** Reports whether each broker can use the object store. The brokers test it, as only they have the credentials. */
 export function checkRemote({ admin }: DoctorFacts): Finding[] {
   const remote = admin?.remote
   // `checkHealth` reports an unreachable admin port.
@@ -225,7 +225,7 @@ function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Findin
     if (state === 'checking')
       return skipped(STORE_CHECK, `the probe of ${brokerNames} has not finished`, 'run doctor again')
     const message = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
-    // Only a warning: the URL may have been removed on purpose, and the metadata still keeps the store's id.
+    // Only a warning: the cluster metadata keeps the store's id even if `remote.storage.url` was removed on purpose.
     if (state === 'unconfigured') return warning(STORE_CHECK, message, 'set remote.storage.url and restart the broker')
     return failed(STORE_CHECK, message, STORE_REMEDY)
   })

@@ -105,7 +105,7 @@ function checkFlushPolicy(settings: Settings): UnsafeSetting | null {
   return warn(message, 'set it to synced, unless you accept that loss')
 }
 
-/** Topic auto-creation is enabled by default, so it is reported only outside development. */
+/** Warns if topic auto-creation is enabled. Because that is the default, `environment=development` is exempt. */
 function checkAutoCreate(settings: Settings): UnsafeSetting | null {
   const environment = settings.get('environment') ?? 'development'
   if (settings.get('auto.create.topics.enable') !== 'true' || environment === 'development') return null

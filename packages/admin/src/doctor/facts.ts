@@ -1,4 +1,4 @@
-// The facts that `doctor` collects, and the time-limited probe that collects each of them.
+// The facts that `doctor` collects about a cluster. A probe is one query for a fact, with a timeout.
 import type { Clock } from '@streambus/base'
 import type { Address } from '@streambus/wire-client'
 import type { ScrapeInterval } from '../monitoring/metrics.ts'
@@ -40,7 +40,7 @@ export interface ClusterFacts {
 export interface TopicFacts {
   readonly name: string
   readonly replicas: number
-  /** The topic's overrides among the checked settings. */
+  /** The topic's config overrides, limited to the settings that `doctor` checks. */
   readonly settings: Settings
 }
 
@@ -80,7 +80,7 @@ export interface AdminFacts {
   readonly health: Attempt<HealthFacts>
   /** The broker's open ports; missing or empty if the broker does not list them. */
   readonly ports?: Attempt<readonly PortFacts[]>
-  /** Two scrapes, one after the other. */
+  /** Two consecutive scrapes of the broker's metrics. */
   readonly metrics: Attempt<ScrapeInterval>
   /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
   readonly groups?: Attempt<GroupFacts | null>

@@ -89,7 +89,7 @@ function newLogDirs(directories: unknown): readonly string[] {
   return (directories as Record<string, unknown>[]).filter(each => each['new'] === true).map(({ path }) => String(path))
 }
 
-/** Parses a check from the verbose response, or from the plain one, where it is 'ok' or a message. */
+/** Parses one health check: an object in the verbose health response, and 'ok' or a message in the plain one. */
 function checkOf(value: unknown): { readonly status: string; readonly message: string } {
   if (typeof value === 'object' && value !== null) {
     const { status, message } = value as Record<string, unknown>

@@ -48,7 +48,7 @@ export async function lagOfGroups(
   missingBrokers: MissingBrokers
 ): Promise<GroupLag[]> {
   const ids = groups.map(({ groupId }) => groupId)
-  // Read the log ends last, or a concurrent commit could appear to be beyond them.
+  // Read committed offsets before log end offsets, or a concurrent commit could appear to be past the log end.
   const offsetsByGroup = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
   const groupPartitions = groups.map(group => groupPartitionsOf(group, offsetsByGroup.get(group.groupId) ?? []))
   const partitions = mergePartitions(groupPartitions)

@@ -111,7 +111,7 @@ export async function planReset(cluster: ClusterClient, options: PlanOptions): P
   return { rows: rows.sort(byTopicAndPartition), warnings }
 }
 
-/** The targets `file` and `current` use the partition's own `offset`. Null skips a partition that has none. */
+/** The reset target of one partition. `file` and `current` use `offset`; without one, null skips the partition. */
 function partitionTarget(target: ResetTarget, offset: number | null): OffsetTarget | null {
   if (target.kind !== 'file' && target.kind !== 'current') return target
   return offset === null ? null : { kind: 'offset', offset }

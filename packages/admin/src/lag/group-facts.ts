@@ -18,8 +18,8 @@ export interface PartitionLagFacts {
   /** The group has consumed up to the last stable offset, and waits for an open transaction to end. */
   readonly isHeldBack: boolean
   /**
-   * Time until retention may delete the oldest unread record. Infinity if it never will, or if the group has not
-   * reacted to lost records for a day.
+   * Time until retention may delete the oldest unread record. Infinity if it never will, or if the committed offset has
+   * already been below the log start offset for a day.
    */
   readonly headroomSeconds: number | null
   readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null

@@ -188,7 +188,7 @@ function trendReason({ lag, trend, memberCount, partitions }: KnownGroup, member
       next: ''
     })
   }
-  // Some assigned partitions may have no commit yet.
+  // `partitions` omits those without a committed offset, so also count the partitions assigned to members.
   const assignedPartitions = members.flatMap(member => [...(member.owned ?? new Map()).values()].flat())
   const partitionCount = Math.max(partitions.length, assignedPartitions.length)
   const remedy =

@@ -1,4 +1,4 @@
-// Compares a partition with its mirror, whose offsets differ, and translates offsets from one to the other.
+// Compares a source partition with its mirror on a target cluster, and translates source to target offsets.
 import type { LogRecord } from './read-records.ts'
 
 /** The record limit for the mirror of a compacted partition, which is indexed in memory. */
@@ -8,7 +8,7 @@ export interface Logs {
   readonly source: AsyncIterable<LogRecord>
   /** The iterator's return value is the offset at which reading ended. */
   readonly target: AsyncIterator<LogRecord, number>
-  /** Whether the target has earlier records that are not read. */
+  /** Whether `target` starts partway through the log, so that its earlier records are not read. */
   readonly isTargetPartial?: boolean
   /** Source offsets to translate. */
   readonly offsets: readonly number[]
@@ -19,7 +19,10 @@ export interface Comparison {
   readonly records: number
   /** The source offset of the first record that the target lacks. */
   readonly firstMissing: number | null
-  /** The number of target records after the first match that the source lacks; for a compacted topic, of live keys. */
+  /**
+   * The number of target records that the source lacks, counted from the first record that both have. For a compacted
+   * topic, the number of keys that have a value on the target and do not occur on the source.
+   */
   readonly extra: number
   /** Maps each source offset to a target offset at which a consumer can resume without skipping a record. */
   readonly translated: ReadonlyMap<number, number>

@@ -46,8 +46,8 @@ export async function groupsOf(cluster: ClusterClient, topics: ReadonlyMap<strin
 }
 
 /**
- * Checks that no group would skip a record on the target. At the cut-over, if nothing failed, commits the offsets that
- * the target lacks. It never overwrites one: the group may already run there.
+ * Checks that no group would skip a record on the target cluster. With `isFinal`, if no check failed, commits the
+ * offsets that the target lacks. It never overwrites an offset, because the group may already consume there.
  */
 export async function verifyGroups(
   mirror: Mirror,

@@ -36,7 +36,7 @@ export async function topicsOf(cluster: ClusterClient): Promise<PartitionsByTopi
   return new Map(sorted.map(({ name, partitions }) => [name ?? '', partitions.map((_, index) => index)]))
 }
 
-/** Compares each partition up to the end that it had when this call began, and translates `offsets`. */
+/** Compares each partition up to its end offset at the time of the call. Translates `offsets` to target offsets. */
 export async function verifyTopics(
   mirror: Mirror,
   topics: PartitionsByTopic,

@@ -38,7 +38,10 @@ interface PageJson {
   readonly message?: string
 }
 
-/** Up to this many groups are requested individually, which returns current values instead of the latest sample. */
+/**
+ * Up to this many groups are requested one by one, which returns their current lag. The list of all groups has only the
+ * lag that the broker last sampled.
+ */
 const INDIVIDUAL_REQUESTS_MAX = 20
 
 /** Throws UnreachableError, or the API's error message. */
@@ -72,7 +75,10 @@ export async function findAdminGroups(
   return new Map(groups.map(each => [each.group, each]))
 }
 
-/** The shortest retention headroom of each topic of a group, for topics that have one. */
+/**
+ * For each topic of a group, the seconds until retention may delete an unread record. Omits topics for which that is
+ * unknown or will never happen.
+ */
 export async function topicHeadrooms(request: AdminRequest, groupId: string): Promise<ReadonlyMap<string, number>> {
   const headrooms = new Map<string, number>()
   for (const { topic, retention_headroom_seconds: seconds } of (await getGroup(request, groupId))?.offsets ?? []) {

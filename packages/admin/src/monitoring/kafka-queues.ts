@@ -1,4 +1,4 @@
-// Reads job queues through the Kafka protocol, which has their workers, start offsets and backlog.
+// Reads job queues (share groups) through the Kafka protocol: their workers (members), start offsets and backlog.
 import {
   describeShareGroups,
   fetchShareOffsets,
@@ -57,7 +57,7 @@ function summary({ groupId, groupState, members, offsets }: Group): Queue {
     state: groupState,
     topics: [...new Set(offsets.map(({ topic }) => topic))],
     workers: members.length,
-    // Without offsets the backlog is unknown, because the response omits topics that the principal may not describe.
+    // An empty offset list does not mean a backlog of 0: the response omits topics that the principal may not describe.
     backlog: unknownPartitions === 0 && offsets.length > 0 ? knownBacklog : null,
     ...UNKNOWN_STATS,
     knownBacklog,

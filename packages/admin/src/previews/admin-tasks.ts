@@ -23,7 +23,7 @@ export function adminTasks({ bootstrap, catchUp, onApplied, ...context }: AdminT
     bootstrap,
     reassignments: topic => listReassignments({ ...context, isPreview: true }, topic),
     async plan(change, isPreview) {
-      // The metadata image must be current, or a stale preview would not be detected.
+      // Plan on current metadata, or a change to the cluster since the user saw the preview would go unnoticed.
       if (!(await catchUp())) throw new ChangeRejected(NO_QUORUM, 503)
       const plan = await planChange({ ...context, isPreview }, change)
       return {

@@ -1,4 +1,5 @@
-// What the planners of the console's admin tasks get from the broker, and their shared authorization and error checks.
+// A planner turns a change requested in the console into a preview and a function that applies it. This file defines
+// the planners' inputs from the broker, and their shared authorization and error checks.
 import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'
@@ -71,7 +72,7 @@ export interface TaskContext {
   /** Authorizes an HTTP request, for which a role or token can take the place of an ALLOW ACL. */
   readonly isAllowedOverHttp: AccessCheck
   readonly replicaSizes: ReplicaSizeSource
-  /** False while a change is being applied: the real request then validates it. */
+  /** False when planning in order to apply the change, which makes a validate-only request unnecessary. */
   readonly isPreview: boolean
 }
 

@@ -119,7 +119,7 @@ export async function planDeleteSchema(context: TaskContext, change: ChangeOf<'d
   }
 }
 
-/** Throws ChangeRejected if a schema that is not deleted too references one of `versions`. */
+/** Throws ChangeRejected if one of `versions` is referenced by a schema that would remain after the deletion. */
 async function requireUnreferenced(
   { registry }: TaskContext,
   { subject, version }: ChangeOf<'delete-schema'>,
@@ -137,8 +137,8 @@ async function requireUnreferenced(
 }
 
 /**
- * Checks the caller's permission and, if the caller may describe the mode, that it is not read-only. The registry
- * checks the mode again in any case.
+ * Checks the caller's permission, and that the schema registry's mode is not read-only. The mode check is skipped if
+ * the caller may not read the mode; the registry enforces it in any case.
  */
 async function requireWritable(context: TaskContext, operation: Operation, subject: string | null): Promise<void> {
   const unqualifiedSubject = subject?.replace(/^:\.[^:]*:/, '') ?? ''

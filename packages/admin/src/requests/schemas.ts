@@ -93,7 +93,7 @@ export async function readSubject(registry: Registry, name: string): Promise<Sub
   return { config: await readRegistryConfig(registry, name), versions }
 }
 
-/** Resolves the subject of a reference. Without a context, it is in the context of the referring subject. */
+/** Resolves the subject of a schema reference. A name without a `:.context:` prefix inherits that of `referrer`. */
 export function referencedSubject(referrer: string, subject: string): string {
   const qualifiedName = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(referrer)?.[0] ?? ''}${subject}`
   return qualifiedName.replace(/^:\.:/, '')

@@ -1,4 +1,5 @@
-// Lists, creates, expands and deletes topics. Changes return one result per topic, whose error code the caller checks.
+// Lists, creates and deletes topics, and adds partitions. Changes return one result per topic, whose error code the
+// caller checks.
 import { check } from '@streambus/client'
 import {
   type CreatePartitionsResponse,

@@ -76,7 +76,7 @@ export function abortHanging(cluster: ClusterClient, transaction: OpenTransactio
   const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = transaction
   const markerTopic = { name: topic, partitionIndexes: [partition] }
   const marker = { producerId, producerEpoch, transactionResult: false, topics: [markerTopic] }
-  // The leader would reject epoch −1; 0 is the lowest valid epoch.
+  // The leader would reject coordinator epoch −1; 0 is the lowest valid epoch.
   const request = { markers: [{ ...marker, coordinatorEpoch: Math.max(0, coordinatorEpoch) }] }
   return cluster.retry(async () => {
     const { connection } = await cluster.leader(topic, partition)

@@ -44,7 +44,8 @@ function specOf(text: string, file: string, inputs: Inputs): Spec {
   const incompleteMarker = /^# INCOMPLETE: /m.exec(text)
   if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
   const sections = root.fields(SECTIONS)
-  // Treat an empty section as absent, so that a truncated file or an unfilled template does not prune its resources.
+  // Treat an empty section as absent. Otherwise pruning with a truncated file or an unfilled template would delete all
+  // resources of that kind from the cluster.
   const section = (name: (typeof SECTIONS)[number]): YamlValue | undefined =>
     sections[name]?.isEmpty === false ? sections[name] : undefined
   const parseSection = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {

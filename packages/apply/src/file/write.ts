@@ -30,7 +30,7 @@ export function toYaml(sections: object, comments: readonly string[]): string {
     Scalar(_key, scalar) {
       const { value } = scalar
       if (typeof value !== 'string') return
-      // A block scalar cannot represent leading white space in every position.
+      // Quote strings with leading white space, which a YAML block scalar cannot always preserve.
       if (/^(<<|=)$|^\s/.test(value) || value.search(UNPRINTABLE) >= 0) scalar.type = Scalar.QUOTE_DOUBLE
     }
   })
@@ -59,7 +59,10 @@ export function settingsEntry(configs: Configs): Map<string, unknown> | undefine
   )
 }
 
-/** `topicDefaults` gets the inherited values that all topics share; a topic's `defaults` gets the others. */
+/**
+ * Builds the `topics` and `topicDefaults` sections. A config value inherited from the broker goes in `topicDefaults` if
+ * all topics that inherit it agree, and otherwise in the topic's own `defaults`.
+ */
 export function topicEntries(topics: ReadonlyMap<string, Topic>, configs: ReadonlyMap<string, Configs>): object {
   const inheritedOf = (topic: string): (readonly [string, string])[] =>
     [...(configs.get(topic) ?? [])].flatMap(([name, { isOwn, isBuiltIn, value }]) =>

@@ -5,7 +5,7 @@ import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, pa
 import { type Problem, SpecError } from '../spec.ts'
 
 const INT32_MAX = 2 ** 31 - 1
-/** Bounds the expansion of aliases. */
+/** The maximum number of values read, so that YAML aliases cannot expand without limit. */
 const VALUES_MAX = 2_000_000
 const MERGE_DEPTH_MAX = 16
 
@@ -170,7 +170,7 @@ export class YamlValue {
 
 export interface Inputs {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** A relative path starts at the directory of the resource file. */
+  /** A relative path is resolved against the directory of the resource file. */
   readFile(path: string): Uint8Array
 }
 

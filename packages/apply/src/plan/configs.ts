@@ -20,7 +20,7 @@ export interface DesiredConfigs extends Located {
   readonly name: string
   readonly config: Settings
   readonly defaults?: Settings
-  /** A setting that is not pruned. */
+  /** A config whose override is kept even when pruning removes the overrides that the file does not declare. */
   readonly neverPruned?: string
 }
 
@@ -48,7 +48,8 @@ export function editsOf(
   { config, defaults = new Map(), neverPruned }: DesiredConfigs,
   current: Configs
 ): ConfigEdit[] {
-  // An absent setting means "unsupported" only for a topic, for which DescribeConfigs lists all settings.
+  // Only for a topic does DescribeConfigs list every supported setting, so that a missing one is unsupported. The
+  // presence of `cleanup.policy` identifies a topic.
   const listsAllSettings = current.has('cleanup.policy')
   const edits: ConfigEdit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
@@ -132,7 +133,8 @@ export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file:
     ...groups,
     ...undeclaredGroups.map(name => ({ name, at: file, config: new Map() }))
   ])
-  // The broker validated against its current limits. An error about a limit that this plan changes becomes a note.
+  // The broker validated the group configs against its current limits. If this plan also changes the violated limit,
+  // the error may no longer apply, so report it as a note.
   for (const error of plan.errors.splice(errorCount)) {
     const words = wordsOf(error.message)
     const limit = plan.changingGroupLimits.find(

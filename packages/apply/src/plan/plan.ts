@@ -52,7 +52,7 @@ export class Plan {
   readonly steps: Step[] = []
   /** The changes that the cluster rejects. */
   readonly errors: Problem[] = []
-  /** Differences that no request can remove, such as fewer partitions. */
+  /** Differences between the file and the cluster that no request can resolve, such as a lower partition count. */
   readonly conflicts: Problem[] = []
   /** Notes on changes that are skipped or cannot be validated. */
   readonly notes = new Set<string>()

@@ -1,4 +1,4 @@
-// Validates schema changes by running them against an in-memory copy of the registry, which has no validateOnly.
+// Validates schema changes on an in-memory copy of the schema registry, because its API has no validate-only mode.
 import {
   findInRegistry,
   inProcessRegistry,
@@ -30,7 +30,10 @@ export async function dryRunSteps(steps: readonly SchemaStep[], source: DryRunSo
   return problems
 }
 
-/** Copies the changed subjects, those that they reference, and those that own an id to be imported. */
+/**
+ * Builds an in-memory registry with the subjects that change, the subjects that they reference, and the subjects that
+ * already use a schema id that is to be imported.
+ */
 async function copyRegistry({ registry, globalConfig, current, added }: DryRunSource): Promise<Registry> {
   const names = new Set(current.keys())
   for (const { subject, id, references } of added) {

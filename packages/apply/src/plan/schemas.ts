@@ -50,7 +50,7 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
     missingVersions = missingVersions.concat(differences.missing)
     deletions.push(...differences.deletions)
   }
-  // Imports come first, so that the registry does not assign their ids to other schemas.
+  // Register versions with explicit ids first, so that the registry does not assign those ids to other schemas.
   missingVersions.sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
   const orderedVersions = withReferencesFirst(missingVersions)
   const registrations = orderedVersions.map(version => {
@@ -148,7 +148,7 @@ function softDelete(subject: string, { at, version }: SchemaVersion & Located, d
   return { at, change: deletion, run: async target => void (await findInRegistry(target, 'DELETE', path)) }
 }
 
-/** Soft-deletes unlisted subjects, referrers first. Adds them to `current`. */
+/** Soft-deletes the subjects that the file omits, each before those that it references. Adds them to `current`. */
 async function pruneSteps(plan: SchemaPlan, registry: Registry, current: Map<string, Subject>, at: string) {
   const liveSubjects = await listSubjects(registry, { deleted: false })
   const namesToPrune = plan.pruned(liveSubjects.filter(name => !current.has(name)))

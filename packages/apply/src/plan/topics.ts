@@ -28,7 +28,7 @@ export async function planTopics(
 }
 
 async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<void> {
-  // The default of min.insync.replicas can depend on the replication factor.
+  // Default configs are cached by replication factor, because the default min.insync.replicas can depend on it.
   const defaults = new Map<number | undefined, Configs>()
   const items = []
   for (const topic of topics) {

@@ -11,7 +11,7 @@ import { findCorruptSegments, type OriginStores, readLastEpoch, segmentsByOrigin
 import { withStore } from './store-access.ts'
 
 export interface ReconcileOptions {
-  /** The log directories of the copy. */
+  /** The restored log directories. */
   readonly directories: readonly string[]
   /** The URL of the original broker's object store. Undefined if every segment already names its store in `origin`. */
   readonly url: string | undefined
@@ -20,7 +20,7 @@ export interface ReconcileOptions {
 }
 
 export interface ReconciledRemoteLogs {
-  /** The remote logs. Each segment names its origin: the store of the old cluster. */
+  /** The remote logs. Each segment's `origin` names the old cluster's object store, which contains the segment. */
   readonly logs: readonly PartitionRemoteLog[]
   /** Partitions that begin later than in the backup, because the store no longer has their oldest segments. */
   readonly shortened: readonly { readonly partition: string; readonly startOffset: number }[]
@@ -64,7 +64,10 @@ export async function reconcileRemoteLogs(
   }
 }
 
-/** Truncates a remote log at `offset`. The metadata is copied last, so it may list records newer than the backup. */
+/**
+ * Truncates a remote log at `offset`. A backup copies the metadata after the partitions, so the metadata may list
+ * remote segments with records newer than the backup.
+ */
 async function truncateRemoteLog(
   partition: PartitionRemoteLog,
   offset: number,
@@ -75,7 +78,8 @@ async function truncateRemoteLog(
   const segments = log.segments.filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
   const lastSegment = segments.at(-1)
   if (lastSegment !== undefined && lastSegment.endOffset > endOffset) {
-    // `lastEpoch` must be exact: after an unclean election, a leader discards its log if its own epoch differs.
+    // Look up the leader epoch at the new end offset. It must be exact: after an unclean election, a leader discards
+    // its local log if that log's epoch differs from the remote log's.
     const segment = { ...lastSegment, endOffset }
     segments[segments.length - 1] = { ...segment, lastEpoch: await readLastEpoch({ partition, segment }, stores) }
   }

@@ -5,7 +5,10 @@ import type { StoreError } from '@streambus/tiered-storage'
 import { type Extent, type ObjectStore, readExtent } from '@streambus/tiered-storage'
 import { asCorruption, forEachParallel } from './store-access.ts'
 
-/** Extents are downloaded in windows of this size, or of one larger extent. At most two windows are in memory. */
+/**
+ * The bytes of extents downloaded together as one window; a larger extent gets a window of its own. At most two windows
+ * are in memory.
+ */
 const WINDOW_BYTES = 64 * 1024 * 1024
 const REQUEST_BYTES = 8 * 1024 * 1024
 /** Downloading this many unwanted bytes between two extents is cheaper than another request. */
@@ -119,8 +122,8 @@ function requestsOf(key: string, parts: readonly ExtentPart[]): RangeRequest[] {
 }
 
 /**
- * Verifies an extent's CRC. After a failure it requests the extent alone, because the response may have been corrupt,
- * or the object may be truncated only after this extent.
+ * Verifies an extent's CRC. On failure, downloads the extent again in a request of its own: the first response may have
+ * been corrupted in transit, or may have failed because the object is truncated beyond this extent.
  */
 async function verifiedBytes(
   store: ObjectStore,

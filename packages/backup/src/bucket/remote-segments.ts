@@ -51,7 +51,10 @@ export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyM
   return Map.groupBy(segments, ({ segment }) => segment.origin as string)
 }
 
-/** The segments that have no valid copy in the origin's stores. Rejects with StoreError if a store is unreadable. */
+/**
+ * The segments with no valid copy in any object store that `origin` names. Rejects with StoreError if a store is
+ * unreadable.
+ */
 export async function findCorruptSegments(
   origin: string,
   segments: readonly LocatedSegment[],

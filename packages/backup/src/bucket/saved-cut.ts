@@ -45,7 +45,7 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
   const extents = extentsByLog(cut)
   return {
     location: store.url,
-    // The URL becomes part of the metadata, which must be the same on all brokers.
+    // The id includes the store URL, because the restored metadata contains it and must be identical on all brokers.
     id: JSON.stringify([store.url, cut.storeId, selectedCut.key]),
     createdAt: new Date(cut.atMs).toISOString(),
     brokerIds: cut.brokerIds,

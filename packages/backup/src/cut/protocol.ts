@@ -28,7 +28,10 @@ interface TopicEpochs {
   readonly partitions: readonly { readonly leaderEpoch: number }[]
 }
 
-/** The requests of one attempt to get consistent end offsets. A hold makes coordinators delay new commit markers. */
+/**
+ * The requests of one attempt to get consistent end offsets. During the attempt, each broker's transaction coordinators
+ * delay new commit markers. This delay is called a hold, and it expires after a timeout.
+ */
 export interface CutRequests<Partition, End, Metadata> {
   /** The name of the operation in error messages. */
   readonly label: string
@@ -36,9 +39,9 @@ export interface CutRequests<Partition, End, Metadata> {
   hold(coordinatorsByBroker: ReadonlyMap<number, readonly Partition[]>): Promise<void>
   /** Lets the brokers commit transactions again. Rejects if a broker's hold has already expired. */
   release(brokerIds: readonly number[]): Promise<void>
-  /** Ends the holds after a failure. Never rejects, because a hold that is not released expires. */
+  /** Lets the brokers commit transactions again after a failure. Never rejects, because the delay expires anyway. */
   abandon(brokerIds: readonly number[]): Promise<unknown> | void
-  /** Limits the duration of the requests that are sent during the hold. Default: no limit. */
+  /** Sets a timeout on the requests that are sent while transaction commits are delayed. Default: no timeout. */
   withDeadline?<T>(requests: Promise<T>): Promise<T>
   readEnds(partitions: readonly Partition[], step: 'offsets' | 'data' | 'schemas'): Promise<readonly End[]>
   readMetadata(): Promise<{ readonly metadata: Metadata; readonly partitions: readonly Partition[] }>
@@ -46,7 +49,7 @@ export interface CutRequests<Partition, End, Metadata> {
   currentTopics(): Promise<readonly TopicEpochs[]>
 }
 
-/** An attempt to get consistent end offsets failed, and a retry may succeed. Copied records stay valid. */
+/** An attempt to get consistent end offsets failed, and a retry may succeed. Records already backed up stay valid. */
 export class RetriableCutError extends Error {
   override readonly name = 'TryAgain'
 }
@@ -97,7 +100,10 @@ export function requireLoaded(
     throw new RetriableCutError(`the coordinator of ${nameOf(unloadedCoordinator)} is not loaded`)
 }
 
-/** Group offsets refer to records and records to schemas, so each is read before what it refers to. */
+/**
+ * Reads the end offsets of `__consumer_offsets`, then of data topics, then of `_schemas`. In this order, the backup
+ * includes every record that a group offset refers to, and every schema that a record refers to.
+ */
 async function readInOrder<Partition extends PartitionLeader, End, Metadata>(
   requests: CutRequests<Partition, End, Metadata>,
   initialPartitions: readonly Partition[]

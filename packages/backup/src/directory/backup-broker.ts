@@ -37,7 +37,7 @@ export async function backupBroker(
     await copy.refresh()
     const cut = await cutTransactions(copy, clock)
     const totals = await copy.finish()
-    // Verify first, because opening a log repairs it.
+    // Verify the copy before opening its logs, because log recovery would repair corruption and so hide it.
     const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
     cut?.abortOpenTransactions(() => onBytes(0))
     const logDirs = directoryPairs.map(({ from, to }) => ({ name: path.basename(to), path: from }))

@@ -42,8 +42,8 @@ interface CheckpointFile {
 
 /**
  * The order in which topics are copied; other topics have rank 0. Each is copied before what it refers to: transactions
- * and group offsets refer to records, records to schemas, and all to the metadata, which format 1 kept in a log that
- * looked like a partition.
+ * and group offsets refer to records, records to schemas, and all to the metadata. The metadata is listed because
+ * on-disk format 1 stored it like a partition.
  */
 const COPY_ORDER: ReadonlyMap<string, number> = new Map([
   [TRANSACTIONS_TOPIC, -2],
@@ -147,7 +147,8 @@ function checkpointFilesOf({ from, to }: CopiedDirectory): CheckpointFile[] {
 
 /**
  * Copies and fsyncs the metadata snapshots and the Raft vote file, and returns their size. Call it after copying the
- * metadata log: a newer snapshot replaces that log, but an older one could end before the log starts.
+ * metadata log: a snapshot that is newer than the log is safe, but an older one could leave a gap before the log's
+ * first entry.
  */
 async function copyMetadataState(from: string, to: string): Promise<number> {
   const [source, target] = [from, to].map(directory => `${directory}/${METADATA_DIRECTORY}`) as [string, string]

@@ -11,7 +11,10 @@ export interface OpenFile {
   readonly sizeBytes: number
 }
 
-/** Limits the attempts to open the files. A segment swap is rare and takes only milliseconds. */
+/**
+ * Limits the attempts to open the files. An attempt fails while the broker replaces segments, which is rare and takes
+ * only milliseconds.
+ */
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 20
 

@@ -129,7 +129,7 @@ function continuesCopy({ descriptor, sizeBytes }: OpenFile, copy: string, copyBy
   }
 }
 
-/** Appends the file from byte `from` on. Returns the size of the copy. */
+/** Appends the source file's bytes from position `from` on to its copy. Returns the size of the copy. */
 async function copyRange(
   { descriptor, sizeBytes }: OpenFile,
   { path, from, mode, onBytes }: { path: string; from: number; mode: number; onBytes: OnBytes }

@@ -1,5 +1,6 @@
-// Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp,
-// so the copy waits for the markers up to one moment (the cut), and turns later commit markers into abort markers.
+// Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp.
+// The backup picks a cutoff time, waits until the markers of all earlier commits are written, and turns later commit
+// markers into abort markers in the copy.
 import fs from 'node:fs'
 import type { Clock } from '@streambus/base'
 import { lockHolder, nodeDisk } from '@streambus/base/node'
@@ -46,7 +47,8 @@ export interface TransactionCut {
 
 /**
  * Aborts, in the copy, the transactions that committed after a cutoff time. Call right after `copy.refresh`. Returns
- * null if no coordinator has written since: the copy is then as consistent as the files after a crash.
+ * null if `__transaction_state` is unchanged since that refresh: the copy is then as consistent as the files after a
+ * crash.
  */
 export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<TransactionCut | null> {
   const states = new TransactionStates(copy)
@@ -91,7 +93,7 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
   const changes = await copy.refresh()
   states.read()
   const isClockSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
-  // A new lock holder means a broker restart, after which markers are written again with another timestamp.
+  // If a `.lock` file has a new owner, the broker has restarted and may have rewritten markers with new timestamps.
   if (!hasAllMarkers || isClockSetBack || lockHolders() !== holdersBefore) return null
   const replacementsByPartition = dataPartitions().map(partition =>
     lateCommitsIn(partition, changes.get(partition), cutMs)
@@ -178,7 +180,7 @@ function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock:
 }
 
 interface TransactionState {
-  /** Offset of the id's latest record. */
+  /** The offset of the transactional id's latest record in `__transaction_state`. */
   readonly offset: number
   readonly status: number | null
 }

@@ -19,7 +19,7 @@ import { isAddressError, WireSource } from './wire-source.ts'
 
 /** The default retry timeout. It covers a failover by session timeout, and the loading of a coordinator. */
 const RETRY_TIMEOUT_MS = 60_000
-/** The backup's size is unknown in advance, so free space is checked in steps of this size. */
+/** The backup's size is unknown in advance, so free disk space is checked each time this many bytes are written. */
 const SPACE_CHECK_BYTES = 64 * 1024 * 1024
 
 export interface ClusterBackup {

@@ -1,4 +1,4 @@
-// Fetches partitions from their leaders into their copies, from all leaders at once.
+// Fetches partitions from all their leaders in parallel, and appends the batches to each partition's backup file.
 import type { Clock, Disk } from '@streambus/base'
 import { groupByLeader, nameOf, RetriableCutError } from '../cut/protocol.ts'
 import type { OnBytes } from '../host.ts'
@@ -68,8 +68,8 @@ export class Copier {
   }
 
   /**
-   * Copies at least what the partitions have now. Where compaction has removed records it continues to the high
-   * watermark, so that the copy has the records that replaced them.
+   * Copies each partition at least to its current high watermark. If compaction has removed records, continues to the
+   * latest high watermark, so that the copy has the newer records with the same keys.
    */
   async catchUp(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
     const targets = await this.targets(partitions)

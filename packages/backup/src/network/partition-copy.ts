@@ -48,7 +48,10 @@ export class PartitionCopy {
   /** The copy may lack a tombstone or transaction marker that compaction has removed, so it must be fetched again. */
   mayLackTombstones = false
   #recordCount = 0
-  /** Where the copy ended before its restart. The same record count there proves that compaction removed nothing. */
+  /**
+   * The copy's end offset and record count before `restartAt` discarded it. If the new copy has the same count at that
+   * offset, compaction removed nothing in between.
+   */
   #previousPass: { readonly nextOffset: number; readonly recordCount: number } | null = null
 
   constructor(disk: Disk, path: string, name: string) {
@@ -94,11 +97,15 @@ export class PartitionCopy {
     return { bytes: end, hasGap }
   }
 
-  /** Trims an empty batch that overlaps the copy. Replicas fill gaps with such batches, which a failover exposes. */
+  /**
+   * Trims an empty batch so that it starts where the copy ends. Replicas fill offset gaps with empty batches, so after
+   * a failover the new leader may return one that overlaps offsets already copied.
+   */
   #trimOverlap(batch: Buffer): void {
     const lastOffset = readLastOffset(batch, 0)
     if (readRecordCount(batch, 0) > 0 || lastOffset < this.nextOffset) {
-      // The copy has an empty batch where this leader still has records. Only the first batch of a response overlaps.
+      // The copy has an empty batch where this leader still has records, so start the copy again. Only the first batch
+      // of a response can overlap, so nothing from this response has been appended.
       this.restartAt(this.startOffset)
       throw new RetriableCutError(`${this.#name}: its replicas are compacted differently`)
     }

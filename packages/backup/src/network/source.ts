@@ -35,7 +35,7 @@ export interface BackupSource {
    * commits are written.
    */
   hold(brokerId: number): Promise<readonly CoordinatorShard[]>
-  /** Lets the broker commit transactions again. Rejects if the hold has already expired. */
+  /** Lets the broker commit transactions again. Rejects if the delay that `hold` started has already timed out. */
   release(brokerId: number): Promise<void>
   bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]>
   fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly FetchResult[]>

@@ -1,4 +1,4 @@
-// Turns a saved cluster into the log directories of the brokers of a new cluster.
+// Writes the log directories of a new cluster's brokers from a cluster backup or a restore point.
 import type { Prng } from '@streambus/base'
 import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'

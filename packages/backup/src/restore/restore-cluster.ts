@@ -122,7 +122,10 @@ export function startsTogether({ brokerIds, logDirs }: Layout): boolean {
   return logDirs.size > 1 && brokerIds.every((id, index) => id === index + 1)
 }
 
-/** The --log-dirs of each start command. `start --secure` looks for its files in the first one. */
+/**
+ * The --log-dirs value of each `start` command needed to run the restored brokers. `start --secure` reads its keys and
+ * passwords from the first directory of each list.
+ */
 export function startDirectories(layout: Layout): readonly (readonly string[])[] {
   return startsTogether(layout) ? [layout.roots] : [...layout.logDirs.values()]
 }

@@ -1,4 +1,4 @@
-// Builds the replicas of one partition from its saved batches, and checks them on the way.
+// Builds the replicas of one partition from the batches in a backup, and validates each batch.
 import type { Clock, Disk } from '@streambus/base'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'

@@ -1,4 +1,4 @@
-// Reads all logs of a saved cluster, and checks them as a restore would, without writing anything.
+// Reads all logs of a cluster backup or restore point and checks them as a restore would, but writes nothing.
 import {
   computeCrc,
   readBaseOffset,

@@ -1,4 +1,4 @@
-/** The real clock, randomness and disk. Only composition roots import from here. */
+/** The real clock, random source and disk. Only startup code imports them; other modules have them injected. */
 
 export { keepsNames } from '../deprecated.ts'
 export { nodeDisk, type Place, placeOf, supportsDirectoryFsync } from './disk.ts'

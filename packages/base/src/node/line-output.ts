@@ -1,5 +1,5 @@
-// Writes lines to standard output or standard error without ever throwing or blocking. The disk behind it may be full,
-// its reader gone or slow, its terminal closed or held by Ctrl-S.
+// Writes lines to stdout or stderr without throwing or blocking, even if the disk is full, the pipe's reader is slow or
+// has exited, or the terminal is closed or paused with Ctrl-S.
 import fs from 'node:fs'
 
 /** The buffer limit while the output is blocked. Further lines are dropped whole. */

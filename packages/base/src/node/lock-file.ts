@@ -57,7 +57,10 @@ function createEmpty(path: string): void {
   }
 }
 
-/** In early 0.1.0 builds the file itself was the lock, with the holder's process id and start time in it. */
+/**
+ * Empties a lock file from an early 0.1.0 build, which locked by writing its process id and start time into the file.
+ * Throws if that process is still running.
+ */
 function migrateLegacyLock(path: string): void {
   if (fs.statSync(path).size === 0) return
   const holder = legacyHolder(path)

@@ -11,7 +11,10 @@ const {
   clearTimeout: capturedClearTimeout,
   setImmediate: capturedSetImmediate
 } = globalThis
-/** The scheduler's methods call Node's internal timers. node:test replaces `wait` only on the instance. */
+/**
+ * The prototype of `scheduler` is never faked: its methods call Node's internal timers, and node:test replaces `wait`
+ * only on the instance.
+ */
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
 /** Whether a function is not a fake. Sinon's fakes (Vitest, Jest) have a `clock`; node:test's are bound methods. */
@@ -46,7 +49,10 @@ export function nextTurn(): Promise<void> {
   return SCHEDULER.yield.call(scheduler)
 }
 
-/** The default is for Bun, whose prototype lacks `now`. Bun must get as far as the unsupported-runtime error. */
+/**
+ * Bun has no `now` on the prototype. The fallback lets this module load there, so that the user sees the error about an
+ * unsupported runtime.
+ */
 const { now = performance.now } = Object.getPrototypeOf(performance) as Partial<typeof performance>
 /** The real `performance.now`, even if a test replaces the global `performance` or spies on the method. */
 export const monotonicMs: () => number = now.bind(performance)

@@ -5,8 +5,8 @@ import type { Clock } from '../clock.ts'
 const PAUSE_MS_MIN = 500
 
 /**
- * A process that was stopped or starved of CPU runs its timers before it reads its sockets, so all peers would appear
- * to have been silent for the length of the pause.
+ * Detects that this process was suspended or starved of CPU. Afterwards Node runs timers before it reads sockets, so
+ * all peers would appear to have missed their heartbeats.
  */
 export class PauseDetector {
   readonly #clock: Pick<Clock, 'monotonicMs'>

@@ -5,9 +5,9 @@ import type { DiskWork } from '../disk.ts'
 
 /** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
 const BUDGET_MS = 20
-/** The budget per turn for the steps between fsyncs. */
+/** The time per event loop turn that `runInLockstep` may spend on the synchronous work between fsyncs. */
 const STEP_MS = 5
-/** The limit on concurrent fsyncs, which leaves half of the thread pool available for producers. */
+/** The limit on concurrent fsyncs, which leaves half of libuv's thread pool available for Produce requests. */
 const CONCURRENT_FSYNCS_MAX = 8
 
 /**
@@ -47,8 +47,8 @@ export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> 
 }
 
 /**
- * Runs all `tasks` in lockstep: each takes one step (time-sliced), then their fsyncs run concurrently, and so on.
- * Rejects if any task fails.
+ * Runs all `tasks` in rounds: each task runs up to its next fsync, and then those fsyncs run concurrently. A long round
+ * is spread over several event loop turns. Rejects if any task fails.
  */
 export async function runInLockstep(clock: Clock, tasks: Iterable<DiskWork>): Promise<void> {
   const pause = timeSlicer(clock, STEP_MS)

@@ -1,15 +1,19 @@
-// Calls the view services of any broker, directly or by RPC, and sends paged requests to the leaders of partitions.
+// Queries the state of any broker: this broker by a direct call, and the others by RPC. Queries about partitions go to
+// their leaders, in pages.
 import type { Clock } from '@streambus/base'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
 import type { RpcName } from '../rpc/table.ts'
 
-/** The rows per RPC. RPCs share a connection with Raft heartbeats, so a message stays below about 1 MB. */
+/**
+ * The maximum number of rows per RPC. It keeps a message below about 1 MB, so that the message does not delay Raft
+ * heartbeats on the same connection.
+ */
 export const PAGE_ROWS = 4_000
 const ROW_TEXT_LENGTH = 256
 
-/** An entry's weight against PAGE_ROWS, by its text length. Ids can have 32 KiB, and commit metadata 4 KiB. */
+/** How many of PAGE_ROWS an entry counts as. Long text counts extra: ids can have 32 KiB, commit metadata 4 KiB. */
 export function rowWeight(textLength: number): number {
   return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
 }

@@ -56,7 +56,7 @@ export interface TopicView extends TopicFacts {
 }
 
 export interface LogDirectoryView extends DirectoryFacts {
-  /** The directory was empty before this start. Default: false. */
+  /** The directory was empty when the broker started. Default: false. */
   readonly isNew?: boolean
   /** Null if the file system's free space cannot be read. */
   readonly space: DiskSpace | null
@@ -84,7 +84,7 @@ export type { ClusterSummary }
 /** This broker's state in the metadata quorum. */
 export interface QuorumView extends QuorumFacts {
   readonly state: 'leader' | 'follower' | 'candidate' | 'observer' | 'unattached'
-  /** The number of proposals that are not committed yet. */
+  /** The number of proposed metadata changes that Raft has not committed yet. */
   readonly pending: number
 }
 

@@ -25,7 +25,7 @@ import type { BrokerReport } from './view-services.ts'
 /** A result that was gathered from several brokers. It is complete only if `missingBrokers` is empty. */
 export interface GatheredResult<T> {
   readonly value: T
-  /** Brokers whose part is missing, because they are down, too slow or still loading it. Sorted. */
+  /** The sorted ids of brokers whose data is missing, because they are down, too slow or still loading it. */
   readonly missingBrokers: readonly number[]
 }
 
@@ -81,7 +81,10 @@ export type RemoteStatusView = Pick<BrokerView, 'cluster' | 'partitionHealth' | 
 
 const NO_CUT = { lastCutMs: null, ageMs: null, isOverdue: false } as const
 
-/** Null if remote storage is off. The metadata keeps a store's id even after all brokers have dropped its URL. */
+/**
+ * Combines the brokers' remote storage reports; null if remote storage is off. A store id in the metadata does not
+ * prove that it is on, because the id remains after `remote.storage.url` is removed from all brokers.
+ */
 export function remoteStatusOf(view: RemoteStatusView, reports: readonly BrokerReport[]): RemoteStatus | null {
   const remoteView = view.remote()
   const { controllerId, brokers: registeredBrokers } = view.cluster()

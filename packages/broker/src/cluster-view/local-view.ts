@@ -55,7 +55,7 @@ export interface LocalParts {
   readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
-  /** The paths of the log directories that were empty before this start. */
+  /** The paths of the log directories that were empty when the broker started. */
   readonly newPaths: ReadonlySet<string>
   readonly diskWatch: DiskWatch
   readonly coordinators: Coordinators
@@ -304,7 +304,8 @@ export class LocalView implements BrokerView {
     const { metadata, quorum, peers } = this.#parts
     const { voters, lastIndex, entryCount: entries, pendingCount: pending } = quorum.status
     const { unappliedSinceMs } = metadata
-    // Use Raft's index unless metadata is unapplied: the store's index omits Raft's own entries after an election.
+    // Report Raft's applied index, unless the metadata store has yet to apply committed entries. The store's index
+    // omits the entries that Raft itself appends after an election, so it would appear to lag.
     const appliedIndex = unappliedSinceMs === null ? quorum.status.appliedIndex : metadata.appliedIndex
     const lagMs = unappliedSinceMs === null ? 0 : this.#options.clock.monotonicMs() - unappliedSinceMs
     return {

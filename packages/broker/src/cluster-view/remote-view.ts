@@ -7,7 +7,7 @@ import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
 /** A backup is overdue after two intervals plus this grace period. The alert BackupStale uses the same limit. */
 const BACKUP_GRACE_MS = 60_000
 
-/** The data that is due for upload and not committed, and how long the oldest of it has been due. */
+/** The data whose upload to the object store is due but not yet committed, and how long the oldest has been due. */
 export interface UploadLag {
   readonly bytes: number
   readonly ms: number
@@ -37,7 +37,7 @@ export interface StoreView {
 export interface RemoteSize {
   readonly sizeBytes: number
   readonly segments: number
-  /** Segments that a restored cluster has yet to copy to its own prefix. */
+  /** Segments that a restored cluster has yet to copy from the old cluster's object store location to its own. */
   readonly originSegments: number
 }
 

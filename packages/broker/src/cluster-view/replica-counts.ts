@@ -8,8 +8,8 @@ export interface ReportingBroker {
   readonly nodeId: number
   readonly isController: boolean
   /**
-   * The brokers whose process has exited. Set only while no active controller is known, so that no failover can be
-   * recorded. Brokers that merely time out do not count, because this broker may be the isolated one.
+   * The brokers whose process has exited. Set only while no active controller is known, because the metadata then keeps
+   * listing them as leaders. Brokers that merely time out do not count: this broker may be the isolated one.
    */
   readonly exitedWithoutController?: ReadonlySet<number> | null
 }

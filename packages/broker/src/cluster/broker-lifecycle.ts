@@ -9,7 +9,10 @@ import type { RoutedCluster } from './peers.ts'
 
 /** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
 const JOIN_TIMEOUT_MS = 5_000
-/** How long a duplicate node id is retried, because a new controller needs time to expire the old registration. */
+/**
+ * How long a join request is retried after DUPLICATE_BROKER_REGISTRATION. A newly elected controller needs time to
+ * expire this broker's old registration.
+ */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
 const RETRY_BACKOFF_MS = 250
 const LINK_POLL_MS = 2
@@ -39,8 +42,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Resolves when the quorum has added this broker, through a configured seed or a member that connects to this broker.
-   * Without either, it resolves when a leader has sent the log. Also resolves at shutdown.
+   * Joins the metadata quorum through a seed (a configured member address) or a member that has connected to this
+   * broker. With neither, waits until the quorum leader has sent the metadata log. Also resolves at shutdown.
    */
   async join(configuredSeeds: readonly string[]): Promise<void> {
     const { network, quorum } = this.#options
@@ -129,8 +132,8 @@ export class BrokerLifecycle {
   fence(): void {
     const { nodeId, store, routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
-    // Omit the broker epoch before registration. The previous process's registration, which this broker's connections
-    // keep alive, may have an epoch that this broker does not know.
+    // Send no broker epoch until this process has registered. Until then the controller has the previous process's
+    // registration, which stays live while this process is connected, and whose epoch this process may not know.
     const epochField = this.#isRegistered && { brokerEpoch }
     // A failure is harmless: without an active controller, this broker cannot be elected as a leader.
     routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...epochField }).catch(() => {})

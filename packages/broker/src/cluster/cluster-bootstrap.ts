@@ -1,4 +1,5 @@
-// Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
+// Finds a cluster for a broker without data. The broker contacts its seeds (configured broker addresses), and joins
+// their cluster or, if bootstrap.ts decides so, creates one.
 import type { Clock, Prng, Timer } from '@streambus/base'
 import { backoffMs, sleep } from '@streambus/base/scheduling'
 import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from '@streambus/raft/network'
@@ -14,7 +15,8 @@ import {
 /** The maximum retry backoff. It starts lower, because a seed that started with this broker will listen soon. */
 const RETRY_MS_MAX = 250
 /**
- * How long a rejection is retried: a broker that has just exited still holds its id, and a port may just be opening.
+ * How long a rejected join is retried. The node id may still belong to a broker that has just exited, or a port may not
+ * be open yet.
  */
 const REJECTION_RETRY_MS = 5_000
 /** Waiting is logged only after this long. Brokers that are started together find each other sooner. */
@@ -144,7 +146,8 @@ class ClusterBootstrap {
     const { vote, obstacle } = countVotes(survey, { id: this.#id, seeds })
     this.#vote = vote
     if (obstacle !== null) return { obstacle }
-    // Only cluster.join must name another broker. In Kafka's settings, the first node lists just itself.
+    // Listing only this broker is an error in `cluster.join`, but is normal for the first node in Kafka's quorum
+    // settings.
     if (seeds.length === 1 && survey.size === 1 && seedSetting === 'cluster.join') {
       const remedy = 'remove it to create a cluster, or list the other brokers'
       throw new Error(`cluster.join names ${seeds[0]}, which is this broker itself: ${remedy}`)
@@ -201,7 +204,10 @@ class ClusterBootstrap {
     return { clusterId, nodeId: admission.nodeId }
   }
 
-  /** Throws if this empty broker has an absent member's address. A new id would leave its replicas and vote offline. */
+  /**
+   * Throws if this broker, which has no data, runs at the address of a member that is down. Joining under a new node id
+   * would leave that member's replicas and quorum vote offline.
+   */
   async #throwIfFormerMember(absentMembers: readonly AbsentMember[]): Promise<void> {
     if (absentMembers.length === 0) return
     const checks = absentMembers.map(async ({ nodeId, address }) => {

@@ -24,24 +24,27 @@ export interface ClusterClockOptions {
 }
 
 /**
- * A wrong clock deletes records irreversibly, and records with its timestamps expire too early once it is corrected. So
- * the local wall clock is used only while a majority of brokers agrees with it.
- *
- * Peers' clocks are stored as offsets from the local monotonic clock, so they keep running while a peer is unreachable.
+ * Uses the local wall clock only while a majority of brokers agrees with it: with a wrong clock, retention deletes
+ * records irreversibly, and records with its timestamps expire too early once it is corrected. Each peer's clock is
+ * stored as an offset from the local monotonic clock, so it keeps running while the peer is unreachable.
  */
 export class ClusterClock implements Clock {
   /**
-   * The clock for partition logs. It is only corrected forward, because a fast clock merely keeps records longer. If
-   * most brokers were wrong, setting it back would reject correct client timestamps as being in the future.
+   * The clock for partition logs. It is corrected only if it is behind, because timestamps that are ahead merely keep
+   * records longer. If most brokers were wrong, setting it back would reject correct client timestamps as being in the
+   * future.
    */
   readonly logClock: Clock
   readonly skips: TimeSkips
   readonly #options: ClusterClockOptions
   readonly #clockOffsets = new Map<number, number>()
-  /** The bounds of the clock offset according to a majority of brokers. */
+  /** The bounds of the clock offset (wall time minus local monotonic time) according to a majority of brokers. */
   #minOffsetMs = Number.NEGATIVE_INFINITY
   #maxOffsetMs = Number.POSITIVE_INFINITY
-  /** The clock offset for retention, which a majority's clocks have reached; the lowest if too few peers are known. */
+  /**
+   * The clock offset that caps the time used for retention: the latest time that a majority of brokers has reached. If
+   * too few peers have reported their time, the offset of the peer that is furthest behind.
+   */
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #timer: Timer | null = null

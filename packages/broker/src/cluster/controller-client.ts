@@ -126,7 +126,7 @@ export class ControllerClient {
     const routedCommands = route.wrap(controller, CONTROLLER_COMMANDS)
     const commands: Commands = {
       ...routedCommands,
-      // Never rejects: assignments that are not reported before shutdown are reported after the next start.
+      // Never rejects. If shutdown interrupts the report, the broker reports its log directory assignments on restart.
       assignDirectories: (...args) => {
         const assign = async (): Promise<boolean> => {
           // oxlint-disable-next-line no-unnecessary-boolean-literal-compare -- older brokers send undefined
@@ -198,9 +198,9 @@ export function onRejected<T>(result: (rejection: ApiError) => T): (error: unkno
 }
 
 /**
- * Invalidates ISR proposals that may still reach the controller. Bumps the partition epoch that each proposal is based
- * on, unless it has changed already. This broker builds the records itself, so controllers of earlier releases commit
- * them too.
+ * Bumps the partition epoch that each ISR proposal is based on, unless it has changed already, so that the controller
+ * rejects a proposal that arrives late. This broker builds the metadata records itself, so that this also works with a
+ * controller of an earlier release.
  */
 export function fenceProposals(controller: Commands, proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
   return controller.execute<readonly ErrorName[]>(

@@ -51,7 +51,10 @@ export interface NetworkPeersOptions
   /** Inter-broker addresses of cluster members. */
   readonly seeds: readonly string[]
   readonly isJoining: boolean
-  /** Called once if this broker has formed a second cluster. A running broker must stop; a startup fails by itself. */
+  /**
+   * Called once if this broker turns out to have formed a second, separate cluster. The callback must stop a running
+   * broker; a starting broker fails without its help.
+   */
   readonly onSecondCluster: (problem: string) => void
   readonly probe: ReplicationProbe
   /** Called when this broker has been decommissioned. */
@@ -82,7 +85,10 @@ const FAILOVER_POLL_MS = 2
  */
 const DUPLICATE_TIMEOUT_MS = 5_000
 const DUPLICATE_POLL_MS = 100
-/** How long startup waits for a member's first handshake, which tells whether this broker was declared lost. */
+/**
+ * How long startup waits for a member's first handshake, which tells whether `cluster.voters.lost` has removed this
+ * broker from the quorum.
+ */
 const FIRST_HANDSHAKE_TIMEOUT_MS = 500
 
 export class NetworkPeers implements Peers, LogReportSource {
@@ -198,7 +204,8 @@ export class NetworkPeers implements Peers, LogReportSource {
         this.#options.onMetadataStalled()
         lifecycle.fence()
       }
-      // Disconnecting is not enough: a client may reconnect to the same broker for its metadata.
+      // While metadata cannot be applied, accept only brokers. A client that was merely disconnected could reconnect
+      // and get stale metadata.
       this.#connections.restrictTo?.(isStalled ? new Set(local.store.image.brokers.keys()) : null)
     }
     const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost, onMetadataStalled })
@@ -220,7 +227,8 @@ export class NetworkPeers implements Peers, LogReportSource {
     if (listenResult instanceof Error && !isDefaultPort) throw listenResult
     await startLog()
     if (listenResult instanceof Error) {
-      // Other members learn the new port when this broker connects to them.
+      // The default port is taken. Unless this broker is the only member, it listens on another port, which the other
+      // members learn when it connects to them.
       const isNeeded = quorum.members.length !== 1
       if (isNeeded) await this.network.listen(true)
       onPortTaken(listenResult, isNeeded)
@@ -281,8 +289,8 @@ export class NetworkPeers implements Peers, LogReportSource {
   }
 
   /**
-   * Fences the lost brokers. Registration briefly removes this broker from each ISR, which would otherwise leave only
-   * lost brokers in the ISR.
+   * Fences all other brokers after `cluster.voters.lost` has removed voters. Registration briefly removes this broker
+   * from each ISR, which would otherwise leave only permanently lost brokers in the ISR.
    */
   async #fenceOthers(): Promise<void> {
     const { store, cluster } = this.#localMetadata as LocalMetadata
@@ -301,7 +309,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   }
 
   onControllerActive(): void {
-    // The new controller may already know of a failed broker.
+    // Handle any broker failure that this broker detected before it became the active controller.
     void this.#components?.membership.reconcile()
   }
 
@@ -386,7 +394,10 @@ export class NetworkPeers implements Peers, LogReportSource {
     this.#startupWaits = null
   }
 
-  /** A quorum can start without some members, which may know that this broker is a duplicate or was declared lost. */
+  /**
+   * Waits for the first handshakes with other members, even if the quorum already has a majority. One of them may know
+   * that another process uses this node id, or that `cluster.voters.lost` has removed this broker.
+   */
   async #untilAccepted(): Promise<void> {
     const { clock } = this.#options
     const isDialing = (): boolean => this.network.isDialing && clock.monotonicMs() < this.#firstHandshakeUntilMs
@@ -438,7 +449,7 @@ export class NetworkPeers implements Peers, LogReportSource {
 
   isRemoved(nodeId: number): boolean {
     const broker = this.#localMetadata?.store.image.brokers.get(nodeId)
-    // A restored broker has no address, and is not a quorum member, until its first start.
+    // A broker restored from a backup has no address or quorum membership until it first starts, but is not removed.
     return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
@@ -502,7 +513,8 @@ export class NetworkPeers implements Peers, LogReportSource {
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
     if (RETRIABLE_ISR_ERRORS.has(error)) {
       if (proposal.isRetry !== true) return { kind: 'refused' }
-      // Bump the partition epoch: until then the leader waits for the old and the proposed ISR. A retry bumps again.
+      // An earlier attempt may still be applied, so invalidate it by bumping the partition epoch. Until then the leader
+      // waits for both the old and the proposed ISR. If the bump fails, the next retry repeats it.
       this.#proposalFences.submit({ ...proposal, nodeId }).catch(() => {})
       throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
     }

@@ -41,8 +41,8 @@ export interface Peers extends OtherBrokers {
   /** Converts local time to the time that retention uses. Undefined if there is no other clock to compare with. */
   readonly retentionTimeMs: ((wallMs: number) => number) | undefined
   /**
-   * `replication`, `network` and `survey` serve only the replica layer and the metadata log. They are null without an
-   * inter-broker listener.
+   * `replication`, `network` and `survey` are for use by partition replication and the metadata log only. They are null
+   * without an inter-broker listener.
    */
   readonly replication: Replication | null
   readonly network: QuorumNetwork | null

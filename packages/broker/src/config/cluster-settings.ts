@@ -1,4 +1,5 @@
-// Resolves the inter-broker listener and the seed brokers from StreamBus or Kafka settings.
+// Resolves the inter-broker listener and the seeds from StreamBus or Kafka settings. Seeds are the brokers that a new
+// broker contacts to find its cluster.
 import { type Address, type ListenerAddress, type Protocol, parseAddress } from './listeners.ts'
 import type { ConfigValues, SettingName } from './schema.ts'
 
@@ -18,9 +19,15 @@ export interface ClusterConfig {
   readonly seeds: readonly string[]
   /** The Kafka setting that the seeds come from. Undefined if they come from cluster.join. */
   readonly seedSetting?: string
-  /** Set if Kafka's quorum setting has one entry, which may be this broker. A handshake tells a new broker if it is. */
+  /**
+   * Set if Kafka's quorum setting has a single address that may be this broker's own. A new broker connects to it to
+   * find out.
+   */
   readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
-  /** This broker's own seed address, if its port differs from the listener's and so needs a port mapping. */
+  /**
+   * This broker's address in Kafka's quorum setting, if its port differs from the inter-broker listener's. Other
+   * brokers can then reach it only through a port mapping.
+   */
   readonly mappedAddress?: string
   /** Whether startup has found an existing cluster, which this broker must join. */
   readonly isJoining: boolean
@@ -108,8 +115,8 @@ const LISTENER_DEPENDENT_SETTINGS = [
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
- * Whether the quorum setting lists only this broker. Returns `yes` for Kafka's usual single-node configuration, which
- * needs no handshake, and `perhaps` if several brokers could share this configuration.
+ * Whether Kafka's quorum setting lists only this broker. Returns `yes` for the usual single-node configuration, and
+ * `perhaps` if several brokers could share this configuration, so that only connecting to the address can tell.
  */
 function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
@@ -121,12 +128,14 @@ function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 
   const bindAddress = ownListener ?? listeners[0]
   if (areDistinctLoopbacks(host, bindAddress?.host ?? '')) return 'no'
   const isOwnHost = LOOPBACK.test(host) || [ownListener, ...listeners].some(each => each?.host === host)
-  // A matching advertised host is no proof: brokers may share the host of their containers or of a load balancer.
+  // A match on the advertised host alone does not identify this broker, because several brokers may advertise the same
+  // Docker host or load balancer.
   if (!isOwnHost && !advertised.some(each => each.host === host)) return 'no'
   if (port === (ownListener?.port ?? (bindAddress?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
-  // The ports may differ because a flag overrides `listeners` in Kafka's default file, but not its quorum setting.
+  // The entry may be this broker despite its different port: a command-line flag can override `listeners` in Kafka's
+  // sample server.properties while the quorum setting keeps the default port.
   if (ownListener !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
-  // Brokers that share Kafka's default file have distinct ids, so at most one broker has the default id.
+  // If several brokers share that file, only one can keep its node.id. Treat that broker as the listed one.
   return values['node.id'] === KAFKA_DEFAULT_NODE_ID ? 'yes' : 'perhaps'
 }
 
@@ -156,7 +165,7 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   }
   const securityReason = hasClusterCa(input) ? null : securityRequirement(input)
   if (securityReason !== null) {
-    // A single node needs no cluster port.
+    // A single broker needs no inter-broker listener.
     if (text === 'auto' && !hasSeeds) return null
     problems.push(`${securityReason}: ${CA_REMEDY}`)
   }

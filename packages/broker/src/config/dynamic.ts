@@ -85,7 +85,10 @@ function textProblem(name: string, { parse, isSensitive, redact }: Setting<unkno
   return `${name} is ${isSensitive ? 'a hidden value' : `"${redact?.(text) ?? text}"`}: must be ${parsed.problem}`
 }
 
-/** The dynamic value, or null. Ignores what another release stored but this one cannot parse or change at run time. */
+/**
+ * The dynamic value, or null. Ignores a value stored by another release if this release cannot parse it, or cannot
+ * change the setting at run time.
+ */
 function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLayers): unknown {
   const setting = SETTINGS[name] as Setting<unknown>
   if (setting.dynamic === 'no') return null

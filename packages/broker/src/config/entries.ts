@@ -176,8 +176,8 @@ const QUOTES: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Removes quotes around the whole text or around each item of a list. `docker run --env-file`, `.properties` files and
- * systemd-like lists keep them, and word processors make them curly, but they are never part of the value.
+ * Removes straight or curly quotes around the whole text or around each list item. They are never part of the value,
+ * but sources such as `docker run --env-file` and `.properties` files pass them through.
  */
 export function withoutQuotes(text: string): string {
   const trimmed = text.trim()

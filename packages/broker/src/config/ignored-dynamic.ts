@@ -42,7 +42,7 @@ export function ignoredSettingProblem(name: string, text: string): string | null
   return `${name} is "${text}": must be ${parsed.problem}`
 }
 
-/** Rejects cordoned.log.dirs, because an operator who plans to remove a disk relies on the directory staying empty. */
+/** Rejects cordoned.log.dirs. Ignoring it would place new replicas on a disk that the operator plans to remove. */
 function unsupportedDynamicFeature(name: string, text: string): string | null {
   return name === 'cordoned.log.dirs' && text.trim() !== '' ? 'cordoning of log directories' : null
 }

@@ -111,7 +111,10 @@ export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPE_CODE_BY_NAME.keys
 
 /** The prefixes of settings for ZooKeeper, and for plugins and products that run beside Kafka. */
 const IGNORED_PREFIXES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
-/** Kafka's settings for inter-broker SASL, which the cluster CA replaces. They do not affect client authentication. */
+/**
+ * Kafka's settings for inter-broker SASL. StreamBus brokers authenticate each other with certificates from the cluster
+ * CA instead. These settings do not affect client authentication.
+ */
 const OUTBOUND_SASL = [
   /^sasl\.(client|login|mechanism)\./,
   /^sasl\.oauthbearer\.(assertion\.|client\.credentials\.|jwks\.endpoint\.retry\.backoff(\.max)?\.ms$)/,

@@ -199,7 +199,10 @@ export function securityWarnings(
   return warnings
 }
 
-/** Earlier releases applied a global ssl.client.auth to SASL_SSL listeners, so an upgrade may admit more clients. */
+/**
+ * Warns that a global ssl.client.auth does not apply to SASL_SSL listeners. It did in earlier releases, so an upgrade
+ * may admit clients that have no certificate.
+ */
 export function clientAuthWarnings(
   config: ListenerConfig,
   { broker, clusterDefault }: DynamicLayers

@@ -208,7 +208,10 @@ function buildConfig(
   })
 }
 
-/** Kafka settings that take effect if there are seeds: they identify this broker's own seed and inter-broker port. */
+/**
+ * Kafka settings that are used only if seed brokers are configured. They determine this broker's inter-broker port, and
+ * whether a seed address is its own.
+ */
 const KAFKA_ROLE_SETTINGS = ['process.roles', 'controller.listener.names']
 
 /** Warns of ignored Kafka settings, except for the quorum settings that were used to find other brokers. */

@@ -30,8 +30,8 @@ const SCHEMA_VALIDATION_OPTIONS = {
 } as const
 
 /**
- * Every topic setting of Kafka 4.3, remote.copy.lag.* of 4.4, flush.policy, and those for schemas and dead letters.
- * Those without an effect are stored and described too.
+ * Every topic setting of Kafka 4.3, remote.copy.lag.* of Kafka 4.4, flush.policy, and the settings for schemas and dead
+ * letters. Settings that have no effect here are still stored and returned by DescribeConfigs.
  */
 export const TOPIC_SETTINGS = {
   'cleanup.policy': inheritFrom('log.cleanup.policy'),

@@ -45,7 +45,8 @@ export function alterPartition(
   if (proposal.isYielding === true) return electOtherLeader(partition, context)
   if (!isr.every(id => context.isAvailable(id))) {
     if (proposal.isRetry !== true) return 'INELIGIBLE_REPLICA'
-    // Bump the epoch to fence the earlier attempt, because the leader will stop waiting for the proposed replicas.
+    // Keep the ISR, but bump the partition epoch so that an earlier attempt that arrives late is rejected. After this
+    // response, the leader commits records without waiting for the replicas that it proposed to add.
     mark('a rejected retry fences its earlier attempt')
     return { ...partition, partitionEpoch: partition.partitionEpoch + 1 }
   }
@@ -83,7 +84,8 @@ function resign(
       : withChange(partition, { leader, isr, eligible })
   if (afterResignation === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
   const next = moveLeaderOffFullDisk(afterResignation, context)
-  // Bump the epoch even if the replica was outside the ISR, so that its leader's in-flight proposal cannot add it.
+  // Bump the partition epoch even if the replica was outside the ISR, so that an AlterPartition request in flight
+  // cannot add it.
   const { partitionEpoch: lastEpoch } = partition
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, context)
 }

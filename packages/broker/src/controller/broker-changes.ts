@@ -35,7 +35,7 @@ export function registerBroker(
   const isSoleBroker = [...image.brokers.keys()].every(brokerId => brokerId === nodeId)
   if (isSoleBroker) return [{ type: 'broker', ...broker, epoch }]
   const fencedState = { nodeId, isFenced: true, isStopping: false }
-  // The record always has `isClean`, because the partition changes below already handle an unclean shutdown.
+  // `isClean` is always true here, because the partition records below already handle an unclean shutdown.
   const brokerRecord: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
   const change = { ...fencedState, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
   return [brokerRecord, ...applyBrokerRegistrationChange(image, change, rules)]
@@ -43,7 +43,10 @@ export function registerBroker(
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
-  /** Whether all other brokers seem live. An ISR of two or more then commits without waiting for an ELR update. */
+  /**
+   * Whether all other brokers seem live. The controller may then clear the ELR of a partition with two or more ISR
+   * members, so that its leader can keep committing records without first sending AlterPartition.
+   */
   readonly isOnlyFailure?: boolean
   readonly isUncleanShutdown?: boolean
   /** The ids of the broker's current log directories. Default: unchanged. */
@@ -70,9 +73,10 @@ export function applyBrokerRegistrationChange(
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
-  // Whether the controller may clear the ELR itself. It does in a controlled shutdown, after which the quorum may lack
-  // the majority that a leader needs to clear it. After a failure it requires two ISR members: a single member may have
-  // failed undetected, and the loss of its disk would leave no eligible replica.
+  // A leader cannot commit records until the ELR is cleared, which it normally requests with AlterPartition. The
+  // controller clears it directly in a controlled shutdown, after which the quorum may lack a majority to serve that
+  // request. After a single broker failure it does so only if two ISR members remain: a sole member may have failed
+  // undetected, and the loss of its disk would leave no eligible replica.
   const mayClearElr = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
@@ -110,7 +114,10 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   }
 }
 
-/** Marks an ELR member's log as possibly incomplete. The mark is in the metadata, since the disk is not trusted. */
+/**
+ * Records that an ELR member's log may be incomplete after an unclean shutdown. This is stored in the cluster metadata,
+ * because the broker's own disk may lose it.
+ */
 function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
   const { eligible = [], unverified = [] } = partition
   return withChange(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })

@@ -12,7 +12,10 @@ import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metad
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import type { QuorumNetwork } from './quorum/quorum-network.ts'
 
-/** How long after a disconnect a failover is expected: longer than an election, but finite, as the peer may be live. */
+/**
+ * How long a failover counts as pending after a broker disconnects. It exceeds the time of an election, and is limited
+ * because the broker may still be alive, in which case no failover happens.
+ */
 const FAILOVER_WAIT_MS = 500
 
 /** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */

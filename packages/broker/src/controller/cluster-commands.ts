@@ -44,14 +44,14 @@ export interface Reassignment extends PartitionName {
   readonly replicas: readonly number[] | null
 }
 
-/** Returns the log reports that are still valid for a partition, by broker id. */
+/** Returns each replica's report on its log of a partition (see LogReport), by broker id. Omits outdated reports. */
 export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
 
 /** The information about other brokers that an election needs to compare the replicas' logs. */
 export interface LogReportSource {
   /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
-  /** Whether the broker was decommissioned or declared lost. */
+  /** Whether the broker was decommissioned, or removed with `cluster.voters.lost`. */
   isRemoved(nodeId: number): boolean
 }
 
@@ -267,7 +267,7 @@ export class ClusterCommands {
             ? elect(partition, rule)
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
         if (next !== partition) this.#resignedLeaders.delete(key)
-        // The election may complete a reassignment, if that had added the only surviving replica.
+        // The election may complete a reassignment, if the new leader is a replica that the reassignment was adding.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }
     )

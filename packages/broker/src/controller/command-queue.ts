@@ -22,7 +22,10 @@ export function apiError(error: ErrorName, errorMessage: string): ApiError {
 
 export const NO_ERROR = apiError('NONE', '')
 
-/** A controller command. From the committed image, it computes the records to commit and the later response. */
+/**
+ * A controller command. It reads the committed metadata image, and returns the records to commit and a function that
+ * builds the response after the commit.
+ */
 export type ControllerOperation<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
 
 export interface CommandQueueOptions {

@@ -39,7 +39,10 @@ const ABSENT_MEMBERS_MAX = 10
 
 export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]>
 
-/** A permanent rejection. A joining broker of protocol version 0 stops retrying only on this error name. */
+/**
+ * Permanently rejects a join request. Whatever the cause, it is sent as DUPLICATE_BROKER_REGISTRATION, the only error
+ * that stops the retries of a broker with inter-broker protocol version 0.
+ */
 class JoinRefused extends Error {
   override readonly name = 'JoinRefused'
   readonly errorName = 'DUPLICATE_BROKER_REGISTRATION'
@@ -89,12 +92,16 @@ export class ControllerApis {
     return idRequest === null ? '' : JSON.stringify(this.#admit(idRequest.nodeId))
   }
 
-  /** Adds a broker to the quorum as a learner. It replaces an expired member with the same node id and another disk. */
+  /**
+   * Adds a broker to the quorum as a learner. A member with the same node id and a different directory id is removed
+   * first, provided that its session has expired.
+   */
   async join(id: PeerId, address: string): Promise<void> {
     const { quorum, network, clock } = this.#context
     const members = [...quorum.status.voters, ...quorum.status.learners]
     if (members.some(member => peerIdOf(member) === id)) {
-      // A member that has lost its log connects only to its seed, and its recorded address may be missing or stale.
+      // A member that has lost its metadata log knows only the broker that it joins through, so the controller must
+      // connect to it. Use the address in the request, because the recorded one may be missing or stale.
       if (network.addressOf(id) === null) network.updateAddress({ id, address })
       return
     }

@@ -157,8 +157,9 @@ export class Controller {
   }
 
   /**
-   * Records the log directories of a broker's replicas. If the metadata disk is full, the next startup retries. Returns
-   * false if this broker is no longer the active controller, in which case some assignments may be missing.
+   * Records in the metadata which log directory has each of a broker's replicas. If the metadata disk is full, the
+   * broker retries when it next starts. Returns false if this broker is no longer the active controller, in which case
+   * some assignments may be missing.
    */
   async assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<boolean> {
     for (let start = 0; start < assignments.length; start += ASSIGNMENTS_PER_BATCH) {
@@ -294,7 +295,8 @@ export class Controller {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
-    // An automatically stored default is not an override: AlterConfigs keeps it, and setting it makes it explicit.
+    // Exclude defaults that the controller itself stored on the topic. AlterConfigs does not reset them, and they
+    // become overrides only when a user sets them.
     const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
     const changes = this.#options.configChanges(alteration, currentConfigs)
     if ('errorCode' in changes) return changes
@@ -368,7 +370,7 @@ export class Controller {
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
     const countError = this.#partitionCountError(count, plannedTotals)
     if (countError !== null) return countError
-    // Each topic starts at another broker, so that single-partition topics are also spread across the cluster.
+    // Start replica placement at a different broker for each topic, so that single-partition topics are spread too.
     const start = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
     return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }

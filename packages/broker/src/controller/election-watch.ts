@@ -73,7 +73,7 @@ export class ElectionReporter {
       if (state.isStopping) return 'controlled_shutdown'
       return state.isFull === true ? 'full_disk' : 'preferred'
     }
-    // Electing an eligible replica counts as clean: it lacks only records that its own disk has lost.
+    // Electing an ELR member counts as clean: it has all committed records, unless its own disk has lost some.
     const wasComplete = isr.includes(next.leader) || eligible.includes(next.leader)
     return wasComplete || next.uncleanEpoch !== next.leaderEpoch ? 'clean' : 'unclean'
   }

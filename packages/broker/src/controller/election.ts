@@ -1,4 +1,5 @@
-// Elects partition leaders and maintains the ISR and ELR as brokers fail and return (KIP-497, 841, 966).
+// Elects partition leaders, and maintains the ISR and the eligible leader replicas (ELR) as brokers fail and return
+// (KIP-497, 841, 966).
 import { mark } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'

@@ -38,7 +38,8 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
     isr: [winner.nodeId],
     eligible: completeReplica ? remainingElr : []
   })
-  // Electing a corrupt ELR member counts as clean, or followers could discard records that the new leader lacks.
+  // Electing a corrupt ELR member counts as clean. After an unclean election, followers could discard their own copies
+  // of the records that the new leader has lost.
   const isClean = completeReplica !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
   if (!isClean) return withUncleanElection(next, winner)
   // Advance the winner's log start offset if it missed an acknowledged DeleteRecords. That can happen outside the ELR,
@@ -65,9 +66,9 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const report = reports.get(nodeId)
     if (report === undefined) return []
     const candidate = { ...report, nodeId, isEligible: eligible.includes(nodeId) }
-    // A leader epoch from the future is corruption, which the CRC misses because it does not cover that field.
+    // A leader epoch above the partition's current one means corruption. The batch CRC does not cover that field.
     if (report.lastEpoch > leaderEpoch) return [{ ...candidate, condition: 'unreadable', lastEpoch: leaderEpoch }]
-    // A replica that crashed earlier stays unverified, even if its last shutdown was clean.
+    // A replica that crashed earlier may have lost records then, even if its latest shutdown was clean.
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
@@ -76,8 +77,9 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 }
 
 /**
- * Whether an empty ELR log loses the election. Its disk may have been rolled back to before an unclean election that
- * reused its offsets. So it loses to a non-empty ELR log that is verified, ends no earlier, or proves that reuse.
+ * Whether an ELR member's empty log loses the election. Its disk may have been rolled back to before an unclean
+ * election that reused its offsets. It loses to a non-empty ELR log that is known to have lost nothing (`verified`),
+ * has an end offset at least as high, or has a leader epoch that proves the offsets were reused.
  */
 function isOutranked(log: Candidate, otherLogs: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): boolean {
   const { isEligible, condition, lastEpoch, deletedEpoch = -1, endOffset } = log
@@ -189,8 +191,8 @@ function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogE
 }
 
 /**
- * Whether `log` has all records of `other`, and more. A later leader epoch does not prove that: a former leader's
- * uncommitted records may have a later epoch than records that were committed after them.
+ * Whether `log` has all records of `other`, and more. A higher last leader epoch is no proof, because a former leader's
+ * uncommitted records may have a higher epoch than records that were committed afterwards.
  */
 function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage): boolean {
   if (log.endOffset <= other.endOffset) return false
@@ -199,7 +201,8 @@ function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage)
     return isPrefixOfUncleanWinner(log, partition) && (other.endOffset === 0 || hasLastRecordOf(log, other))
   }
   if (log.highWatermark >= other.endOffset) return true
-  // An empty log may have no leader epoch. Its deleted records were committed, so the last leader's log extends it.
+  // A log whose records were all deleted may report no leader epoch. Only committed records are deleted, so a longer
+  // log from the last leader's epoch must extend it.
   const isWithoutEpoch = (other.deletedEpoch ?? other.lastEpoch) < 0
   return (isWithoutEpoch && log.lastEpoch === partition.leaderEpoch - 1) || hasLastRecordOf(log, other)
 }

@@ -12,8 +12,9 @@ import { nextVoter } from './quorum/quorum-size.ts'
 
 const TICK_MS = 100
 /**
- * The interval of the checks for stalled metadata, and the numbers of failed checks after which a controller transfers
- * its leadership and a broker rejects clients. A process pause counts as only one check.
+ * Every `checkMs`, a broker checks that it can apply committed metadata. After `transferChecks` failed checks the
+ * active controller transfers its leadership, and after `rejectChecks` a broker rejects clients. Counting checks
+ * instead of time makes a process pause count only once.
  */
 const STALL = { checkMs: 500, transferChecks: 4, rejectChecks: 6 }
 /** Without contact for this long, a member is down even if its connection is open. */
@@ -77,7 +78,7 @@ export class Membership {
   }
 
   start(): void {
-    // A new cluster tolerates no failure until its learners are voters, so their promotion does not wait for a tick.
+    // Promote learners as soon as the metadata changes, because a new cluster tolerates no failure until they vote.
     this.#options.store.onImage(() => {
       if (this.#options.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
       return null
@@ -128,7 +129,7 @@ export class Membership {
 
   /**
    * Whether only this leader's slow fsync blocks the next commit, as when just a bare majority is reachable. False if
-   * the followers' disks are also slow, because each new leader would then transfer its leadership in vain.
+   * the followers' disks are also slow, because transferring leadership to one of them would not help.
    */
   #blocksCommit(): boolean {
     if (this.#syncRunningMs < STALL.checkMs) return false
@@ -194,7 +195,7 @@ export class Membership {
     }
   }
 
-  /** Stores changed addresses in the quorum, so that members find each other after a full restart. */
+  /** Writes members' changed addresses to the Raft membership, so that they find each other after all restart. */
   async #recordAddresses(): Promise<void> {
     const { quorum, network } = this.#options
     if (quorum.members.length < 2) return

@@ -21,8 +21,9 @@ export interface MinInSyncPolicyOptions {
   /** The min.insync.replicas of this broker's static configuration. */
   readonly staticSetting: MinInSyncSetting
   /**
-   * Whether brokers of protocol version 0 may still run, or return after a rollback. They ignore the ELR when they
-   * commit, and cannot compute the default, so the controller stores it as a topic setting marked `isAutomatic`.
+   * Whether brokers of inter-broker protocol version 0 may still run, or return after a rollback. They commit records
+   * regardless of the ELR, and cannot compute the default min.insync.replicas. The controller therefore stores that
+   * default as a topic setting marked `isAutomatic`.
    */
   readonly hasOlderBrokers: () => boolean
 }
@@ -76,8 +77,8 @@ export class MinInSyncPolicy {
   }
 
   /**
-   * The records that follow from changes without a config record: another replication factor, another static setting, a
-   * raised feature level, or a change by an older controller.
+   * The records that update stored defaults and ELRs after a change that `effectsOf` does not see: a new replication
+   * factor, a changed static setting, a raised feature level, or a change made by an older release's controller.
    */
   corrections(): readonly MetadataRecord[] {
     return [...this.#options.image.topics()].flatMap(topic => this.#reconcileTopic(topic, NONE_PENDING, undefined))
@@ -97,7 +98,7 @@ export class MinInSyncPolicy {
       const record = { type: 'config', resource: 'topic', name: topic.name, key: MIN_IN_SYNC, value } as const
       records.push(value === null ? record : { ...record, isAutomatic: true })
     }
-    // From protocol version 1, a leader commits nothing until it has cleared the ELR itself.
+    // From protocol version 1, the controller need not update the ELR: a leader clears it before committing records.
     if (!this.#options.hasOlderBrokers()) return records
     const setting = this.#lowestSetting(value, pendingSettings)
     for (const partition of topic.partitions) {
@@ -108,7 +109,10 @@ export class MinInSyncPolicy {
     return records
   }
 
-  /** The default to store for a topic. Its removal must lower no broker's minimum, unless an operator requests that. */
+  /**
+   * The default min.insync.replicas to store on a topic, or null for none. While older brokers may run, a stored value
+   * is removed only if that lowers no broker's minimum, or if an operator is setting a cluster-wide value.
+   */
   #nextStoredDefault(
     { partitions }: TopicImage,
     storedValue: string | null,
@@ -142,7 +146,7 @@ export class MinInSyncPolicy {
     if (topicSetting !== null) return topicSetting
     const settings = [nodeId, ...image.brokers.keys()].map(id => this.#brokerSetting(id, pendingSettings))
     if (settings.includes(1)) return 1
-    // A broker without a setting has the lowest value: its default is at most 2, or 1 with protocol version 0.
+    // No broker is set to 1 here, so the default is the lowest value: at most 2, or 1 with protocol version 0.
     if (settings.includes(null)) return hasOlderBrokers() ? 1 : null
     return Math.min(...(settings as number[]))
   }

@@ -3,7 +3,8 @@
 /** The response to a joining broker that requests a node id, or wants to use its configured one. */
 export type NodeIdResponse =
   /**
-   * A newly assigned id comes with the disconnected members, which may include the requester. Older releases omit them.
+   * With a newly assigned id, `absent` lists the disconnected members, so that the requester can detect that it is one
+   * of them and has lost its data. Older releases omit `absent`.
    */
   | { readonly nodeId: number; readonly absent?: readonly AbsentMember[] }
   /** The id is in use. */

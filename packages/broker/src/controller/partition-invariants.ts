@@ -93,7 +93,10 @@ function completenessViolation(before: PartitionImage, after: PartitionImage, ev
   return unprovenReplica === undefined ? null : `broker ${unprovenReplica} may lack committed records`
 }
 
-/** Removing a replica must leave the minimum ISR, unless that replica was being added and has not caught up. */
+/**
+ * Checks that the ISR still has min.insync.replicas members after a replica is removed. A replica that a reassignment
+ * was adding, and that has not caught up, may always be removed.
+ */
 function reassignmentViolation(
   before: PartitionImage,
   after: PartitionImage,

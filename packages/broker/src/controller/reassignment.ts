@@ -33,9 +33,9 @@ export function cancelReassignment(partition: PartitionImage, context: ElectionC
 }
 
 /**
- * Completes the reassignment once every new replica is in the ISR and the target has the minimum ISR. Unless the whole
- * target is in sync, it also needs as many in-sync replicas as the original replicas have now: a healthy replica is
- * never traded for one that is down.
+ * Completes the reassignment once every new replica is in the ISR and the target replicas meet the minimum ISR size.
+ * Unless all target replicas are in sync, at least as many target replicas as original replicas must be in sync, so
+ * that a healthy replica is never replaced by one that is down.
  */
 export function finishReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage {
   if (!isReassigning(partition)) return partition

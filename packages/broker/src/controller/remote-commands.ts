@@ -1,4 +1,5 @@
-// The commands that change the remote logs and claim the object store. They alone decide which objects are valid.
+// Controller commands that change the remote logs and set the cluster's object store. Only the metadata that they
+// commit decides which objects in the store are valid.
 
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -16,19 +17,22 @@ type StoreState = Omit<RemoteStoreRecord, 'type'>
 type Controller = Pick<Commands, 'image' | 'execute'>
 
 export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
-  | /** Adds a segment uploaded to `storeId`. Its `sequence` must equal the remote log's, which starts at 0. */
+  | /**
+     * Adds a segment uploaded to `storeId`. Its `sequence` must equal the remote log's change counter (initially 0).
+     */
   { readonly kind: 'append'; readonly storeId: string; readonly segment: RemoteSegment }
-  /** Deletes the records below `offset`, which may lie beyond the end. */
+  /** Deletes the records below `offset`, which may exceed the remote log's end offset. */
   | { readonly kind: 'trim'; readonly offset: number }
-  /** Drops all segments, and keeps the start offset, so that the local records stay. */
+  /** Drops all remote segments. Does not advance the start offset, so the local records are not deleted. */
   | { readonly kind: 'clear' }
   /** Records that all segments that begin below `offset` have been copied to the object store `storeId`. */
   | { readonly kind: 'copied'; readonly storeId: string; readonly offset: number }
 )
 
 /**
- * Commits the changes of partition leaders, at most one per partition. Returns an error name for each; INVALID_REQUEST
- * means that it no longer fits the remote log. After an ApiError the changes may or may not have been committed.
+ * Commits the remote log changes that partition leaders request, at most one per partition. Returns an error name for
+ * each change; INVALID_REQUEST means that it conflicts with the remote log's current state. After an ApiError the
+ * changes may or may not have been committed.
  */
 export function changeRemoteLogs(
   controller: Controller,
@@ -48,13 +52,16 @@ export function changeRemoteLogs(
   return controller.execute<readonly ErrorName[] | ApiError>('change_remote_logs', decide, rejection => rejection)
 }
 
-/** Whether any segment's object is in the cluster's own store. */
+/** Whether any remote segment is in this cluster's object store, rather than in one that it was restored from. */
 export function hasOwnSegments(image: MetadataImage): boolean {
   for (const { log } of image.remote.all()) if (log.segments.some(({ origin }) => origin === undefined)) return true
   return false
 }
 
-/** Switches the object store to `storeId`, unless `previousId` has segments. Callers read the result from the image. */
+/**
+ * Switches the cluster's object store from `previousId` to `storeId`, unless `previousId` contains segments. Callers
+ * must check the metadata image to see whether the switch happened.
+ */
 export function claimStore(
   controller: Controller,
   storeId: string,
@@ -73,13 +80,13 @@ export function recordCut(controller: Controller, storeId: string, lastCutMs: nu
   return updateStore(controller, { storeId, lastCutMs }, store => store?.storeId === storeId)
 }
 
-/** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
+/** Records that the backup as of `lastCutMs` is about to be deleted. Does nothing if a newer backup is recorded. */
 export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
   const expiredStore = { storeId, lastCutMs, isCutExpired: true }
   return updateStore(controller, expiredStore, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
 }
 
-/** Commits `next` if `isExpected` accepts the committed state of the store. */
+/** Commits `next` as the object store's metadata if `isExpected` accepts the current metadata. */
 function updateStore(controller: Controller, next: StoreState, isExpected: (store: StoreState | null) => boolean) {
   const record = { type: 'remote-store', ...next } as const
   const decide = () => ({ records: isExpected(controller.image.remote.store) ? [record] : [], respond: () => null })

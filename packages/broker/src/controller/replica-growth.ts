@@ -37,7 +37,7 @@ export class ReplicaGrowth {
         replicationFactor,
         isSpread: false
       })
-      // A replica that is temporarily down is not replaced.
+      // Keep only the moves that remove no replica, so that a replica that is temporarily down is not replaced.
       const expansions = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
       reassignments.push(...expansions.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
     }

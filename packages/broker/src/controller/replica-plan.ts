@@ -1,4 +1,4 @@
-// The released entry point `@streambus/broker/replica-plan`.
+// Re-exports the replica planner for the public entry point `@streambus/broker/replica-plan`.
 export {
   type HeldPartition,
   type PlannedMove,

@@ -17,7 +17,10 @@ export interface CoordinatorsOptions
 export interface Coordinators {
   readonly groups: Groups
   readonly transactions: Transactions
-  /** Loads and unloads shards. Called once the partitions are open, and after every leadership change. */
+  /**
+   * Loads and unloads shards (the coordinator state of one internal topic partition each). Called once the partitions
+   * are open, and after every leadership change.
+   */
   onLeadershipChange(): void
   /**
    * Called after a test has advanced broker time. Resolves when the removal of all expired state is committed. Rejects

@@ -8,8 +8,8 @@ interface MetadataAccess {
 }
 
 /**
- * Resolves when this broker has applied its metadata. If the partition is unknown, the broker first catches up with the
- * controller. Returns null if this broker is not the partition's leader.
+ * Resolves when this broker has applied the metadata changes that it has received. If the partition is unknown, the
+ * broker first catches up with the controller. Returns null if this broker is not the partition's leader.
  */
 export function pendingLeadership({ nodeId, controller, peers }: MetadataAccess, topic: string, index: number) {
   const leader = controller.image.topicByName(topic)?.partitions[index]?.leader

@@ -37,7 +37,10 @@ import { beginsTransaction, TransactionStart, type TransactionVerifier } from '.
 
 const TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_PER_CLOCK_READING = 32
-/** Maximum record bytes that are copied for a later event loop turn. Any excess is appended immediately. */
+/**
+ * The most record bytes that a request may postpone to a later event loop turn, which requires copying them in memory.
+ * Any excess is appended immediately.
+ */
 const POSTPONED_BYTES_MAX = 8 * 1024 * 1024
 const LEADER_HINT_SINCE = 10
 const ABORTABLE_SINCE = 11
@@ -69,7 +72,7 @@ export function produceHandler(services: ProduceServices): HandlerOf<typeof prod
   }
 }
 
-/** Appends a batch of the broker's own PartitionWriter as a request with acks=all would. The caller checks the ACLs. */
+/** Appends a batch that the broker itself produces (PartitionWriter), as with acks=all. The caller checks the ACLs. */
 export async function produceBatch(
   services: ProduceServices,
   { topic, index }: { readonly topic: string; readonly index: number },
@@ -349,7 +352,7 @@ class ProduceCall {
     this.#postponedAppends.push(() => this.#producePartition(topic, copy, response))
   }
 
-  /** Produces the postponed partitions from the next turn on. The connection's later requests wait for them. */
+  /** Appends the postponed batches, starting in the next event loop turn. The connection's later requests wait. */
   #schedulePostponed(): void {
     const { clock } = this.#services
     const postponedAppends = this.#postponedAppends

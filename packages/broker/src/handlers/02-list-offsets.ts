@@ -30,7 +30,7 @@ const START_TIMESTAMPS: ReadonlySet<number> = new Set([
   LATEST_TIERED,
   EARLIEST_PENDING_UPLOAD
 ])
-/** The default and maximum wait for a commit. It is shorter than every client's request timeout. */
+/** The default and maximum wait for appended records to be committed. Shorter than every client's request timeout. */
 const WAIT_MS_MAX = 5_000
 /** How long a start offset lookup waits to download the remote index that contains its leader epoch. */
 const EPOCH_WAIT_MS = 500
@@ -59,7 +59,7 @@ type PartitionResponse = ResponseOf<typeof listOffsetsApi>['topics'][number]['pa
 
 type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 'settings'>
 
-/** Waits for pending commits, so that the end offset includes the records that were acknowledged with acks=1. */
+/** Waits until the appended records are committed, so that the end offset includes those acknowledged with acks=1. */
 export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typeof listOffsetsApi> {
   const { partitions, clock } = services
   // Pipelined, so that waiting for a commit does not block Produce requests on the same connection.
@@ -111,7 +111,10 @@ interface Lookup {
   readonly needsRemoteEpochs: boolean
   /** The partitions whose appended records were not committed in time. */
   readonly uncommittedLeaders: ReadonlySet<Leadership>
-  /** Responses to timestamp searches that found no record. A newer leader may have a matching record. */
+  /**
+   * Responses to timestamp searches that found no record. They require confirming that this broker is still the leader,
+   * because a newer leader may have a matching record.
+   */
   readonly unconfirmed: UnconfirmedResponse[]
   /** Each promise adds a partition to the response, once its remote data has arrived. */
   readonly downloads: Promise<void>[]
@@ -181,7 +184,10 @@ function lookUp(
   }
 }
 
-/** Retries a lookup after a download. If that takes too long, a start offset is returned without its leader epoch. */
+/**
+ * Retries a lookup after downloading the remote data that it needs. If the download takes too long, a start offset is
+ * returned without its leader epoch.
+ */
 async function lookUpRemote(
   services: ListOffsetsServices,
   name: string,

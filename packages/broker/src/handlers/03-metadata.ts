@@ -21,7 +21,10 @@ type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 /** From this version on, a topic may be requested by id, and its name in the response may be null. */
 const TOPIC_ID_SINCE = 12
 
-/** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
+/**
+ * Describing and encoding this many partitions takes a few milliseconds. Larger responses are built over several event
+ * loop turns.
+ */
 const UNSLICED_PARTITIONS_MAX = 2_000
 
 type Response = HandlerResponse<ResponseOf<typeof metadataApi>>
@@ -106,7 +109,7 @@ function describeAll(services: MetadataSources, call: MetadataCall): Response | 
   return buildResponse(services, call, { topics, describe: topic => describe(services, topic, call) })
 }
 
-/** Builds a small response synchronously, and a large one time-sliced. */
+/** Builds a small response synchronously, and a large one over several event loop turns. */
 function buildResponse<T>(
   services: MetadataSources,
   call: MetadataCall,

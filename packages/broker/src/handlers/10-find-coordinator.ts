@@ -1,5 +1,5 @@
-// Handles FindCoordinator v0–6: returns the coordinator of a group or a transactional id. v1: other types
-// than groups. v4: many keys per request. Old librdkafka enables LZ4 only when it sees this key.
+// Handles FindCoordinator v0–6: returns the coordinator of a group or a transactional id. v1: key types other than
+// group. v4: many keys per request. Old librdkafka versions enable LZ4 only if the broker advertises this API.
 import { Errors, findCoordinatorApi } from '@streambus/protocol'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Access } from '../security/access.ts'

@@ -47,7 +47,7 @@ export function exportMetadataHandler(
   })
 }
 
-/** A backup fetches the records of remote segments, so it does not need their list, which can be very long. */
+/** Omits remote segment metadata, which can be very large. A backup fetches those segments' records instead. */
 function isExported({ type }: MetadataRecord): boolean {
   return type !== 'remote-log' && type !== 'remote-store'
 }

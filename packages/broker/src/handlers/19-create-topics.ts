@@ -18,7 +18,7 @@ const CONFIGS_SINCE = 5
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 6
 
-/** The topics of one command are created atomically, and planning them blocks the event loop. */
+/** The most topics per controller command. A command is atomic, and blocks the event loop while it plans its topics. */
 const TOPICS_PER_COMMAND = 200
 
 type TopicRequest = CreateTopicsRequest['topics'][number]

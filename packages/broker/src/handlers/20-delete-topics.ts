@@ -108,7 +108,7 @@ async function deleteTopic(
   if (topic !== undefined && result?.errorCode === Errors.NONE.code) {
     return { name: topic.name, topicId: topic.id, errorCode: Errors.NONE.code }
   }
-  // Reporting an unknown topic here would stop the client from retrying a deletion that failed.
+  // Return the controller's error. An unknown-topic error would stop the client from retrying the failed deletion.
   if (result !== null && result.errorCode !== Errors.UNKNOWN_TOPIC_ID.code) return { ...target, ...result }
   if (!isMetadataCurrent) return { ...target, ...STALE_METADATA_ERROR }
   const error = target.name === null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION

@@ -24,7 +24,7 @@ export interface DeleteRecordsDependencies {
   readonly controller: TrimController
 }
 
-/** A requested partition whose remote log start must be moved before the local one. */
+/** A requested partition whose start offset must advance in the remote log before it does in the local log. */
 interface RemoteTrim {
   readonly leader: Leadership
   readonly offset: number
@@ -78,7 +78,10 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
   })
 }
 
-/** The partitions to wait for: records that were acknowledged with acks=1 can be deleted once they are committed. */
+/**
+ * The partitions whose high watermark must catch up first. The request may cover records that were acknowledged with
+ * acks=1, and only committed records can be deleted.
+ */
 function leadersAwaitingCommit(
   { partitions }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>

@@ -31,7 +31,7 @@ export function offsetForLeaderEpochHandler(
     if (typeof leader === 'string') return errorResponse(request, leader)
     const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
     const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
-    // If the client knows a later epoch, this leader may be stale and must be confirmed before it responds.
+    // If the client knows a later leader epoch, confirm that this broker is still the leader before responding.
     if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmedResponses.push({ leader, response })
     return response
   }

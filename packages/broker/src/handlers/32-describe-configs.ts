@@ -25,7 +25,7 @@ export function describeConfigsHandler(services: DescribeConfigsServices): Handl
   return handler(describeConfigsApi, async (request, { apiVersion, access }) => {
     const { resources } = request
     const { clock, image, nodeId } = services
-    // Duplicates would let a small request cause an unbounded response.
+    // Reject repeated resources, which would let a small request cause an unbounded response.
     const duplicateKeys = repeatedResources(resources)
     const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
       const { resourceType, resourceName } = resource

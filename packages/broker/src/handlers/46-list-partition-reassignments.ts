@@ -32,7 +32,8 @@ export function listPartitionReassignmentsHandler({
 }
 
 function describeReassignment({ index, replicas, adding = [], removing = [] }: PartitionImage) {
-  // A replica added by a superseded reassignment is in both lists, but Kafka's tools expect them to be disjoint.
+  // A replica added by a superseded reassignment is in both `adding` and `removing`, but Kafka's tools expect the two
+  // lists to be disjoint.
   const addingReplicas = adding.filter(nodeId => !removing.includes(nodeId))
   return { partitionIndex: index, replicas, addingReplicas, removingReplicas: removing }
 }

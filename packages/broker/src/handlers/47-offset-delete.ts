@@ -14,7 +14,8 @@ export function offsetDeleteHandler(services: Services<'groups' | 'image'>): Han
       return { errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code, topics: [] }
     }
     const allowedTopics = new Set(topics.filter(({ name }) => access.isAllowed('READ', 'TOPIC', name)))
-    // Existence is checked only once, because a topic may be created or deleted while the coordinator writes.
+    // Remember which partitions exist now, so that the coordinator's results still match them if a topic is created or
+    // deleted while the offsets are being deleted.
     const existingPartitions = new Map<object, { topic: string; partition: number }>()
     for (const { name: topic, partitions } of allowedTopics) {
       for (const entry of partitions)

@@ -47,7 +47,7 @@ export function describeQuorumHandler(
   })
 }
 
-/** Converts Raft's indexes, which begin at 1, to end offsets, which are one past the last entry. */
+/** Describes the quorum as a partition. Raft log indexes begin at 1, and an end offset is the last index plus 1. */
 function quorumPartition(
   { term, leader, voters, learners, commitIndex }: QuorumDescription,
   hasDirectoryIds: boolean

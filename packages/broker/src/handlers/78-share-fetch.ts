@@ -26,7 +26,8 @@ type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][n
 type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
-  // Pipelined, so that the session's next request can end this long poll and its acknowledgements are not delayed.
+  // Pipelined, so that the session's next request can end this long poll instead of queuing behind it with
+  // acknowledgements.
   return pipelinedHandler(shareFetchApi, (request, context) => {
     const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
     if (session instanceof ShareSession) return respond(services, { request, context, session })

@@ -64,8 +64,8 @@ export interface LocalBroker {
 }
 
 /**
- * A single broker advertises the address of the client's session. In a cluster, all brokers must advertise the
- * registered addresses, because clients disconnect from a broker whose address seems to change.
+ * A standalone broker advertises the address chosen for the client's connection. In a cluster, all brokers must
+ * advertise the registered addresses, because clients disconnect from a broker whose address seems to change.
  */
 export function addressOf(
   broker: BrokerInfo,

@@ -6,7 +6,10 @@ import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { batchesOf, mapSequentially } from './time-slicing.ts'
 
-/** Each command costs one fsync of the metadata log, and planning it blocks the event loop. */
+/**
+ * The most resources per controller command. Each command costs one fsync of the metadata log, but a large one blocks
+ * the event loop while its changes are computed.
+ */
 const RESOURCES_PER_COMMAND = 200
 
 export type AlterConfigsServices = Services<'clock' | 'nodeId' | 'controller' | 'localProblem'>

@@ -60,7 +60,7 @@ export function describeSettings(
   }
 }
 
-/** Describes and validates settings for the admin APIs: the static configuration, overridden by the image. */
+/** Describes and validates settings for the admin APIs. Dynamic settings in the metadata image override static ones. */
 export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
   const { config, image } = options
   const layers = (): DynamicLayers => dynamicLayers(config, image)
@@ -108,8 +108,8 @@ const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 const DEAD_LETTER_PREFIX = 'errors.deadletterqueue.topic.name.prefix'
 
 /**
- * Validates a group's dead-letter topic only if it is in `changes`, so that a later change of the topic or the prefix
- * does not block the group's other settings. The topic need not exist yet.
+ * Validates a group's dead-letter topic, which need not exist yet. It is checked only if it is in `changes`, so that
+ * the group's other settings can still be altered after that topic or the required name prefix has changed.
  */
 function deadLetterSettingProblem(
   changes: ReadonlyMap<string, string>,

@@ -81,8 +81,8 @@ export interface UnconfirmedResponse {
 }
 
 /**
- * Overwrites the responses of stale leaders with a retriable error and `clearedFields`. Costs one request to
- * the controller, however many partitions there are.
+ * Checks that this broker still leads the partitions. Where it does not, overwrites the response with a retriable error
+ * and `clearedFields`. Costs one request to the controller, however many partitions there are.
  */
 export async function confirmLeaders(
   responses: readonly UnconfirmedResponse[],

@@ -9,8 +9,8 @@ export interface Feature {
 }
 
 /**
- * The inter-broker protocol version. Its lowest level is that of Kafka 4.0, the first release with the consumer
- * protocol (group.version 1) on by default; tools choose their requests by it.
+ * The inter-broker protocol version. Tools decide from its level which requests to send, so the lowest level is that of
+ * Kafka 4.0, the first release with the consumer protocol (group.version 1) on by default.
  */
 export const METADATA_FEATURE: Feature = {
   name: 'metadata.version',

@@ -25,7 +25,10 @@ export interface RequestContext {
   readonly bytesAtOnce: number
   /** Set by a handler that delayed its response. */
   waitResult: WaitResult | null
-  /** Ends a long poll: the time since `handle` returned does not count as latency. Call it at most once. */
+  /**
+   * Reports that a long poll has ended, so that the time since `handle` returned does not count as request latency.
+   * Call it at most once.
+   */
   unpark(): void
   /** Makes the connection's later requests wait for this one, although the handler is pipelined. */
   holdBack(): void
@@ -47,7 +50,7 @@ export class NoResponse<Res> {
   }
 }
 
-/** A large response that its handler has already encoded, in time slices. */
+/** A large response that its handler has already encoded, over several event loop turns. */
 export class EncodedResponse<Res> {
   readonly body: Res
   /** The body's bytes. */

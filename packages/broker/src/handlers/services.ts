@@ -33,7 +33,7 @@ export interface HandlerServices {
   /** The current broker settings, including the dynamic ones. */
   readonly settings: () => ConfigValues
   readonly configs: ConfigCatalogue
-  /** Validates a config change on this broker, where the controller cannot. Resolves with an error message or null. */
+  /** Runs the checks of a config change that only this broker can make. Resolves with an error message or null. */
   readonly localProblem?: (change: ConfigAlteration) => Promise<string | null>
   readonly hasAuthorizer: boolean
 
@@ -103,6 +103,6 @@ export interface LogDirPartition {
   readonly sizeBytes: number
   /** How far the replica's end is behind the high watermark; 0 for a leader. */
   readonly offsetLag: number
-  /** True while the replica is being copied here from another directory. */
+  /** True while the replica is being copied to this log directory from another one. */
   readonly isFuture: boolean
 }

@@ -25,8 +25,8 @@ export async function mapSequentially<T, R>(
 }
 
 /**
- * Starts `action` for the items in order and time-sliced, and then awaits all results. A request may name as many
- * groups as fit in a frame, and must not delay the heartbeats of other clients.
+ * Starts `action` for the items in order, over several event loop turns, and then awaits all results. One request may
+ * name a very large number of groups, and must not delay the heartbeats of other clients.
  */
 export async function mapConcurrently<T, R>(
   clock: Clock,

@@ -76,7 +76,8 @@ export class TransactionStart {
     if (!this.#isImplicit) {
       await this.#transactions.verify(this.#transactionalId, producer, new Map([[topic, new Set([index])]]))
     } else if (baseSequence === 0 || knownEpoch === producer.producerEpoch) {
-      // Within a known epoch the sequence need not be 0: franz-go keeps its sequences when it switches to KIP-890.
+      // If the partition knows the producer epoch, the base sequence need not be 0: franz-go does not reset its
+      // sequence numbers when it switches to the KIP-890 protocol.
       await this.#addPartition(producer, topic, index)
     } else if (producer.producerEpoch < knownEpoch) {
       // The transaction has ended, unknown to its producer. Only this error lets clients abort and continue.
@@ -101,7 +102,7 @@ export class TransactionStart {
 
   #startBatch(producer: ProducerIdAndEpoch): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
-    // Deferred by a microtask, so that the request's other partitions can join the batch.
+    // Deferred by a microtask, so that the request's other partitions are added in the same coordinator call.
     const whenAdded = Promise.resolve().then(() => {
       if (this.#pendingBatch === pendingBatch) this.#pendingBatch = null
       return this.#transactions.addPartitions(this.#transactionalId, producer, { partitions, version: 2 })

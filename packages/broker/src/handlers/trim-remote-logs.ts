@@ -1,4 +1,5 @@
-// The first step of DeleteRecords on tiered partitions: commits their new start offsets. Needs no object store.
+// For DeleteRecords on tiered partitions: commits the remote logs' new start offsets to the metadata log before any
+// local records are deleted. Does not access the object store.
 import type { ErrorName } from '@streambus/protocol'
 import type { Commands } from '../controller/controller.ts'
 import { changeRemoteLogs, type RemoteChange } from '../controller/remote-commands.ts'
@@ -13,7 +14,10 @@ export function needsTrim({ remote, settings, clientLogStart, highWatermark }: R
   return isTiered && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
 }
 
-/** Resolves with a retriable error for each partition whose trim may not have been committed. */
+/**
+ * Advances the remote logs' start offsets. Resolves with a retriable error for each partition whose change may not have
+ * been committed.
+ */
 export async function trimRemoteLogs(
   controller: TrimController,
   offsets: ReadonlyMap<Leadership, number>

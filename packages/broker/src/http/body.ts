@@ -47,7 +47,7 @@ export function readLimited(request: IncomingMessage, bytesMax: number): Promise
   return promise
 }
 
-/** The time limit for sending a streamed response, because its source may use much memory until then. */
+/** The time limit for sending a streamed response, whose source may use much memory until the response ends. */
 const STREAM_MS_MAX = 300_000
 
 type BodyChunks = NonNullable<AdminResponse['pieces']>

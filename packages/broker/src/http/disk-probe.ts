@@ -5,7 +5,7 @@ const PROBE_FILE = '.health'
 const FILE_BYTES = 32
 /** A result is cached for this long, so that health requests cannot keep the disk busy. */
 const RESULT_CACHE_MS = 1_000
-/** Disk-full error codes. The probe ignores them, because the free space check reports a full disk. */
+/** The test write ignores these disk-full errors, because the free space check reports a full disk. */
 const DISK_FULL_CODES = new Set(['ENOSPC', 'EDQUOT'])
 
 interface ProbeState {
@@ -50,7 +50,7 @@ export class DiskProbe {
     return state === undefined || state.pendingWrite === null ? 0 : nowMs - state.startedMs
   }
 
-  /** Stops probing. A file with an fsync in flight is closed when the fsync completes. */
+  /** Stops the test writes. A file with an fsync in flight is closed when the fsync completes. */
   close(): void {
     this.#isClosed = true
     for (const state of this.#states.values()) if (state.pendingWrite === null) closeFile(state)

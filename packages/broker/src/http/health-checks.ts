@@ -27,7 +27,7 @@ export interface HealthSources {
   readonly heap: () => { readonly usedBytes: number; readonly limitBytes: number }
   /** Partitions whose compaction keeps failing. */
   readonly uncleanablePartitions: () => number
-  /** Users and ACLs of the cluster that this broker does not enforce. */
+  /** Warnings about users and ACLs that exist in the cluster but that this broker does not enforce. */
   readonly accessGaps: () => readonly string[]
   /** Why `metadata.version` should be raised now, or null. */
   readonly versionWarning: () => string | null
@@ -187,7 +187,10 @@ function combineResults(problems: readonly CheckResult[]): CheckResult {
   return { state, message: problems.map(({ message }) => message).join('; ') }
 }
 
-/** With no backup for this long and no remote segments, the operator has presumably turned the feature off. */
+/**
+ * If no object store is configured, no remote segments exist and the last backup is this old, the operator has
+ * presumably disabled backups on purpose, so the warning stops.
+ */
 const BACKUP_ABANDONED_MS = 24 * 3_600_000
 
 /**

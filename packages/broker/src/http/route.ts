@@ -42,7 +42,9 @@ export interface Route {
   readonly summary: string
   /** Whether the route requires a bearer token. Default: 'open'. */
   readonly access?: Access
-  /** The required cluster operation. Unset for routes that filter their response by ACL or that serve probes. */
+  /**
+   * The ACL operation required on the cluster. Unset for health probes and routes that filter their response by ACL.
+   */
   readonly clusterOperation?: Operation
   /** Rejects HEAD, because the route is too expensive to run for a response without a body. */
   readonly hasNoHead?: true

@@ -30,7 +30,7 @@ export interface HttpAccessOptions extends Telemetry {
 
 type HttpSecurity = Required<Pick<AdminServerOptions, 'tokens' | 'users' | 'accessOf'>>
 
-/** Throws a message for the operator if the token file is unusable. */
+/** Throws an error with a message for the operator if the token file is unusable. */
 export function httpSecurity(listener: 'ADMIN' | 'SCHEMA_REGISTRY', options: HttpAccessOptions): HttpSecurity {
   const { values } = options.config
   const isAdmin = listener === 'ADMIN'

@@ -29,7 +29,7 @@ const LIMITS = {
   requestMs: 30_000,
   keepAliveMs: 75_000,
   idleMs: 90_000,
-  /** How often the header and request timeouts are checked. Node's default would stretch 10 s to 40 s. */
+  /** How often Node checks the header and request timeouts. With its default, a 10 s timeout could take 40 s. */
   checkMs: 1_000
 }
 
@@ -57,7 +57,7 @@ export interface AdminServerOptions extends Telemetry {
   readonly users?: AdminUsers | null
   /** Returns a caller's permissions. Unset if no authorizer is configured. */
   readonly accessOf?: ((caller: RequestOrigin) => HttpAccess) | null
-  /** Whether a path is exempt from ACLs, for probes and Prometheus. Default: no path is. */
+  /** Whether a path is exempt from ACLs, for health probes and Prometheus. Default: no path is. */
   readonly isOpen?: (path: string) => boolean
   /** The TLS configuration. Without it, the server uses plaintext HTTP. */
   readonly tls?: AdminTls | null
@@ -77,7 +77,7 @@ export interface AdminTls {
   readonly handshaker: TlsHandshaker
   /** Whether a path is also served in plaintext. Other plaintext requests are redirected to https. */
   readonly isOpen: (path: string) => boolean
-  /** Whether the handshake used static settings that the metadata has since overridden. Default: never. */
+  /** Whether the socket's handshake used static TLS settings that dynamic ones have since replaced. Default: false. */
   readonly isOutdated?: (socket: Socket) => boolean
   /** Called when the server stops. */
   readonly close: () => void

@@ -58,7 +58,10 @@ export interface MetadataImage {
   records(): MetadataRecord[]
 }
 
-/** Limits the deleted topic ids in a snapshot to 230 kB. Directories of topics deleted earlier are quarantined. */
+/**
+ * Limits the deleted topic ids in a snapshot to 230 kB. A broker that missed an older deletion cannot tell that the
+ * topic was deleted, so it quarantines the topic's directories instead of removing them.
+ */
 export const DELETED_TOPICS_MAX = 10_000
 const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
@@ -94,7 +97,7 @@ export class MetadataState implements MetadataImage {
   readonly #nameByCollisionKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
-  /** Topics copied since the last `publish`. No reader has seen them, so they may be edited in place. */
+  /** The copy-on-write topic images made since the last `publish`. No reader has seen them, so they are mutable. */
   readonly #drafts = new Map<string, TopicDraft>()
 
   get topicCount(): number {
@@ -297,7 +300,10 @@ export class MetadataState implements MetadataImage {
     return draft
   }
 
-  /** After an unclean shutdown, bumps the broker's leader epochs so that clients detect lost records (KIP-320). */
+  /**
+   * After an unclean shutdown, bumps the leader epochs of the partitions that the broker leads, so that clients detect
+   * lost records (KIP-320).
+   */
   #registerBroker(record: Extract<MetadataRecord, { type: 'broker' }>): void {
     const { type: _, isClean, ...broker } = record
     const { nodeId } = broker

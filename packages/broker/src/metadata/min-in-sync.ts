@@ -2,7 +2,10 @@
 import type { PartitionImage, TopicImage } from './image.ts'
 
 export const MIN_IN_SYNC = 'min.insync.replicas'
-/** From this replication factor on the default is 2: one disk may be lost, and one broker may be down. */
+/**
+ * From this replication factor on, min.insync.replicas defaults to 2: committed records then survive the loss of one
+ * disk, and writes continue while one broker is down.
+ */
 const REPLICAS_FOR_MIN_ISR_2 = 3
 
 /** The configured min.insync.replicas, or null if it is unset and the default for the replication factor applies. */
@@ -28,7 +31,8 @@ export function effectiveMinInSync(setting: MinInSyncSetting, partition: Assignm
 
 /**
  * A topic's min.insync.replicas, or else `brokerSetting`. If the topic's value is a default that the controller stored
- * for older brokers (see MinInSyncPolicy), the larger of the two applies: the controller may rely on its value.
+ * for brokers of older releases (see MinInSyncPolicy), the larger of the two applies, because the controller may assume
+ * that at least the stored value is enforced.
  */
 export function minInSyncOfTopic(
   { configs, automatic }: TopicConfigs,

@@ -27,7 +27,7 @@ export interface MetadataPublisherOptions {
   }
   readonly partitions: LocalReplicas
   readonly coordinators: { onLeadershipChange(): void }
-  /** Called first for each change, so that dynamic settings take effect with the record that changed them. */
+  /** Called before the rest of each metadata change is applied, so that new dynamic settings already apply to it. */
   readonly applySettings: () => void
 }
 

@@ -33,11 +33,14 @@ export interface PartitionImage {
   /** The last leader epoch that began with an unclean election, if any. */
   readonly uncleanEpoch?: number
   /**
-   * The new leader's log end at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
-   * an election that does not record the end, as by an older controller, leaves the previous value in place.
+   * The new leader's log end at the unclean election that began `leaderEpoch`. Valid only if `leaderEpoch` equals
+   * `uncleanEpoch`, because some elections, such as those by an older controller, do not update this field.
    */
   readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
-  /** Set if the leader of `leaderEpoch` missed a record deletion. It must start its log at `offset` before serving. */
+  /**
+   * Set if the leader of `leaderEpoch` missed a record deletion. It must advance its log start offset to `offset`
+   * before it serves requests.
+   */
   readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
   /** The replicas that a reassignment in progress is adding and removing, if any. */
   readonly adding?: readonly number[]
@@ -167,7 +170,7 @@ export class RecordCodec {
     return values.map(value => this.#recordOf(value))
   }
 
-  /** Decodes a single record, as data format 1 stored them. */
+  /** Decodes a single record that is not in an array, as version 1 of the on-disk data format stored records. */
   decode(bytes: Uint8Array): MetadataRecord {
     return this.#recordOf(this.#unpackr.unpack(bytes))
   }
@@ -213,7 +216,7 @@ export function versionNeededBy(record: MetadataRecord): number {
   return version
 }
 
-/** The size limit of a chunk. Each remote segment counts as one record, because it is about as large. */
+/** The most records per Raft entry or snapshot chunk. A remote segment counts as one, being about as large. */
 const RECORDS_PER_CHUNK = 1_000
 
 /** Splits the records of a whole image into Raft entries or snapshot chunks of bounded size. */

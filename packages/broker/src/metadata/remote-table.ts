@@ -10,17 +10,23 @@ export interface RemoteLogRecord extends RemoteBounds {
   readonly topicId: string
   readonly index: number
   readonly added: readonly RemoteSegment[]
-  /** The segments that begin below this offset have been copied after a restore, and lose their `origin`. */
+  /** Restored segments that begin below this offset are now in this cluster's object store, so `origin` is removed. */
   readonly copiedOffset?: number
 }
 
 export interface RemoteStoreRecord {
   readonly type: 'remote-store'
-  /** A random id that is also in the store's owner file. Each broker compares the two before it uses its store. */
+  /**
+   * A random id that is also written to the owner file in the object store. Each broker checks that the two match
+   * before it uses its configured store.
+   */
   readonly storeId: string
-  /** The time of the latest complete backup (cut) in this store. */
+  /** The time of the latest complete backup in this object store. */
   readonly lastCutMs?: number
-  /** True if the latest backup expired while backups were disabled. `tiered/stale-copy.ts` still needs `lastCutMs`. */
+  /**
+   * True if the latest backup expired while backups were disabled. `lastCutMs` is kept, because `tiered/stale-copy.ts`
+   * uses it to detect a cluster that runs on an outdated copy of the log directories.
+   */
   readonly isCutExpired?: boolean
 }
 
@@ -78,8 +84,9 @@ export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
 }
 
 /**
- * Splits a segment's `origin` into the URL prefixes to try, in order. There are several if the source cluster was
- * itself restored, because it may have copied the segment after its backup. The URLs contain no spaces.
+ * Splits a segment's `origin` at spaces into the URL prefixes to try, in order. There are several if the source cluster
+ * was itself restored: the segment may still be in the older object store, or the source cluster may have copied it to
+ * its own store after the backup. The URLs contain no spaces.
  */
 export function urlsOf(origin: string): string[] {
   return origin.split(' ')

@@ -43,7 +43,10 @@ export function takeHandle(tcpSocket: net.Socket): object | null {
   return handle
 }
 
-/** Adopts connections that another port has accepted and already read from. Their further input is copied. */
+/**
+ * Takes over connections that another listener has accepted and already read from. Their further input arrives in
+ * 'data' events, and is copied into the broker's read buffers.
+ */
 export const handoffAcceptor: Acceptor = {
   open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
     socket.on('data', (chunk: Buffer) => {

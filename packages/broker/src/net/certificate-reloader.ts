@@ -31,7 +31,7 @@ export class CertificateReloader {
   readonly #tls: ListenerTls
   readonly #probe: TlsProbe
   #state: TlsState
-  /** The error of the last attempt, so that it is logged once. */
+  /** The error of the last reload, kept so that a repeated error is logged only once. */
   #problem: string | null = null
   #timer: Timer | null = null
   #hasSeenMetadata = false

@@ -79,7 +79,7 @@ export class ChunkWriter {
     if (completedPart !== null && !Buffer.isBuffer(completedPart)) completedPart.release()
     const nowMs = clock.refresh()
     onChunkWritten(nowMs - this.#writtenMs)
-    // The response memory limit may just have evicted this connection.
+    // `onChunkWritten` may have closed this connection to enforce the response memory limit.
     if (this.#isClosed) return
     if (this.#partIndex === parts.length) {
       this.#isClosed = true

@@ -32,7 +32,7 @@ export interface SharedConnectionOptions {
   /** The memory budget for requests. */
   readonly budget: MemoryBudget
   readonly responseMemory: ResponseMemoryLimit
-  /** Shared by all listeners of the process. */
+  /** Divides event loop time among the connections of all listeners in the process. */
   readonly turns: ConnectionScheduler
 }
 
@@ -254,7 +254,8 @@ export class Connection implements OutboxOwner {
 
   #onFrame(frame: Buffer): boolean {
     this.#options.probe.requestFramed()
-    // The last read is an upper bound for a buffered frame's arrival: the socket is not read while frames wait.
+    // Use the time of the last read as the frame's arrival time. For a buffered frame it is a close upper bound,
+    // because the socket is not read while frames wait.
     const exchange = this.#outbox.enqueue(this.#lastActivityMs)
     this.#options.execute(frame, this.#options.session, exchange)
     if (this.#isClosed) return false
@@ -311,7 +312,7 @@ export class Connection implements OutboxOwner {
     this.#socket.resume()
   }
 
-  /** The caller must have read the request clock in this event loop turn. */
+  /** The caller must have refreshed the cached time of `clock` in this event loop turn. */
   #flush(): void {
     this.#outbox.flush()
     this.#endIfDone()

@@ -5,8 +5,8 @@ import type { MemoryBudget } from './memory-budget.ts'
 
 const LENGTH_BYTES = 4
 /**
- * The most that a frame's length field alone can allocate. It is not charged to the memory budget, because the
- * connection limit bounds it.
+ * The most memory that is allocated for a frame based only on its length field. It is not charged to the memory budget,
+ * because the connection limit bounds the total.
  */
 const UNTRUSTED_BYTES = 64 * 1024
 const TRUSTED_BYTES_MAX = 8 * 1024 * 1024
@@ -126,9 +126,9 @@ export class FrameReader {
   }
 
   /**
-   * Charges the backlog to the budget. A partly consumed backlog still occupies its whole buffer. Only a net decrease
-   * is released: a release wakes all waiters, so readers that released and reacquired bytes would wake each other
-   * forever.
+   * Charges the backlog's whole buffer to the memory budget, even if it is partly consumed. Only the difference from
+   * the previous charge is applied: every release wakes all waiting readers, so releasing and charging again would make
+   * them wake each other forever.
    */
   #chargeBacklog(): void {
     const backlogBytes =
@@ -180,7 +180,7 @@ export class FrameReader {
     const totalBytes = receivedBytes < LENGTH_BYTES ? LENGTH_BYTES : frameTotalBytes(buffer, start)
     const trustedBytes = Math.max(UNTRUSTED_BYTES, receivedBytes, this.#largestFrameBytes)
     let bufferBytes = Math.min(totalBytes, trustedBytes)
-    // If the budget is exhausted, start with the uncharged size, and grow when more data arrives.
+    // If the budget is exhausted, start with UNTRUSTED_BYTES or the bytes received, and grow when more data arrives.
     if (!this.#chargeBudget(bufferBytes)) bufferBytes = Math.min(bufferBytes, Math.max(UNTRUSTED_BYTES, receivedBytes))
     this.#partialFrame = this.#options.pool.take(bufferBytes)
     buffer.copy(this.#partialFrame, 0, start, end)

@@ -15,7 +15,7 @@ import type { OauthOptions } from './listener-oauth.ts'
 export interface SaslOptions extends OauthOptions {
   readonly config: Config
   readonly image: MetadataImage
-  /** Creates the probe of one connection. `isUser` tests whether a username exists. */
+  /** Creates the callbacks that report one connection's authentication. `isUser` tests whether a username exists. */
   readonly probeOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationProbe
 }
 

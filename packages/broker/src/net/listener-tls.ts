@@ -30,7 +30,7 @@ export class ListenerTls {
   /** Caches parsed keystores: key derivation takes tens of milliseconds, and the files are reread every ten seconds. */
   readonly #keystoreCache = new Map<string, Keystore>()
 
-  /** `requiresMapping`: the certificate is the client's only identity, so it has to match a mapping rule. */
+  /** `requiresMapping`: the certificate is the client's only identity, so it must match a principal mapping rule. */
   constructor(listener: string, host: { readonly disk: Disk; readonly clock: Clock }, requiresMapping: boolean) {
     this.#listener = listener
     this.#host = host

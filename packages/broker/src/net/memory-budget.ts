@@ -24,8 +24,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Reserves `bytes`, or returns false if they do not fit. A caller whose `heldBytes` are all the memory in use may
-   * exceed the budget, or a request larger than the budget could never complete.
+   * Reserves `bytes`, or returns false if they do not fit. `heldBytes` is what the caller has already reserved. The
+   * only user of the budget may exceed it, because a request larger than the budget could otherwise never complete.
    */
   tryTake(bytes: number, heldBytes = 0): boolean {
     if (this.#usedBytes > heldBytes && this.#usedBytes + bytes > this.#bytesMax) return false

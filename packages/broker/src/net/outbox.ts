@@ -10,7 +10,10 @@ import type { ConnectionScheduler } from './turns.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
 const BACKPRESSURE_BYTES = 256 * 1024
-/** The largest response buffer for a fast client. Sending records in one write is cheaper than streaming them. */
+/**
+ * The most bytes of one response that are read into memory for a client that reads quickly. Sending records in one
+ * write is cheaper than streaming them.
+ */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024
 /** A client counts as slow if writing a response or a chunk takes longer than this. */
 const SLOW_WRITE_MS = 1_000
@@ -98,7 +101,10 @@ export class Outbox implements Evictable {
   #heldBytes = 0
   /** The size of the last completed write, or 0 if it was slow. */
   #lastWriteBytes = 0
-  /** The largest write that the client read quickly. It is rounded up, because batches rarely fill a fetch limit. */
+  /**
+   * The size of the largest write that the client read quickly. It is rounded up to a power of two, because a response
+   * is usually somewhat smaller than the client's fetch limit.
+   */
   #fastReadBytes = 0
   #isSlow = false
   /** The writer of the first pending response, while that is being streamed. */
@@ -157,7 +163,7 @@ export class Outbox implements Evictable {
     return Math.floor(Math.max(RESPONSE_BYTES_MIN, Math.min(this.#fastReadBytes, shareBytes, BUFFERED_BYTES_MAX)))
   }
 
-  /** Reserves the slot for the response to a new request. */
+  /** Reserves the next position in the response queue for a new request. */
   enqueue(arrivedMs: number): Exchange {
     // A completed write may only have reached the kernel's buffer. A later request shows that the client has read it.
     if (this.#lastWriteBytes > this.#fastReadBytes && arrivedMs >= this.#lastWriteMs) {
@@ -176,7 +182,10 @@ export class Outbox implements Evictable {
     this.owner.onResponseReady()
   }
 
-  /** Sends the ready responses at the head of the queue. The request clock must have been read in this turn. */
+  /**
+   * Sends the ready responses at the head of the queue. The caller must have refreshed the cached time of `clock` in
+   * this event loop turn.
+   */
   flush(): void {
     if (this.#chunkWriter !== null || this.#isClosed) return
     let count = 0

@@ -1,4 +1,4 @@
-// Limits the memory of unsent responses by closing the connection that has read nothing for longest.
+// Limits the memory of unsent responses by closing the connection whose client has not read for the longest time.
 
 /** The bytes that a response may always buffer, however many connections there are. */
 export const RESPONSE_BYTES_MIN = 64 * 1024
@@ -43,7 +43,10 @@ export class ResponseMemoryLimit {
     this.#usedBytes -= bytes
   }
 
-  /** Records that a write of `holder` began or completed at `nowMs` and left unsent data. Evicts if over the limit. */
+  /**
+   * Records that a write on the connection `holder` began or completed at `nowMs` and left unsent data. Closes blocked
+   * connections if the memory limit is exceeded.
+   */
   markBlocked(holder: Evictable, nowMs: number): void {
     this.#blockedSinceMs.delete(holder)
     this.#blockedSinceMs.set(holder, nowMs)

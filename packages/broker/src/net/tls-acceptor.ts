@@ -104,7 +104,7 @@ export class TlsAcceptor implements Acceptor {
     return socket
   }
 
-  /** Gives the reason for a failed handshake. The socket's owner reports the close itself. */
+  /** Passes the reason for a failed handshake to `reject`. The socket's owner reports the closed connection. */
   #reportFailures(socket: tls.TLSSocket, { isComplete, details, reject }: Handshake): void {
     // Node.js clients verify the certificate after the handshake, and disconnect without an alert if they reject it.
     const hasClosedSilently = (): boolean =>

@@ -2,7 +2,10 @@
 import type { Clock } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 
-/** The bounds of one connection's time slice. Within them, the waiting connections share `SHARED_MS`. */
+/**
+ * A time slice is how long one connection may process requests per event loop turn. It is `SHARED_MS` divided among the
+ * waiting connections, within these bounds.
+ */
 const SLICE_MS_MAX = 4
 const SLICE_MS_MIN = 0.1
 const SHARED_MS = 8

@@ -42,7 +42,10 @@ export interface Instruments {
   readonly partitions: PartitionProbe
   readonly controller: ControllerProbe
   readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
-  /** Adapts a log probe that also writes log lines. */
+  /**
+   * Adapts the partition logs' event callbacks. If metrics are disabled, drops the append, flush and read events, and
+   * keeps the others because they also write to the broker log.
+   */
   readonly logs: (probe: LogProbe) => LogProbe
   readonly requestClock: RequestClock
 }
@@ -62,7 +65,7 @@ const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
   }
 }
 
-/** Binds the metrics that are collected before each scrape, and the probes that live as long as the broker. */
+/** Registers the collectors that run before each scrape, and creates the subsystems' event callbacks (probes). */
 export function connectInstruments(options: InstrumentOptions): Instruments {
   const { metrics, view, clock, settings, listeners, pool, fetchPool, openFiles } = options
   const requestClock = new RequestClock(clock, metrics.isEnabled)

@@ -13,7 +13,10 @@ import type { TrackedRequest } from '../net/pipeline/request-probe.ts'
 const PHASES = ['queue', 'local', 'commit', 'remote', 'response_queue', 'send'] as const
 export type Phase = (typeof PHASES)[number]
 
-/** By API, the phase between the handler's return and the response, apart from long polling. Default: commit. */
+/**
+ * By API: the phase to which the time between the handler's return and the response is attributed, excluding long
+ * polls. Default: `commit`.
+ */
 const COMPLETION_PHASES: Readonly<Record<string, Phase>> = { Fetch: 'local', JoinGroup: 'remote', SyncGroup: 'remote' }
 
 export function completionPhaseOf(apiName: string): Phase {

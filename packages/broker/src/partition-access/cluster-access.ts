@@ -29,7 +29,10 @@ import { InFlightLimit, type Router } from './router.ts'
 /** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
 const READ_TIMEOUT_MS = 12_000
 export const WRITE_TIMEOUT_MS = 15_000
-/** How long a write retries while the partition is leaderless, as it is while the controller compares logs. */
+/**
+ * How long a write retries while the partition is leaderless, for example while the controller compares the replicas'
+ * logs to elect a leader.
+ */
 export const WRITE_LEADERLESS_MS = 2_000
 /** The limit of reads, and separately of appends, in flight to one peer. */
 const PEER_REQUESTS_MAX = 4
@@ -172,7 +175,7 @@ export interface DataAccess {
   readonly reader: PartitionReader
   readonly writer: PartitionWriter
   readonly router: Router
-  /** Sends a partition, offset, share state or abort RPC to any broker, this one included. */
+  /** Sends an RPC to any broker, this one included: for partition data, offsets, share state or a transaction abort. */
   readonly broker: (brokerId: number) => PeerCall
 }
 

@@ -30,7 +30,7 @@ import {
 
 /** How long a request waits for earlier appends to be committed. */
 const COMMIT_WAIT_MS = 1_000
-/** How long a read waits for the high watermark of a new leader; below the timeout of an inter-broker RPC. */
+/** How long a read waits for a new leader's high watermark to catch up. Shorter than the inter-broker RPC timeout. */
 const NEW_LEADER_WAIT_MS = 4_000
 /** How long an attempt waits for the object store. The router retries, and the download continues meanwhile. */
 const REMOTE_WAIT_MS = 3_000
@@ -46,7 +46,7 @@ export class LocalReader implements PartitionReader {
   async offsets({ topic, partitions, timestamp }: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
     const leaders = partitions.map(index => this.#partitions.leader(topic, index))
     const leaderships = leaders.filter(leader => typeof leader !== 'string')
-    // As in ListOffsets: the end offset includes what was acknowledged with acks=1.
+    // As in ListOffsets, wait for pending commits, so that the end offset includes records acknowledged with acks=1.
     await untilAllCommitted(
       leaderships.filter(leader => !leader.isUnderMinIsr),
       COMMIT_WAIT_MS
@@ -184,7 +184,7 @@ export interface ProduceResult {
 
 export interface LocalWriterOptions {
   readonly partitions: Pick<ReplicaManager, 'leader'>
-  /** The Produce handler, so that both paths have the same checks and metrics. */
+  /** The Produce handler, so that these appends have the same checks and metrics as Produce requests. */
   readonly produce: (topic: string, partition: number, batch: Buffer, timeoutMs: number) => Promise<ProduceResult>
 }
 
@@ -214,7 +214,7 @@ export class LocalWriter implements PartitionWriter {
         typeof leader === 'string' ? leaderError(leader) : committedPosition(leader, request.producerId)
       )
     )
-    // A deposed leader does not know the producer's latest batches.
+    // Confirm the leadership for every result, because a deposed leader may lack the producer's latest batches.
     return confirmLeaderships(leaders, outcomes, () => true)
   }
 }

@@ -36,7 +36,7 @@ export function nextRepairStep(partition: PartitionImage, replica: CorruptReplic
   const { nodeId, repairState, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
   const otherIsrMembers = isr.filter(id => id !== nodeId)
   if (leader === nodeId && otherIsrMembers.length === 0 && isUnreadable) {
-    // An unclean election has accepted the loss of this replica's records, and no available replica has any.
+    // An unclean election chose this unreadable replica, so no available replica has records and the loss is accepted.
     if (uncleanEpoch === leaderEpoch || uncleanEpoch > unreadableEpoch) return 'replace'
     // Once the partition is leaderless, the controller can hold another election, including an unclean election.
     return eligible.length > 0 ? 'resign' : 'yield'

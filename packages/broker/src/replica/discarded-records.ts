@@ -9,10 +9,10 @@ import { discardedPath } from './partition-files.ts'
 /** The bytes that one step reads, writes and fsyncs on the event loop. */
 const STEP_BYTES = 4 * 1024 * 1024
 
-/** The copy leaves this share of the disk free, because the directory's other partitions need it. */
+/** The fraction of the disk that saving discarded records leaves free for the log directory's other partitions. */
 const FREE_FRACTION_MIN = 0.05
 
-/** The fields of a Replica that the copy reads. `log` changes when the replica moves to another log directory. */
+/** The fields of a Replica that DiscardedRecords reads. `log` changes if the replica moves to another log directory. */
 interface Replica {
   readonly topicId: string
   readonly uncleanEpoch: number
@@ -47,7 +47,9 @@ export class DiscardedRecords {
     this.#nextOffset = fromOffset
   }
 
-  /** Saves the next batches. Returns true once the copy is complete and durable. Throws LogCorrupt or DiskError. */
+  /**
+   * Copies the next batches to `path`. Returns true once all are copied and fsynced. Throws LogCorrupt or DiskError.
+   */
   step(): boolean {
     const { log } = this.#replica
     const untilOffset = log.logEndOffset

@@ -6,8 +6,9 @@ export interface FetchWatcher {
 }
 
 /**
- * A sessionless fetch watches all its partitions for a few milliseconds. V8 gives a Set a new table whenever it becomes
- * empty, and keeps those tables until a major GC, so the usual single watcher stays out of the Set.
+ * The watchers of one partition. Sessionless fetches add and remove a watcher every few milliseconds, and each time a
+ * Set becomes empty, V8 allocates a hash table that only a major GC frees. So the first watcher, usually the only one,
+ * is stored in a field instead of the Set.
  */
 export class FetchWatchers {
   #firstWatcher: FetchWatcher | null = null

@@ -33,7 +33,10 @@ export interface RoleHost {
   readonly nodeId: number
   /** Undefined if there is no other broker to replicate with. */
   readonly replication?: ReplicationHost
-  /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
+  /**
+   * Called when a new leader has discarded its log, which ended at `logEndOffset`, to continue at the end offset of the
+   * remote segments.
+   */
   readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
   /** Called before `onRemoteRestart` if the leader has saved its records from `fromOffset` on in `directory`. */
   readonly onDivergedSaved?: (replica: Replica, fromOffset: number, directory: string) => void
@@ -97,7 +100,8 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { logEndOffset } = log
   if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
   mark('a new leader continues after the remote segments')
-  // The records are saved in two parts, so that a retry after the truncation does not overwrite the first part.
+  // Quarantine the records above and below the remote end offset separately, so that a retry after the truncation does
+  // not overwrite the copy of those above it.
   saveDiscarded(replica, remote.endOffset, host)
   // Truncate first, or a crash during the log reset could keep diverged records after the remote end offset.
   replica.truncateTo(remote.endOffset)
@@ -106,7 +110,10 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   host.onRemoteRestart?.(replica, logEndOffset)
 }
 
-/** Saves the records from `offset` on if an unclean election may have discarded them. Throws DiskError. */
+/**
+ * Copies the records from `offset` on to a quarantine directory if the log predates the last unclean election. Throws
+ * DiskError.
+ */
 function saveDiscarded(replica: Replica, offset: number, host: RoleHost): void {
   const { log, uncleanEpoch } = replica
   const fromOffset = Math.max(offset, log.logStartOffset)
@@ -131,7 +138,10 @@ function commonEndOffset({ log }: Replica, remote: RemoteLog): number {
   return log.logStartOffset
 }
 
-/** Moves the local log start past lost records that the remote segments have, because local reads would skip them. */
+/**
+ * Moves the local log start past records that are lost locally but exist in remote segments, so that reads use the
+ * remote segments instead of skipping those records.
+ */
 function dropUploadedLoss(replica: Replica): void {
   const { remote, log } = replica
   if (remote === null || remote.segments.length === 0) return
@@ -148,7 +158,7 @@ function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean
   const { logStartOffset, logEndOffset } = log
   if (lastSegment === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch))
     return false
-  // If the last record was written after the unclean election, its leader has already compared the logs.
+  // A leader that wrote the last record after the unclean election had already checked its log against the remote log.
   if (log.epochOf(logEndOffset - 1) >= uncleanEpoch) return false
   if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < lastSegment.lastEpoch
   return log.epochOf(remote.endOffset - 1) !== lastSegment.lastEpoch

@@ -60,7 +60,7 @@ export class Housekeeping {
     this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
   }
 
-  /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
+  /** Checkpoints what crash recovery has checked and fsynced, so that a broker restart need not check it again. */
   checkpointRecovered(): void {
     for (const directory of this.#options.directories) {
       if (!directory.cleanStart) this.#backgroundTasks.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
@@ -79,7 +79,7 @@ export class Housekeeping {
   /** Applies retention to every replica now. The testkit calls this after it has advanced the clock. */
   async catchUp(): Promise<void> {
     const { clock, directories } = this.#options
-    // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
+    // Two passes, because retention deletes only fsynced records: the first pass rolls segments, which fsyncs them.
     for (const directory of [...directories, ...directories]) await runSliced(clock, this.#applyRetention(directory))
   }
 
@@ -108,9 +108,7 @@ export class Housekeeping {
     if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
   }
 
-  /**
-   * Not time-sliced: a log that was truncated between reading and writing its offsets would get too high a checkpoint.
-   */
+  /** Not time-sliced: if a log were truncated after its offsets were collected, its checkpoint would be too high. */
   #writeCheckpoints(directory: LogDirectory): void {
     const { disk, partitions, retentionClock } = this.#options
     directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
@@ -119,8 +117,8 @@ export class Housekeeping {
   }
 
   /**
-   * Saves the list of unreplicated partitions. Offline partitions stay listed, or the next start would recreate a
-   * missing partition as an empty log.
+   * Writes the log directory's list of unreplicated partitions. Offline partitions stay listed, or a broker restart
+   * would recreate a missing partition as an empty log.
    */
   #saveSoleReplicas(directory: LogDirectory): void {
     const { partitions } = this.#options

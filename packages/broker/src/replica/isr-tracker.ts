@@ -57,7 +57,7 @@ export interface IsrHost {
   readonly sessionTimeoutMs: () => number
   /** Compaction stops waiting for a follower that has not fetched for this long. Default: it waits forever. */
   readonly purgeWaitMsMax?: () => number
-  /** When this process last resumed from a pause. Followers are not blamed for fetches missed before then. */
+  /** When this process last resumed from a pause. Fetches missed before then do not count as follower lag. */
   readonly lastPauseEndMs: () => number
   /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
   readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
@@ -202,7 +202,10 @@ export class IsrTracker {
     return Math.max(0, offset)
   }
 
-  /** The followers that keep `replicatedOffset` below the high watermark, and how long each has been behind. */
+  /**
+   * The followers that delay tombstone removal by keeping `replicatedOffset` below the high watermark, and how long
+   * each has been behind.
+   */
   purgeHolds(highWatermark: number): { readonly brokerId: number; readonly ms: number }[] {
     const nowMs = this.#host.clock.monotonicMs()
     const laggingFollowers = this.#followers.filter(
@@ -301,12 +304,13 @@ export class IsrTracker {
   tick(leader: LeaderOffsets): void {
     const nowMs = this.#host.clock.monotonicMs()
     for (const follower of this.#followers) {
-      // A caught-up follower does not name the partition in its fetches until there are new records.
+      // Any fetch keeps a follower at the log end caught up, because it omits partitions that have no new records.
       if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
         follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
       }
       this.#updateJoining(follower, leader, nowMs)
-      // A corrupt leader may need the follower's log, which a resync would discard.
+      // A corrupt leader's compaction keeps waiting. Otherwise the follower might have to resync, discarding a log that
+      // the leader's repair needs.
       follower.isPurgeWaitOver = leader.needsRepair !== true && this.#hasPurgeWaitExpired(follower, nowMs)
     }
     if (this.#proposed !== null && nowMs >= this.#nextProposalMs) this.#send(this.#proposed, true)
@@ -329,9 +333,9 @@ export class IsrTracker {
   }
 
   /**
-   * True if nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the
-   * follower restarts. Membership in the ISR or ELR is no proof if the follower fetches below the high watermark or is
-   * unverified, because its disk may have been rolled back.
+   * True if nothing shows that the follower's log is a prefix of the leader's. An accepted fetch is proof only until
+   * the follower restarts. Membership in the ISR or ELR is no proof if the follower fetches below the high watermark or
+   * has had an unclean restart (`unverified`), because its disk may have been rolled back.
    */
   isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
     const isElectable = this.#roles.isr.includes(brokerId) || this.#possibleElr.includes(brokerId)
@@ -447,7 +451,8 @@ export class IsrTracker {
     if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
     // The metadata has already settled this proposal, or is about to.
     if (this.#proposed !== proposal || response.kind === 'superseded') return
-    // An older controller leaves the epoch unchanged if, by its own settings, the ISR is too small to clear the ELR.
+    // An unchanged partition epoch is a rejection too: a controller of an earlier release responds that way if, by its
+    // own settings, the ISR is too small to clear the ELR.
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
       mark('an ISR proposal is rejected')
       this.#proposed = null

@@ -32,7 +32,8 @@ const VALIDATION_SLICE_MS = 5
 const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
 /**
- * The transaction verification token of a producer that its coordinator has not verified. No marker has this offset.
+ * The verification guard (`admission`) of a producer that its coordinator has not verified. A valid guard is the offset
+ * of the last transaction marker of the producer, so this value never matches.
  */
 const NOT_VERIFIED = -2
 
@@ -88,8 +89,8 @@ export class Leadership {
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
-    // No CRC covers a batch's epoch. A corrupt epoch stays cached after its records are deleted, and would be
-    // attributed to new records.
+    // No CRC covers a batch's leader epoch, so the epoch cache may have a corrupt, too high epoch. That entry outlives
+    // its records, and new records would be attributed to it.
     if (replica.log.latestEpoch > epoch) replica.log.removeEmptyEpochs()
     replica.log.assignEpochStartOffset(epoch)
     const onLogStart = (): void => {
@@ -161,7 +162,7 @@ export class Leadership {
       const { topicId, index, log } = this.replica
       const onChange = (): void => this.#onIsrChanged()
       this.#isr = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
-      // An earlier leader wrote the tail, so no request would trigger its fsync.
+      // Fsync the records replicated from the previous leader, because no Produce request will trigger that fsync.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
     } else if (this.isStartCommitted) return

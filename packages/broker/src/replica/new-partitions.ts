@@ -16,9 +16,10 @@ interface NewPartition {
 }
 
 /**
- * Creating a partition while opening it would block the event loop on several fsyncs. A directory is built under a
- * temporary name, which the next start deletes, and renamed when its files are durable. If that fails, opening the
- * partition creates it. Returns null if no directory is missing. `isOpen`: this broker has the partition.
+ * Creates missing partition directories in advance, because creating one while opening it would block the event loop on
+ * several fsyncs. Each is built under a temporary name and renamed when its files are durable; broker startup deletes
+ * leftovers. After a failure, opening the partition creates the directory. Returns null if none is missing. `isOpen`:
+ * this broker has the partition.
  */
 export function createPartitionDirectories(
   options: ReplicaOpenerOptions,

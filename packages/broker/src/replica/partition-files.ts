@@ -8,7 +8,7 @@ const STRAY_SUFFIX = '-stray'
 /** The limit of a file name on common file systems. The longest topic name and partition index use all of it. */
 const NAME_BYTES_MAX = 255
 
-/** The path to rename a directory to for deletion. The next start deletes any directory with such a name. */
+/** The path to rename a directory to for deletion. Broker startup deletes any directory with such a name. */
 export function deletionPath(directory: string, topicId: string): string {
   return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
 }
@@ -27,7 +27,7 @@ export function markerPath(directory: string, topicId: string, kind: MarkerKind)
   return withSuffix(directory, `.${topicId}-${kind}`)
 }
 
-/** The directories of interrupted moves. */
+/** The `-future` and `-moved` directories left by interrupted replica moves between log directories. */
 export function findMarkers(disk: Disk, logDirectory: string): Marker[] {
   return disk.list(logDirectory).flatMap(({ name, isDirectory }) => {
     const [, index, topicId, kind] = /-(\d+)\.([^.]+)-(future|moved)$/.exec(name) ?? []
@@ -102,7 +102,7 @@ type RemovalReason = 'deleted' | 'stray'
 interface DirectoryMove {
   readonly from: string
   readonly to: string
-  /** An unused name that the next start deletes. */
+  /** An unused path to which the emptied `from` is renamed. After a crash, broker startup deletes it. */
   readonly trash: string
   readonly reason: RemovalReason
 }
@@ -112,8 +112,8 @@ const markerOf = (reason: RemovalReason): string => `.set-aside-${reason}`
 
 /**
  * Moves a partition directory file by file, because Windows cannot rename a directory that contains an open file. A
- * durable marker in `from` is the commit point, so a crash never leaves a partial log that passes for a complete one.
- * The marker and the name `from` disappear in one rename. Throws DiskError.
+ * durable marker file in `from` is the commit point, so a crash never leaves a partial log that looks complete.
+ * Renaming `from` to `trash` removes the directory and its marker file atomically. Throws DiskError.
  */
 function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMove): void {
   const parent = parentOf(from)
@@ -122,7 +122,7 @@ function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMov
   disk.syncDirectory(from)
   disk.makeDirectory(to)
   disk.syncDirectory(parent)
-  // The topic id file sorts after the segments and moves later, so the next start can still identify the directory.
+  // The topic id file sorts after the segments and moves after them, so `from` is still identifiable after a crash.
   for (const { name } of disk.list(from)) if (name !== marker) disk.rename(`${from}/${name}`, `${to}/${name}`)
   disk.syncDirectory(to)
   disk.removeDirectory(trash)

@@ -115,7 +115,7 @@ export class PartitionLocator {
     const logDir = candidateDirs.find(directory => directory === assignedDir) ?? candidateDirs[0]
     if (logDir === undefined) return
     const path = logDir.partitionPath(name, index)
-    // A move between log directories has its own message and remedy.
+    // If the replica moved to another log directory, `throwIfMoved` reports that with its own message and remedy.
     if (this.#options.disk.exists(markerPath(path, topicId, 'moved'))) return
     const remedy = "to accept the loss of its records, create it as an empty directory of the broker's user and restart"
     throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)

@@ -48,7 +48,7 @@ export interface RemoteTier {
   epochEnd(range: RemoteRange, epoch: number): EpochEnd | null
   /** The first record of the range that a consumer would receive. */
   findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null
-  /** The timestamp of a record at most one chunk before the start of the range. */
+  /** The timestamp of a record at most one chunk (the unit of download) before the start of the range. */
   timestampNear(range: RemoteRange): number
   /** Counts the records in the range, and never throws. Offsets whose indexes are not loaded yet count as records. */
   countRecords(range: RemoteRange, withAborted: boolean): { readonly records: number; readonly isExact: boolean }

@@ -181,7 +181,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Reports a log for an election. Null unless the partition is leaderless, because only then the log does not change.
+   * Describes a log for a leader election. Null unless the partition is leaderless, because otherwise the log can
+   * change.
    */
   describeLog(topicId: string, index: number): LogReport | null {
     const entry = this.#topicsById.get(topicId)
@@ -260,8 +261,8 @@ export class ReplicaManager {
   }
 
   /**
-   * `apply`, one partition per step. Calls must not overlap, and `close` ends the steps. `find` does not return
-   * partitions that are not open yet.
+   * Like `apply`, but yields after each partition. Calls must not overlap, and `close` ends the iteration. `find` does
+   * not return partitions that are not open yet.
    */
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
     this.#image = image
@@ -307,7 +308,7 @@ export class ReplicaManager {
   }
 
   /**
-   * Closes all logs and returns the first error. A `isClean` close fsyncs each log and saves its state for a restart.
+   * Closes all logs and returns the first error. With `isClean`, fsyncs each log and persists its state for a restart.
    */
   close(isClean: boolean): unknown {
     this.#isClosed = true
@@ -377,9 +378,9 @@ export class ReplicaManager {
   }
 
   /**
-   * The last complete replica stays offline without its log directory, which may come back. Once another replica leads
-   * and this one has left the ISR and the ELR, it resyncs into a directory that is present. The replicas of an
-   * unmounted disk stay offline, because their copies could fill the other disks.
+   * Recreates a replica of a lost log directory in another one, to resync there. Waits until another replica leads and
+   * this one has left the ISR and the ELR, because the directory may come back with the last complete log. The replicas
+   * of an unmounted disk stay offline, because resyncing them could fill the other disks.
    */
   #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): HostedPartition | null {
     const { leader, replicas, isr, eligible = [] } = partition
@@ -444,7 +445,9 @@ export class ReplicaManager {
     this.#closeForRecovery(entry, hosted, error)
   }
 
-  /** The replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
+  /**
+   * The replica stays offline until `retryOffline` reopens it with log recovery, which repairs a partly changed log.
+   */
   #closeForRecovery(entry: TopicEntry, hosted: HostedPartition, error: Error): void {
     this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
     this.#opener.requireRecovery(hosted.replica)
@@ -452,7 +455,7 @@ export class ReplicaManager {
     this.#options.onOffline(entry.name, hosted.replica.index, error)
   }
 
-  /** The first step closes all replicas of the topic. */
+  /** Closes all replicas of the topic before the generator first yields, then deletes their directories. */
   *#deleteTopic(entry: TopicEntry): Generator<void, void> {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)

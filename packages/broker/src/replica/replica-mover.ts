@@ -32,8 +32,9 @@ export interface ReplicaMoverOptions
 }
 
 /**
- * One replica is copied at a time, into a `-future` directory, which also makes the next start resume the move. A
- * `-moved` directory stays in the old place until the metadata has the new one, so the replica never looks new there.
+ * Copies one replica at a time into a `-future` directory, from which a restarted broker knows to resume the move. An
+ * empty `-moved` directory stays in the source log directory until the metadata shows the target, so that the replica
+ * is not recreated in the source as an empty log.
  */
 export class ReplicaMover {
   readonly #options: ReplicaMoverOptions
@@ -65,7 +66,7 @@ export class ReplicaMover {
     }
   }
 
-  /** The next start resumes the pending moves. */
+  /** Pending moves resume when the broker restarts. */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
@@ -121,9 +122,10 @@ export class ReplicaMover {
     const marker = markerPath(source.partitionPath(replica.topic, replica.index), replica.topicId, 'moved')
     let failure: Error | null = null
     try {
-      // After a crash during the switch, the metadata decides between the two copies.
+      // Record the source directory in the metadata first: if a crash leaves the log in both places, the metadata
+      // decides.
       await this.#recordDirectory(replica)
-      // Earlier moves may have taken the space, and a copy that fills the target stops its producers.
+      // Recheck the target's free space: earlier moves may have used it, and a full log directory rejects producers.
       if (this.#isActive(move)) this.#checkMove(replica, target, this.#bytesNeeded(replica, move.copy.directory))
       while (this.#isActive(move) && !(await this.#catchUp(move)));
     } catch (error) {
@@ -215,7 +217,10 @@ export class ReplicaMover {
     if (!this.#isStopped) this.#deleteDirectory(path, replica.topicId)
   }
 
-  /** Reports the replica's directory until the metadata shows it, the replica is closed, or the mover stops. */
+  /**
+   * Reports the replica's log directory to the controller until the metadata shows it, the replica is closed, or the
+   * mover stops.
+   */
   async #recordDirectory(replica: Replica): Promise<void> {
     const { nodeId, image, partitions, idOf, assign } = this.#options
     const { topicId, index } = replica
@@ -227,7 +232,9 @@ export class ReplicaMover {
     }
   }
 
-  /** Deletes a directory. If it cannot be renamed now, the next start finds it again. */
+  /**
+   * Renames a directory and deletes it in the background. If the rename fails, the next broker startup finds it again.
+   */
   #deleteDirectory(path: string, topicId: string): void {
     const { disk, partitions } = this.#options
     try {

@@ -129,8 +129,8 @@ export class ReplicaOpener {
   }
 
   /**
-   * Makes `open` fsync the log synchronously. After startup no caller awaits `recoverySyncs`, and a sole replica serves
-   * all that it has recovered.
+   * Makes `open` fsync the log synchronously. After startup no caller awaits `recoverySyncs`, so a sole replica would
+   * otherwise serve recovered records that are not durable yet.
    */
   syncingNow<T>(open: () => T): T {
     this.#isSyncingNow = true
@@ -176,7 +176,10 @@ export class ReplicaOpener {
     return this.#replicasByDir.get(directory) ?? []
   }
 
-  /** Reports an open replica's directory again, because removing and re-adding a replica clears it in the metadata. */
+  /**
+   * Reports an open replica's log directory to the controller again, because removing and re-adding a replica clears
+   * its directory id in the metadata.
+   */
   reportLogDir(replica: Replica): void {
     const logDir = this.logDirOf(replica)
     const { topicId, index } = replica
@@ -250,8 +253,9 @@ export class ReplicaOpener {
   }
 
   /**
-   * When a broker registers without a log directory, the controller removes that directory's replicas from the ISR and
-   * clears their directory ids. New replicas have no id either, but they are in the ISR or ELR, or are being added.
+   * Throws PartitionMissing if a replica without a directory id may be on an unmounted disk. When a broker registers
+   * without one of its log directories, the controller removes that directory's replicas from the ISR and clears their
+   * directory ids. New replicas have no id either, but they are in the ISR or ELR, or are being added.
    */
   #throwIfUnmounted({ name }: TopicImage, { index, isr, eligible = [], adding = [] }: PartitionImage): void {
     const { nodeId, unmountedIds = [] } = this.#options
@@ -268,9 +272,9 @@ export class ReplicaOpener {
 }
 
 /**
- * The cleaner never compacts the active segment, so a checkpoint above its base offset describes files that were lost
- * or replaced. A segment that an operator has restored may not be compacted either. With the checkpoint, the cleaner
- * would drop tombstones and keep the values that they delete. Throws DiskError.
+ * Drops a cleaner checkpoint that may cover uncompacted segments, because the cleaner would then remove tombstones and
+ * keep the values that they delete. That applies if an operator has restored a segment, or if the checkpoint is above
+ * the base offset of the active segment, which is never compacted: files were lost or replaced. Throws DiskError.
  */
 function dropStaleCleanerCheckpoint(logDir: LogDirectory, topic: string, index: number, log: Log): void {
   const compactedOffsetMax = log.mayHaveRestoredSegments ? 0 : log.activeSegment.baseOffset

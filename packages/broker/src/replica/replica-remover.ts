@@ -148,8 +148,8 @@ const SYNC_DELETE_FILES_MAX = 32
 
 /**
  * Deletes the files of deleted partitions in the background, a few at a time. Network and FUSE file systems keep a
- * deleted file under a hidden name while it is open, and with it its directory. So a failed removal is retried, also by
- * the next start.
+ * deleted file under a hidden name while it is open, so its directory cannot be removed. A failed removal is therefore
+ * retried, also after a broker restart.
  */
 class DeletedPartitions {
   readonly #options: ReplicaOpenerOptions
@@ -180,7 +180,7 @@ class DeletedPartitions {
     this.#backgroundTasks.add(directory, removalSteps)
   }
 
-  /** The next start finds the remaining directories. */
+  /** The remaining directories are deleted after the broker restarts. */
   stop(): void {
     this.#timer?.cancel()
     this.#backgroundTasks.stop()

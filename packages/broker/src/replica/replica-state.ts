@@ -2,7 +2,10 @@
 import type { PartitionImage } from '../metadata/image.ts'
 import type { ReplicaRepairState } from './corruption.ts'
 
-/** The part of a leader's log that the continuous backup has yet to upload. Expired offsets become Infinity. */
+/**
+ * Offsets that protect the records that the continuous backup has yet to upload from retention and compaction. Each
+ * becomes Infinity when its protection times out.
+ */
 export interface ReplicaPin {
   /** Retention keeps the records from this offset on. */
   readonly keptOffset: number
@@ -145,7 +148,7 @@ export abstract class ReplicaState {
     if (this.#repairState === 'withdrawing') this.#repairState = 'withdrawn'
   }
 
-  /** The controller has removed the withdrawn replica from the ISR and the ELR, and fenced earlier ISR proposals. */
+  /** The controller has removed the corrupt replica from the ISR and the ELR, and fenced earlier ISR proposals. */
   confirmResignation(): void {
     if (this.#repairState === 'withdrawn') this.#repairState = 'resigned'
   }
@@ -166,7 +169,9 @@ export abstract class ReplicaState {
     this.#replicatedOffset = offset
   }
 
-  /** Keeps retention and compaction from removing what a backup needs. Replaces the previous attempt's offsets. */
+  /**
+   * Keeps retention and compaction from removing what a backup needs. Replaces the previous backup attempt's offsets.
+   */
   pinForBackup(pin: ReplicaPin): void {
     this.#backupPin = pin
   }

@@ -59,7 +59,7 @@ export interface ReplicaOptions {
   readonly disk?: Disk
 }
 
-/** The last resort for unreadable records, for error messages. */
+/** The advice in error messages about unreadable records: as a last resort, delete them. */
 export function deletionRemedy(offset: number): string {
   return `accept the loss by deleting the records before offset ${offset}, which includes all intact earlier ones, local and remote`
 }
@@ -94,7 +94,10 @@ export class Replica extends ReplicaState {
   #unrepairableFromOffset = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /** Skips the segment roll in the retention run after a remote log change, or each upload would cause another. */
+  /**
+   * Skips the segment roll in the retention run after a remote log change. Otherwise each upload would roll a segment,
+   * which would cause another upload.
+   */
   #isRollPostponed = false
   /** Cached record counts for consumer lag; null until the first count. */
   #recordCounts: RecordCounts | null = null
@@ -184,7 +187,10 @@ export class Replica extends ReplicaState {
     this.#onCommitted = null
   }
 
-  /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
+  /**
+   * Switches to the log that was reopened in another log directory. Roles, the high watermark and waiting requests are
+   * not affected.
+   */
   replaceLog(log: Log, directory: DirectoryState): void {
     mark('a replica moves to another log directory')
     const { logStartOffset } = this.#log
@@ -223,14 +229,14 @@ export class Replica extends ReplicaState {
     return this.#log.purgedOffset ?? this.highWatermark
   }
 
-  /** Whether the log ends below its purged offset, as during a resync. Also true if that offset is unreadable. */
+  /** Whether the log ends below `purgedOffset`, as during a resync. Also true if that offset is unreadable. */
   get isBelowPurgedOffset(): boolean {
     return tryRead(() => this.#log.logEndOffset < this.purgedOffset) ?? true
   }
 
   /**
-   * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones; a new
-   * replica can lower the limit during a round. Throws DiskError.
+   * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones. Adding a
+   * replica can lower `purgeLimit` while compaction runs. Throws DiskError.
    */
   admitPurge(offset: number): boolean {
     if (offset > this.purgeLimit) return false
@@ -238,14 +244,17 @@ export class Replica extends ReplicaState {
     return true
   }
 
-  /** Caps a new leader's purged offset. An uncleanly elected replica may have inherited a value beyond its log end. */
+  /**
+   * Caps a new leader's `purgedOffset`. An uncleanly elected replica may have a former leader's value, which can be
+   * beyond its own log end.
+   */
   limitPurgedOffset(offset: number): void {
     tryRead(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
   }
 
   /**
-   * Where `epoch` ends. A replica that copied a compaction gap starts the next epoch where the gap begins, and a
-   * consumer whose position is inside the gap must not take that for a truncation.
+   * The end offset of `epoch`, moved past a compaction gap. A replica that fetched across such a gap starts the next
+   * epoch where the gap begins, which a consumer positioned inside the gap would mistake for a truncation.
    */
   epochEndForConsumers(epoch: number): EpochEnd {
     const end = this.#log.endOffsetForEpoch(epoch)
@@ -262,7 +271,10 @@ export class Replica extends ReplicaState {
     return this.needsRepair && this.#corruption !== null
   }
 
-  /** Whether the log must be copied again. Once the replica starts to leave the ISR, retention cannot cancel this. */
+  /**
+   * Whether the log must resync from the leader. Once the replica starts to leave the ISR, that holds even if retention
+   * deletes the corrupt part.
+   */
   get needsResync(): boolean {
     return this.needsRepair || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
   }
@@ -277,13 +289,14 @@ export class Replica extends ReplicaState {
     const error = new Error(
       `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`
     )
-    // When the first segment is lost, the log start has already passed the range.
+    // Use an offset above the log start. If the first segment is lost, the log start is already past the lost range,
+    // and the corruption would count as gone.
     this.markCorrupt(error, Math.max(lostRange.untilOffset, this.#log.logStartOffset + 1))
   }
 
   /**
-   * From now on, records that were on the disk before the start are checked when they are first read. A corrupt batch
-   * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
+   * From now on, records written before broker startup are checked when they are first read. A corrupt batch is not
+   * served while any other replica is assigned: even one that is down or outside the ISR may have it intact.
    */
   watchCorruption(): void {
     this.#log.onCorruption((error, endOffset) => {
@@ -404,7 +417,8 @@ export class Replica extends ReplicaState {
 
   /**
    * If this log ends with an offset gap inside the leader's first batch, truncates to that batch's base offset and
-   * returns true. Not needed for an empty batch that spans a compaction gap (Log trims it), or an empty log (reset).
+   * returns true. Not needed for an empty batch that spans a compaction gap, which Log trims, or for an empty log,
+   * which `#resetToBatchStart` handles.
    */
   truncateInsideBatch(records: Buffer): boolean {
     const { log } = this
@@ -475,7 +489,8 @@ export class Replica extends ReplicaState {
 
   #onRecordsDeleted(): void {
     this.#logStartMoved()
-    // Store a copy of the log start: a replica that lost it could be elected and serve the deleted records again.
+    // Write a second copy of the log start offset file: a replica that lost the file could be elected and serve the
+    // deleted records again.
     if (!this.isSoleReplica) this.#log.copyLogStart()
     this.#onDeletable()
   }

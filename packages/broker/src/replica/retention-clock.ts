@@ -1,23 +1,23 @@
-// The clock that retention uses: it ignores forward jumps of the wall clock until they have lasted.
+// The clock that retention uses: it ignores a forward jump of the wall clock until it has lasted for `confirmMs`.
 import { type Clock, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
 /** A jump is accepted at most `confirmMs / TIME_BUCKETS` late. */
 const TIME_BUCKETS = 64
 
 export interface RetentionClockLimits {
-  /** A larger forward jump is accepted only after it has lasted. */
+  /** A larger forward jump is accepted only after it has lasted for `confirmMs`. */
   readonly jumpMs: number
   /** How long a forward jump must last to be accepted. With 0, the wall clock is always trusted. */
   readonly confirmMs: number
 }
 
-/** `off`: a forward jump between two runs, caused by downtime or by a wrong clock. */
+/** The kind of wall-clock jump. `off`: a forward jump across a broker restart, caused by downtime or a wrong clock. */
 export type ClockStep = 'forward' | 'backward' | 'off'
 
 export interface RetentionClockProbe {
   /** Called once per jump of more than `jumpMs`, with the actual and the expected wall time. */
   stepped(direction: ClockStep, wallMs: number, expectedMs: number): void
-  /** A forward jump has lasted or was reverted, so the wall clock is trusted again. */
+  /** A forward jump has lasted for `confirmMs` or was reverted, so the wall clock is trusted again. */
   trusted(wallMs: number): void
   /** How far this clock is behind the wall clock, at every reading. */
   behind(behindMs: number): void
@@ -42,10 +42,9 @@ interface MinimumOffset {
 /**
  * The clock for computing the age of records. A wall clock that jumps ahead (a wrong RTC, a mistyped date, a frozen VM)
  * would make every segment look old, and correcting the clock does not restore what retention deleted. So a forward
- * jump is accepted only after it has lasted, by the monotonic clock. A backward jump only keeps records longer and is
- * accepted at once.
- *
- * Many small jumps count as one large one: the time is compared with the lowest clock offset during that period.
+ * jump is accepted only after it has lasted for `confirmMs` of monotonic time. A backward jump only keeps records
+ * longer and is accepted at once. Many small jumps count as one large one, because the clock offset (wall minus
+ * monotonic time) is compared with its minimum over the last `confirmMs`.
  */
 export class RetentionClock {
   readonly #options: RetentionClockOptions
@@ -64,7 +63,7 @@ export class RetentionClock {
   constructor(options: RetentionClockOptions) {
     this.#options = options
     const { clock, agreedMs, lastTrustedMs } = options
-    // A clock jump while the broker was down looks like downtime. Only a jump during this run is recognizable.
+    // Continue from the last trusted time, because downtime cannot be told from a clock jump while the broker was down.
     const initialMs = lastTrustedMs ?? (agreedMs === undefined ? clock.wallMs() : null)
     // `initialMs` is null while the cluster's time is not known.
     if (initialMs !== null) this.#initializeOffset(initialMs - clock.monotonicMs())

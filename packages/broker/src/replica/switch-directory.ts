@@ -22,8 +22,9 @@ export interface SwitchHost {
 }
 
 /**
- * Synchronous, so no record is appended while both directories have the log, and after a crash either one is complete.
- * Returns the error if the replica stays in its old directory. After a throw it has no open log.
+ * Replaces the log with its copy in the target directory. Synchronous, so no record is appended while both exist, and
+ * both are complete after a crash. Returns the error if the replica stays in its old directory. If this throws, the
+ * replica has no open log.
  */
 export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error | null {
   const { replica, source, target } = move
@@ -81,7 +82,7 @@ function openCopy({ replica, source, target, copy }: DirectorySwitch, host: Swit
   } catch (error) {
     if (!isUnreadable(error)) throw error
     if (!isRenamed) return error
-    // The copy must be durably removed before another record is appended to the old log.
+    // Durably remove the copy before the old log gets another record, or a restart could use the outdated copy.
     const deletedPath = setAside(disk, path, topicId, 'deleted')
     disk.syncDirectory(target.path)
     remover.deleteLater(deletedPath, topicId)

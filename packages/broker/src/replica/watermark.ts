@@ -42,7 +42,10 @@ export class Watermark {
     if (markerOffset >= this.#highWatermark) this.#unreplicated = [...this.#unreplicated, { firstOffset, markerOffset }]
   }
 
-  /** For a recovered log, whose markers below `logEndOffset` may end any transaction from `firstOffset` on. */
+  /**
+   * After log recovery, keeps the last stable offset from passing `firstOffset` until `logEndOffset` is committed,
+   * because uncommitted markers may end any transaction from `firstOffset` on.
+   */
   recovered(firstOffset: number, logEndOffset: number): void {
     this.#recoveredRange = { firstOffset, endOffset: logEndOffset }
   }
@@ -70,8 +73,9 @@ export class Watermark {
 }
 
 /**
- * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
- * the high watermark count as open until the recovered log is committed, also those that begin above it.
+ * Recovery has fsynced the log, so all of a sole replica's log is committed. In a replicated log, a transaction whose
+ * marker is above the high watermark counts as open until the whole recovered log is committed, even if the transaction
+ * also begins above the high watermark.
  */
 export function initialWatermark(log: Log, committedOffset = log.logEndOffset): Watermark {
   const { logStartOffset, logEndOffset } = log

@@ -1,4 +1,4 @@
-// What a replica reports about its log for an election by log comparison.
+// What a replica reports about its log when the controller compares the replicas' logs to elect a leader.
 
 /**
  * What a broker knows about its log of a partition.

@@ -1,4 +1,4 @@
-// Sends and serves the RPCs of the inter-broker protocol: translates names and values by its table.
+// Sends and serves the RPCs of the inter-broker protocol, converting names and values as table.ts declares.
 
 import { PeerCallFailed, type PeerCalls, type PeerId } from './peer-calls.ts'
 import { ShapeMismatch } from './shape.ts'
@@ -36,7 +36,7 @@ export async function sendRpc(
     return { answer: response.convert(answer, 'decode'), index }
   } catch (error) {
     if (error instanceof ShapeMismatch) throw new PeerCallFailed(error.errorName, `${wireName}: ${error.message}`)
-    // Version 0 responds to an unknown RPC with NOT_CONTROLLER, which callers would retry.
+    // A peer at protocol version 0 responds to an unknown RPC with NOT_CONTROLLER, which callers would retry.
     if (error instanceof PeerCallFailed && error.peerVersion !== null && error.peerVersion < since) {
       const message = `broker ${Number.parseInt(to, 10)} runs a release without the RPC ${wireName}: upgrade it`
       throw new PeerCallFailed('UNSUPPORTED_VERSION', message)

@@ -20,7 +20,7 @@ export interface ShareProgress {
 
 /**
  * The state of unfinished records, in a format that only the leader reads. Page numbers (slots) are reused, which
- * bounds the number of keys.
+ * bounds the number of record keys that the coordinator stores.
  */
 export interface SharePage {
   readonly slot: number
@@ -48,7 +48,7 @@ export interface ShareLoadResponse {
 /** An update of a share partition's state, which is applied atomically. */
 export interface ShareWrite extends SharePartitionId {
   readonly ownerId: string
-  /** Counts the owner's writes from 1. A repeated write has no effect; a write after a gap is fenced. */
+  /** Numbers the owner's writes from 1. A repeated write has no effect; a write that skips a number is fenced. */
   readonly sequence: number
   readonly progress: ShareProgress
   readonly pages: readonly SharePage[]

@@ -171,7 +171,9 @@ function rpc<const Request extends readonly Shape<unknown>[], Response>(
 }
 
 const IDEMPOTENT = { isIdempotent: true }
-/** A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports it as missing. */
+/**
+ * A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports that broker's data as missing.
+ */
 const OPTIONAL_RPC = { since: 1 }
 const errorFields = { errorCode: number, errorMessage: optional(string) }
 const apiError = struct(errorFields)
@@ -323,7 +325,7 @@ export const RPCS = {
   catchUp: rpc('catchUp', [], number, IDEMPOTENT),
   commitIfUnchanged: rpc('commitIfUnchanged', [string, number, array(metadataRecord)], boolean),
 
-  // Served by any broker, for the view of the cluster.
+  // Served by any broker, so that another broker can show cluster-wide state, such as consumer lag.
   measureBacklogs: rpc(
     'measureBacklogs',
     [view.backlogQueries, struct({ withAges: boolean, budgetMs: number })],
@@ -468,5 +470,7 @@ export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in N
 
 /** The handshake request for another broker on this machine to release its unused inter-broker port. */
 export const RELEASE_PORT_REQUEST = 'port'
-/** The response of a broker that has no peers and was not explicitly configured with that port. */
+/**
+ * The response of a broker that releases the port: it has no peers and was not explicitly configured with that port.
+ */
 export const PORT_RELEASED_RESPONSE = 'it is free'

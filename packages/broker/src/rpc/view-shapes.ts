@@ -1,4 +1,4 @@
-// The shapes of what brokers report to each other for the view of the cluster. table.ts declares the RPCs.
+// The shapes of what brokers exchange to show cluster-wide state, such as consumer lag. table.ts declares the RPCs.
 import {
   array,
   boolean,

@@ -1,4 +1,5 @@
-// Writes a share partition's failed records to the dead-letter topic, and finishes each once its write is durable.
+// Writes a share partition's failed records to the dead-letter topic, and removes each from the in-flight state once
+// its write is durable.
 
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
@@ -54,7 +55,8 @@ export class DeadLetterRelay {
     const { name, delivery, sink, clock, probe, commit, onRelayed } = this.#options
     const offsets: number[] = []
     for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
-    // Commit first: a former leader must not dead-letter a record that a member has accepted on the new leader.
+    // Commit the share state first, which fails on a former leader: it must not dead-letter a record that a member has
+    // accepted on the new leader.
     if (!(await commit()) || this.#state === 'stopped') return
     const { letters, readError } = await this.#readWhenLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)

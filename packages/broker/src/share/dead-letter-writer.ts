@@ -118,7 +118,10 @@ export class DeadLetterWriter implements DeadLetterSink {
     return { letter, hops, record: { ...copy, timestamp } }
   }
 
-  /** Appends a batch, and bisects it if the topic rejects it. Other errors are thrown, to preserve the order. */
+  /**
+   * Appends a batch. If a single record may have caused its rejection, retries each half separately. Other errors are
+   * thrown, so that later dead letters do not overtake these.
+   */
   async #append(target: TargetPartition, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()

@@ -1,5 +1,5 @@
 // The state machine of a share partition (KIP-932), without a clock or I/O. Each in-flight record is available,
-// acquired, waiting (for a delay, a backoff or its key), or archiving (waiting to be dead-lettered).
+// acquired, waiting (for a delay, a backoff or an earlier record with its key), or archiving (to be dead-lettered).
 import type { Prng } from '@streambus/base'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
@@ -172,7 +172,7 @@ export class DeliveryState {
     this.#options.probe.retried(cause)
   }
 
-  /** Releases an acquired record that the member never started, without counting the delivery. */
+  /** Releases an acquired record that the member never began to process, without counting the delivery. */
   undoDelivery(record: InFlightRecord): void {
     record.deliveryCount--
     this.#unlock(record)
@@ -192,7 +192,7 @@ export class DeliveryState {
     this.#unlock(record)
   }
 
-  /** Moves an archiving record to the back, so that a failing dead letter does not block the others. */
+  /** Moves a record to the end of `archiving`, so that a failing dead letter does not block the others. */
   postponeArchiving(offset: number): void {
     if (this.#archiving.delete(offset)) this.#archiving.add(offset)
   }

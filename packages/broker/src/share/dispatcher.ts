@@ -20,7 +20,10 @@ const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
 /** The minimum number of records per scan step, which matters when most records are delayed or blocked. */
 const SCAN_RECORDS_MIN = 64
-/** A scan pauses at this many changed state pages, about one write, so commits need not wait for the whole scan. */
+/**
+ * A log scan pauses once this many pages of the share state have changed, which fills about one state write. So commits
+ * of the share state need not wait for the whole scan.
+ */
 const CHANGED_PAGES_MAX = 128
 
 /** One acquisition drops at most this many in-flight records that are no longer in the log. */
@@ -76,7 +79,7 @@ export class Dispatcher {
     const { delivery, settings } = this.#options
     const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
     const countMax = Math.min(request.recordsMax, locksMax - delivery.lockCount, Math.ceil(locksMax / memberCount))
-    // Only a scan shows how many records are neither delayed nor blocked.
+    // With delays or key ordering, scan enough for all members: only that shows how many records there are to share.
     const isEveryRecordAvailable = !isKeyOrdered && !isDelayEnabled
     try {
       this.scan(isEveryRecordAvailable ? countMax : countMax * memberCount)
@@ -123,7 +126,8 @@ export class Dispatcher {
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = delivery.now.wallMs
     const { skips } = replica.clock
-    // Tests can advance the clock. `nowMs` includes all such skips, so add those made after the record was written.
+    // Tests can advance the clock, and `nowMs` includes all such advances. Shift the timestamp by the advances made
+    // before the record was written, so that only later ones age the record.
     const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
     const delay = isDelayEnabled ? delayOf(record.headers) : 0
     const isInvalid = typeof delay !== 'number'

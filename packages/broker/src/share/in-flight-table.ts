@@ -125,7 +125,7 @@ export class InFlightTable {
       changes.push({ slot, bytes: page?.bytes ?? null })
       bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
     }
-    // Deletions go first, so that no stored page lies inside the range of a merged one.
+    // Write page deletions first, or a deleted page could still be stored while a merged page covers its offsets.
     for (const [slot, page] of this.#dirtyPages) if (page === null && bytes < bytesMax) addChange(slot, null)
     for (const [slot, page] of this.#dirtyPages) {
       if (page === null || bytes >= bytesMax) break

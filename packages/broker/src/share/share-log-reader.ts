@@ -64,7 +64,7 @@ export class ShareLogReader {
     const { batches } = window
     const bytes = batches[firstWhere(batches.length, index => readLastOffset(batches[index] as Buffer, 0) >= offset)]
     if (bytes === undefined) return { first: null, nextOffset: window.nextOffset }
-    // The batch after a compaction gap may not be committed yet.
+    // Only skip the compaction gap, without returning the batch after it, because that batch may not be committed yet.
     if (readBaseOffset(bytes, 0) > offset) return { first: null, nextOffset: readBaseOffset(bytes, 0) }
     const nextOffset = readLastOffset(bytes, 0) + 1
     if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
@@ -117,7 +117,10 @@ export class ShareLogReader {
     return { ...read, batches, nextOffset, bytes: read.batches.length }
   }
 
-  /** Reads up to the log end: a new leader's high watermark can be below its predecessor's in-flight records. */
+  /**
+   * Reads up to the log end, because the previous leader may have delivered records that are still above this leader's
+   * high watermark.
+   */
   #readLocal(fromOffset: number): WindowRead {
     const { log } = this.#replica
     const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })

@@ -23,7 +23,10 @@ import { StateWriter } from './state-writer.ts'
 
 /** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
-/** While members wait, the state is written at this interval to detect a reset of the group's offsets. */
+/**
+ * While members wait, the state is written to the coordinator at this interval. The write fails if the group's offsets
+ * were reset, which is how the leader learns of it.
+ */
 const OWNERSHIP_CHECK_MS = 5_000
 /** If the wall clock steps back by more than this, the state is reloaded, which caps the pending retry backoffs. */
 const CLOCK_STEP_MS_MAX = 60_000
@@ -124,7 +127,9 @@ export class SharePartition {
     return this.#closedBy
   }
 
-  /** Also writes the state, to detect whether the group's offsets were reset before the member joined. */
+  /**
+   * Also writes the state to the coordinator, which fails if the group's offsets were reset before the member joined.
+   */
   addSession(session: object): void {
     this.sessions.add(session)
     if (this.#writer !== null) void this.commit()

@@ -65,7 +65,10 @@ export class StateWriter {
     this.#isWriting = false
   }
 
-  /** Advances the stored `nextOffset` only with the last dirty page, or a reload could lose records below it. */
+  /**
+   * Advances the stored `nextOffset` only in the write that has the last dirty page. Otherwise a reload would treat the
+   * records of unwritten pages as finished.
+   */
   #buildWrite(): ShareWrite {
     const { id, ownerId, leaderEpoch, delivery, writeBytesMax } = this.#options
     const { table } = delivery

@@ -4,7 +4,10 @@ import type { FetchWatcher } from '../replica/fetch-watchers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 
 const DOWNLOADS_MAX = 32
-/** Limits read-ahead, so that the other connections and half of the cache stay free for waiting readers. */
+/**
+ * Limits concurrent read-ahead downloads, so that some object store connections and half of the cache stay free for
+ * waiting readers.
+ */
 const READ_AHEAD_DOWNLOADS_MAX = 24
 export const READ_AHEAD_FRACTION = 0.5
 /** A download that a reader waits for is not evicted for this long, or readers could evict each other forever. */
@@ -91,7 +94,8 @@ export class DownloadCache<T extends object> {
     }
     entry.isAwaited = true
     if (existingEntry === undefined || this.#failedEntries.delete(entry)) {
-      // A restored segment may have been copied to another store since the last attempt.
+      // Rebuild the request: since the last attempt, a segment restored from a backup may have been copied to another
+      // store.
       if (existingEntry !== undefined) entry.download = downloadOf()
       this.#queuedEntries.add(entry)
       this.#startQueued()

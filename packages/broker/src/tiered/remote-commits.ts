@@ -1,4 +1,4 @@
-// Commits the changes of this broker's remote logs in batches, and repeats a commit whose outcome is unknown.
+// Commits changes of this broker's remote logs to the metadata in batches, and retries if the outcome is unknown.
 
 import type { Sleeper } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'

@@ -175,7 +175,7 @@ export class RemoteReader implements RemoteTier {
     return { open, chunk: open.chunks.find(({ endOffset }) => endOffset > startOffset) as SegmentChunk }
   }
 
-  /** The chunk's first record inside the range that passes both tests. */
+  /** The chunk's first record inside the range that satisfies `matches`, in a batch that satisfies `mayMatch`. */
   #findRecord(
     segment: OpenSegment,
     chunk: SegmentChunk,
@@ -197,7 +197,7 @@ export class RemoteReader implements RemoteTier {
       })
       return match === null
     })
-    // Release only after a match: a search that waits for another download restarts, and needs this chunk again.
+    // Mark the chunk for eviction only after a match: a search that waits for another download restarts and rereads it.
     if (match !== null && cachedBytes.length === batches.length) this.#cache.release(segment, chunk)
     return match
   }

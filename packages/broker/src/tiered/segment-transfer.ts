@@ -1,4 +1,5 @@
-// Puts one segment object into the cluster's store: from the local log, or from the store that it was restored from.
+// Uploads one segment to the cluster's object store, from the local log or from the object store that the cluster was
+// restored from.
 import type { BufferPool, Clock, Prng } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import { fillerFor, LogCorrupt, type LostRange } from '@streambus/storage-log'
@@ -93,7 +94,10 @@ export async function copySegment(
   await store.put(key, [bytes])
 }
 
-/** Reads one slice per step, directly into `buffer`: fresh buffers would cost more than the reads and CRCs. */
+/**
+ * Reads the batches to upload directly into `buffer`, yielding between reads. Allocating new buffers would cost more
+ * than the reads and CRC checks.
+ */
 function* readObject(
   leadership: Leadership,
   { segment }: DueSegment,

@@ -1,4 +1,5 @@
-// Detects a cluster that runs on a copy of log directories, while the original has continued to use the same store.
+// Detects a cluster that runs on a copy of another's log directories, while the original cluster has continued to use
+// the same object store.
 import type { Clock } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import { decodeCutInSteps, listCuts, type ObjectStore, StoreError } from '@streambus/tiered-storage'
@@ -22,10 +23,10 @@ export class StaleCopy extends StoreError {
 }
 
 /**
- * Runs on the active controller. Rejects with StaleCopy if the metadata inside the newest restore point records a later
- * restore point than this cluster's metadata does, because another Raft log must have committed that record. An
- * unrecorded restore point alone proves nothing, because a controller can crash after the PUT. Rejects with another
- * StoreError if the check fails.
+ * Runs on the active controller. Each restore point contains the metadata, which records the previous restore point.
+ * Rejects with StaleCopy if the newest one records a later restore point than this cluster's metadata does, because
+ * another cluster's Raft log must have committed that record. An unrecorded restore point alone proves nothing, because
+ * a controller can crash after the PUT. Rejects with another StoreError if the check fails.
  */
 export async function requireNoStaleCopy(options: StaleCopyOptions, store: ObjectStore): Promise<void> {
   const { controller, quorum, clock } = options

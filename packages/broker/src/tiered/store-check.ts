@@ -8,12 +8,18 @@ import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
 /** The longest time that broker startup waits for the object store. */
 const STARTUP_TIMEOUT_MS = 2_000
 const INTERVAL_MS = 5_000
-/** A new cluster needs a moment to claim its prefix. Until then it is checked more often, and nothing is reported. */
+/**
+ * A new cluster needs time to register as the owner of its object store prefix. For up to this long, an unowned store
+ * is checked more often and is not reported as a problem.
+ */
 const CLAIM_GRACE_MS = 15_000
 const CLAIM_INTERVAL_MS = 1_000
 const PROBE_INTERVAL_MS = 10 * 60_000
 const FAILED_PROBE_INTERVAL_MS = 30_000
-/** The probe interval after a failed request. It limits the probes of a store with intermittent failures. */
+/**
+ * The interval between probes (test requests to the object store) after a request has failed. It limits the probes of a
+ * store with intermittent failures.
+ */
 const SUSPECT_PROBE_INTERVAL_MS = 15_000
 const FAILED_OUTCOMES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
 

@@ -39,7 +39,7 @@ export interface StoresOptions extends StaleCopyOptions {
   readonly versionProblem: () => string | null
 }
 
-/** The prefix belongs to another cluster. */
+/** The object store prefix belongs to another cluster. */
 export class ForeignStore extends StoreError {
   constructor(url: string, { clusterId }: Owner) {
     const remedy = 'Use an unused prefix; `streambus restore` recovers the cluster that owns this one'
@@ -47,7 +47,10 @@ export class ForeignStore extends StoreError {
   }
 }
 
-/** The active controller has not finished claiming the store's prefix, or this broker has not seen the claim yet. */
+/**
+ * The active controller has not yet registered this cluster as the object store's owner, or this broker has not seen
+ * that yet.
+ */
 export class UnclaimedStore extends StoreError {}
 
 interface OwnerCheck {
@@ -64,7 +67,10 @@ export class Stores {
   #staleCopyCheck: Promise<void> | undefined
   /** The store id that this broker has committed to the metadata, but not yet seen in the store. Retries reuse it. */
   #unwrittenId: string | undefined
-  /** True once the file store's owner file has been seen. This process then never claims the store again. */
+  /**
+   * True once the owner file of a `file:` store has been seen. This process then never writes a new one, because a
+   * missing file may only mean that the file system is unmounted.
+   */
   #wasMounted = false
   #isClosed = false
 
@@ -109,7 +115,10 @@ export class Stores {
     return check.result
   }
 
-  /** Tries `read` on each store that `origin` names, or else on this cluster's store. Rejects with StoreError. */
+  /**
+   * Tries `read` on each store URL in `origin` (where a restored segment came from). Without `origin`, reads from this
+   * cluster's store. Rejects with StoreError.
+   */
   async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
     if (origin === undefined) return read((await this.#checkOwner()).store)
     const errors: StoreError[] = []
@@ -147,7 +156,7 @@ export class Stores {
     // Only the active controller can be sure that the cluster has never claimed a store.
     const isForeign = currentId === undefined ? isActiveController() : lineageOf(currentId) !== lineageOf(storeId)
     if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
-    // The id belongs to an earlier store of this cluster, or comes from the delayed write of an earlier claim.
+    // Adopt a differing store id: it is that of an earlier store of this cluster, or an earlier `#claim` wrote it late.
     if (storeId !== currentId) await this.#commitStoreId(store, storeId)
     if (!store.url.startsWith('file:')) return { store, storeId }
     this.#wasMounted = true
@@ -158,7 +167,10 @@ export class Stores {
     if (this.#check !== null && Number.isFinite(this.#check.untilMs)) this.#check.untilMs = 0
   }
 
-  /** Claims an unowned store. Its id is committed to the metadata first, so that no two stores get the same id. */
+  /**
+   * Makes this cluster the owner of an unowned store. The store id is committed to the metadata first, so that no two
+   * stores get the same id.
+   */
   async #claim(store: ObjectStore): Promise<Owner> {
     const { controller, prng, clusterId } = this.#options
     if (this.#wasMounted) throw notMountedError(store)

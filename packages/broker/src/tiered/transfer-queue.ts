@@ -11,7 +11,10 @@ export interface TransferQueueOptions {
   readonly slots: number
   /** Returns false if the rate limit postpones the next transfer. */
   readonly isAdmitted: () => boolean
-  /** Transfers one object; resolves with true if more may follow. `onStored` lets the next start before the commit. */
+  /**
+   * Transfers one object; resolves with true if more may follow. Calling `onStored` lets another transfer start while
+   * this one is being committed to the metadata.
+   */
   readonly transfer: (leadership: Leadership, onStored: () => void) => Promise<boolean>
   readonly onFailed: (leadership: Leadership, error: Error) => void
 }
@@ -28,7 +31,7 @@ export class TransferQueue {
   readonly #waitingPartitions = new Set<Leadership>()
   readonly #runningTransfers = new Map<Leadership, Promise<void>>()
   readonly #backoffs = new WeakMap<Leadership, Backoff>()
-  /** Pauses all partitions, so that an outage does not cost a read and a request for each. */
+  /** Pauses all partitions, so that an object store outage does not cost a log read and a failed request for each. */
   #outageBackoff: Backoff | undefined
   #usedSlots = 0
   #isStopped = false

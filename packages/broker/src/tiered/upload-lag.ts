@@ -33,7 +33,8 @@ export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegm
     const next = segments[index + 1]
     followingBytes -= segment.sizeBytes
     if (next === undefined || segment.endOffset > lastStableOffset) return
-    // A segment that was compacted earlier may end with a gap.
+    // Check the bytes too: a segment that was once compacted may end with an offset gap, which leaves nothing to
+    // upload.
     if (segment.endOffset <= fromOffset || bytesToUpload(replica, segment) === 0) continue
     const dueMs =
       copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestTimestampMs(replica, segment, next) + copyLagMs

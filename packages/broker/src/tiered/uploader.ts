@@ -1,4 +1,5 @@
-// Schedules the work of this broker's leaders on their remote logs: uploads, copies after a restore, and retention.
+// Schedules the remote log work of the partitions that this broker leads: uploads, retention, and copying restored
+// segments from the old object store.
 import { BufferPool, skippedMs } from '@streambus/base'
 import { runSliced, Sleeper } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
@@ -140,7 +141,8 @@ export class Uploader {
     const { replica } = leadership
     const store = await stores.own()
     if (leadership.endedBy !== null || deletionOnDisable(replica) !== null) return false
-    // A gap is committed even with uploads disabled, because the backup needs the remote and local log contiguous.
+    // Fill an offset gap between the remote and the local log even if uploads are disabled, because the backup needs
+    // the two to be contiguous.
     const gap = replica.remoteGap
     const segment = await (gap === null
       ? this.#uploadDue(store, leadership)
@@ -191,7 +193,7 @@ export class Uploader {
 
   #isWithinRateLimit(): boolean {
     const rate = this.#options.settings()['remote.log.manager.copy.max.bytes.per.second']
-    // A new limit applies at once.
+    // A changed rate limit applies at once.
     if (rate !== this.#rate) this.#throttledUntilMs = 0
     this.#rate = rate
     return this.#throttledUntilMs <= this.#options.clock.monotonicMs()
@@ -210,8 +212,8 @@ function deletionOnDisable({ remote, settings }: Replica): LeaderChange | null {
 }
 
 /**
- * Drops the segments that exceed the total retention; null if none does. Records that are not uploaded yet are left to
- * a later check. `nowMs` is the retention clock's time.
+ * The change that deletes the remote segments beyond `retention.ms` or `retention.bytes`; null if there are none.
+ * Records that are not uploaded yet are left to a later check. `nowMs` comes from RetentionClock.
  */
 function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | null {
   const { remote, settings, clock } = replica

@@ -27,7 +27,7 @@ const NEW_STORE_FLAG = '--set remote.storage.url=NEW_URL'
 interface RemoteSummary {
   readonly remoteSegments: number
   readonly remoteBytes: number
-  /** The URLs of the prefixes that hold the segments. */
+  /** The URLs of the object store prefixes that hold the remote segments. */
   readonly origins: readonly string[]
 }
 
@@ -40,7 +40,7 @@ function remoteSummary({ remoteLogs }: Pick<RestorePlan, 'remoteLogs'>): RemoteS
   }
 }
 
-/** The JSON fields that describe the source. */
+/** The fields of the JSON output that describe the restored backup. */
 function summaryOf({ location, createdAt, logs, cut }: SavedCluster, plan: RestorePlan): object {
   const cutFields = cut !== undefined && { cut: cut.name, ...remoteSummary(plan) }
   return { backup: location, createdAt, partitions: logs.length, ...cutFields }
@@ -147,7 +147,8 @@ function printSkipped(io: Io, skippedRanges: readonly string[]): void {
 
 function printStart({ stdout }: Io, { saved, plan, layout }: RestoredCluster<ClusterPlan>): void {
   const { brokerIds, roots, logDirs } = layout
-  // A bucket has no secure directory, so detect a secured cluster by the admin user that `--secure` creates.
+  // A backup in an object store has no `.secure` directory, so detect a secured cluster by the admin user that
+  // `--secure` creates.
   const hintFor = (directories: readonly string[]): string =>
     saved.cut === undefined
       ? startHint(directories)

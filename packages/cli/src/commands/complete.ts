@@ -87,7 +87,7 @@ async function argumentValues(call: Call, command: Command, position: number): P
 function topicNames(call: Call, prefix: string): Promise<Candidate[]> {
   return names(call, 'topic', async cluster => {
     const { topics } = await cluster.metadata(null)
-    // A leading underscore selects internal topics.
+    // Offer internal topics only if the typed word begins with an underscore.
     return topics.filter(({ isInternal }) => !isInternal || prefix.startsWith('_')).map(({ name }) => name ?? '')
   })
 }

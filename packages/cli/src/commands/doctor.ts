@@ -110,7 +110,9 @@ export interface GatherOptions extends KafkaOptions, Pick<AdminOptions, 'interva
   readonly file: { readonly path: string; readonly bytes: Uint8Array } | null
 }
 
-/** Runs all probes concurrently. A failed probe records its error and blocks no other. Never rejects. */
+/**
+ * Collects the data for all checks concurrently. A failed query records its error and blocks no other. Never rejects.
+ */
 export async function gather(options: GatherOptions): Promise<DoctorFacts> {
   const { admin, file, clock, limitMs } = options
   const [kafka, adminFacts, fileFacts] = await Promise.all([

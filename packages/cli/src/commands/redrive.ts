@@ -1,4 +1,4 @@
-// `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
+// `streambus redrive`: previews the selected dead letters and, after confirmation, produces them again for redelivery.
 import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,

@@ -91,7 +91,7 @@ async function referenceOf(text: string, registry: SchemaRegistry): Promise<Sche
   if (name === undefined || subject === undefined) {
     throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
   }
-  // Pin the version, so that later registrations do not change this schema.
+  // Resolve the reference to a fixed version number, so that later registrations do not change this schema.
   const referencedSchema = await registry.version(subject, version === undefined ? 'latest' : Number(version))
   return { name, subject, version: referencedSchema.version }
 }

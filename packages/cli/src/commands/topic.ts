@@ -60,7 +60,7 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
     const createdTopics = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
     const retentionByTopic = new Map<string, EffectiveRetention>()
     for (const { name } of createdTopics) {
-      // The topic exists even if its retention cannot be read.
+      // The topic was created, so a failure to read its retention settings does not fail the command.
       const retention = await readEffectiveRetention(cluster, name).catch(() => null)
       if (retention !== null) retentionByTopic.set(name, retention)
     }

@@ -18,7 +18,7 @@ export function defineCompletion(definition: Definition): void {
       ])
     )
 
-  // The scripts pass the words typed so far; the last may be empty. `--` stops option parsing.
+  // The shell completion scripts pass the words typed so far; the last may be empty. `--` stops option parsing.
   program
     .command('complete', { hidden: true })
     .argument('[word...]')

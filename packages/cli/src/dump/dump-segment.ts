@@ -96,7 +96,7 @@ export class SegmentDump {
     if (this.#isZeroToEnd(file, from, fileBytes)) return fileBytes
     const batchPosition = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
     const endPosition = batchPosition < 0 ? fileBytes : batchPosition
-    // A tail that recovery truncated may start in the middle of a batch.
+    // Skipped bytes need not be corrupt: a file with the bytes that recovery truncated may start inside a batch.
     if (endPosition > from) this.#report.item('skipped', { position: from, bytes: endPosition - from })
     return endPosition
   }

@@ -10,7 +10,9 @@ export interface DumpFile {
   readonly kind: StoredFileKind
   /** The segment's base offset, from the file name. */
   readonly baseOffset: number
-  /** If the file holds the bytes that recovery truncated from a segment, their position in it; otherwise null. */
+  /**
+   * For a file with the bytes that recovery truncated from a segment: their position in that segment. Otherwise null.
+   */
   readonly tornPosition: number | null
 }
 

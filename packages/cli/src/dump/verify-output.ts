@@ -93,7 +93,7 @@ export class VerifyOutput {
     this.#line(`${printable(directory)}: ${offsets}, ${counts}, ${formatBytes(bytes)}: ${verdict}\n`)
   }
 
-  /** Prints findings about files that were not read, such as leftovers. */
+  /** Prints findings about files that were not read, such as stray files that are not part of the log. */
   #flush(): void {
     for (const path of this.#findings.keys()) {
       this.#print({ path, kind: 'other', bytes: -1, counts: {} }, this.#takeFindings(path))

@@ -1,4 +1,4 @@
-// Parses the target options of `group reset-offsets`.
+// Parses the options of `group reset-offsets` that choose the new offsets (the target).
 import type { ResetTarget } from '@streambus/admin'
 import { parseDuration, parseTime } from '../time-text.ts'
 import { parseInteger, UsageError } from '../usage-error.ts'

@@ -20,7 +20,8 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
     const config = byName.get(name)
     return config !== undefined && isOverride(config)
   }
-  // Unlike Kafka, StreamBus rolls segments early to keep retention close to its limits. Only it has `flush.policy`.
+  // Unlike Kafka, StreamBus rolls segments early to keep retention close to its limits. A StreamBus broker is
+  // recognized by the `flush.policy` setting, which Kafka lacks.
   const isStreamBus = byName.has('flush.policy')
   const settings = {
     deletes: (byName.get('cleanup.policy')?.value ?? '').split(',').some(policy => policy.trim() === 'delete'),

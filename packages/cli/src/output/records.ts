@@ -103,7 +103,9 @@ export class OutputBuffer {
     this.bytes(Buffer.from(text))
   }
 
-  /** Writes everything to the sink. The rest of the chunk is reused, so small flushes do not allocate. */
+  /**
+   * Writes the buffered bytes to the sink. Later output fills the rest of the chunk, so small flushes do not allocate.
+   */
   flush(): void {
     if (this.#usedBytes === 0) return
     this.#sink.write(this.#chunk.subarray(0, this.#usedBytes))

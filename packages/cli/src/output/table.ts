@@ -19,7 +19,7 @@ export interface Column<Row> {
 }
 
 const COLUMN_GAP = 2
-/** Minimum and preferred width of a truncated cell. Droppable columns are omitted to keep the preferred width. */
+/** Minimum and preferred width of a truncated cell. Columns with `canOmit` are omitted to keep the preferred width. */
 const TRUNCATED_WIDTH_MIN = 8
 const TRUNCATED_WIDTH_PREFERRED = 14
 /** Text in a narrower column would be hard to read. */
@@ -62,7 +62,7 @@ interface MeasuredColumn extends Pick<Column<never>, 'title' | 'canTruncate' | '
   readonly widest: number
 }
 
-/** Omits droppable columns from the right until the remaining columns fit at their preferred widths. */
+/** Omits `canOmit` columns from the right until the remaining columns fit at their preferred widths. */
 function columnsThatFit<C extends MeasuredColumn>(columns: readonly C[], max: number): readonly C[] {
   const preferredWidth = ({ widest, canTruncate, wraps }: C): number =>
     canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_WIDTH_MIN) : widest

@@ -37,7 +37,7 @@ export class CsvRecords {
   take(bytes: Buffer, start: number, end: number): void {
     this.#line++
     const text = bytes.toString('latin1', start, end)
-    // Spreadsheets save empty rows with their separators.
+    // Skip empty rows, which spreadsheets save as a line of separators.
     if (this.#partialRow === null && /^[\s,;]*$/.test(text)) return
     const excelSeparator = this.#line === 1 ? declaredSeparator(text) : null
     if (excelSeparator !== null) {

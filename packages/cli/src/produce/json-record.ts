@@ -81,7 +81,10 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
   throw new InputError(`"${name}" is not a string; convert it, for example with jq -c '.${name} |= tojson'`)
 }
 
-/** Reads `timestamp`, or else `time`. With both, as `consume` prints them, a number is milliseconds (−1 for none). */
+/**
+ * Reads `timestamp`, or else `time`. If both are present, as in the output of `consume`, a numeric `timestamp` is
+ * always in milliseconds (−1 for none). Otherwise the unit is inferred from the number of digits.
+ */
 function timestampOf(record: Record<string, unknown>): number | null {
   const { timestamp = null, time = null } = record
   if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return integerOf(record, 'timestamp', -1)

@@ -23,7 +23,7 @@ export class TextLines {
   readonly #decoding = textDecoding()
   #line = 0
   #usesCrlf = false
-  /** Each check runs until it has warned once, or has found that the input is binary. */
+  /** The encoding check and the line-ending check each run until they have warned once or found binary input. */
   #checksEncoding = true
   #checksLineEndings = true
   /** Whether this chunk and the previous one are pure ASCII, in which case their lines need no encoding check. */

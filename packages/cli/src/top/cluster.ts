@@ -45,7 +45,8 @@ type Counter = 'messages_in' | 'bytes_in' | 'messages_out' | 'bytes_out'
 
 /** Reads the brokers and groups from the admin API. Never rejects. */
 export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget): Promise<ClusterSample> {
-  // Take the time before the request: live brokers report at once, but a broker that is down can delay the response.
+  // Timestamp the sample before the request: live brokers report at once, but a broker that is down delays the
+  // response.
   const atMs = clock.monotonicMs()
   const [cluster, groups] = await Promise.all([
     getJson(address, '/api/v1/cluster', timeoutMs).catch(() => null),

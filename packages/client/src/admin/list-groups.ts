@@ -22,7 +22,8 @@ export interface ListedGroup {
 export function listGroups(cluster: ClusterClient, missing?: MissingBrokers): Promise<ListedGroup[]> {
   return cluster.retry(async () => {
     const topics = missing === undefined ? [] : (await cluster.metadata([OFFSETS_TOPIC])).topics
-    // Request the brokers separately, because a Metadata response with topics may still list a recently fenced broker.
+    // Get the broker list from a Metadata request without topics: a response with topics may still list a recently
+    // fenced broker.
     const { brokers } = await cluster.metadata([])
     // No coordinator lists the groups of an offline __consumer_offsets partition, so report its replicas as missing.
     for (const { leaderId, replicaNodes } of topics[0]?.partitions ?? []) if (leaderId < 0) missing?.add(replicaNodes)

@@ -106,7 +106,7 @@ export function logOffsets(
       if (results === null)
         for (const { topic, partitionIndex } of leaderPartitions) offsets.markUnavailable(topic, partitionIndex)
       for (const { topic, partition, errorCode, offset } of results ?? []) {
-        // The topic was deleted between the two requests.
+        // The topic was deleted between the Metadata and ListOffsets requests.
         if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) continue
         check(`partition ${partition} of ${topic}`, { errorCode })
         offsets.set(topic, partition, offset)

@@ -1,4 +1,4 @@
-// Lets a request to several brokers return a partial result, and records which brokers it lacks.
+// Lets a request to several brokers return a partial result, and records which brokers were unavailable.
 import { WireError } from '@streambus/wire-client'
 
 export class MissingBrokers {

@@ -20,7 +20,7 @@ interface CreateOptions {
 }
 
 const TIMEOUT_MS = 30_000
-/** Leaves the choice to the broker (KIP-464). */
+/** Selects the broker's default partition count or replication factor (KIP-464). */
 const BROKER_DEFAULT = -1
 /** Last version of DeleteTopics that takes a plain list of names. */
 const DELETE_BY_NAME_VERSION_MAX = 5

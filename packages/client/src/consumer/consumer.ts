@@ -74,7 +74,8 @@ export class Consumer {
       .map(([partition]) => partition)
     const byLeader = await groupByLeader(cluster, topic, activePartitions)
     const { topicId } = await cluster.topic(topic)
-    // An error in one fetcher, such as a leader change, stops all of them so that partitions are regrouped.
+    // An error in one fetcher, such as a leader change, stops all fetchers so that the partitions can be grouped by
+    // leader again.
     let mustRegroup = false
     const reads = [...byLeader].map(async ([nodeId, partitions]) => {
       const leaderRanges = new Map(partitions.map(partition => [partition, ranges.get(partition) as Range]))
@@ -118,8 +119,8 @@ export class Consumer {
     } catch (error) {
       if (!(error instanceof CorruptBatchError)) throw error
       this.#corruptBatches.set(part.partition, error)
-      // With `stopsAtEnd`, the error is thrown after the other partitions finish. Otherwise they never do, so throw
-      // now.
+      // With `stopsAtEnd`, the error is thrown after the other partitions have been read. Without it, reading never
+      // ends, so throw now.
       if (!stopsAtEnd) throw new CorruptPartitionsError(topic, this.#corruptBatches)
       fetcher.remove(part.partition)
     }

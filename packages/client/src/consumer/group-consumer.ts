@@ -28,7 +28,10 @@ export interface GroupConsumerOptions extends Omit<ConsumerOptions, 'ranges' | '
 const AUTO_COMMIT_INTERVAL_MS = 5000
 /** How long a blocked delivery may delay an interrupt. */
 const FLUSH_GRACE_MS = 1000
-/** How long a member without partitions waits for some. The other members revoke theirs only after a heartbeat. */
+/**
+ * How long a member with an empty assignment waits for another rebalance. The other members revoke their partitions
+ * only after their next heartbeat.
+ */
 const REBALANCE_WAIT_MS = 7000
 
 export class GroupConsumer {
@@ -60,7 +63,7 @@ export class GroupConsumer {
   async run(): Promise<void> {
     const { cluster, topic, partitions, start } = this.#options
     this.#ends = await resolveRanges(cluster, topic, { start: { kind: 'end' }, partitions })
-    // Resolve the end before joining, so that records produced during the join are read.
+    // Start at the end offsets from before the group join, so that records produced during the join are read.
     if (start.kind === 'end') for (const [partition, { end }] of this.#ends) this.#startOffsets.set(partition, end)
     try {
       while (await this.#consumeGeneration());
@@ -99,7 +102,7 @@ export class GroupConsumer {
       deliver: fetched => this.#deliver(deliver, fetched, ranges)
     })
     const consumerRun = consumer.run()
-    // The consumer may reject after the race has settled, which must not be an unhandled rejection.
+    // `consumerRun` may reject after the `Promise.race` below has settled. Prevent an unhandled rejection.
     consumerRun.catch(() => {})
     await Promise.race([consumerRun, interrupted.then(() => sleep(cluster.clock, FLUSH_GRACE_MS))])
   }

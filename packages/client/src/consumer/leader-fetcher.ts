@@ -52,7 +52,7 @@ export class LeaderFetcher {
     for (const [partition, { next }] of options.ranges) this.#positions.set(partition, next)
   }
 
-  /** The next result, possibly empty; null at the end. Throws BrokerError and WireError. */
+  /** The next result, possibly empty; null once all ranges are fetched. Throws BrokerError and WireError. */
   async next(): Promise<LeaderFetchResult | null> {
     const pendingFetch = this.#prefetch ?? this.#fetch()
     if (pendingFetch === null) return null
@@ -113,7 +113,7 @@ export class LeaderFetcher {
     const wholeBytes = walkBatches(batches, at => {
       next = Math.max(next, readLastOffset(batches, at) + 1)
     })
-    // No data below the expected end means that the log was truncated.
+    // If the fetch position reaches the high watermark before the range's `end`, the log was truncated.
     const isTruncated = wholeBytes === 0 && this.#options.stopsAtEnd && highWatermark <= position
     this.#positions.set(partitionIndex, isTruncated ? Number.POSITIVE_INFINITY : next)
     if (wholeBytes === 0) return null

@@ -33,7 +33,7 @@ const SEQUENCE_MODULUS = 2 ** 31
 /** The most bytes that a record's lengths, deltas and attributes add to its key, value and headers. */
 const RECORD_OVERHEAD_BYTES = 32
 
-/** The open batch of one partition. Assigns sequence numbers in the order in which batches are sealed. */
+/** The batch being filled for one partition. Assigns sequence numbers in the order of the `seal` calls. */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #builder = new RecordBatchBuilder()

@@ -81,7 +81,7 @@ export class PartitionSender {
           void this.#dispatch(connection, batch)
         }
       } catch (error) {
-        // The leader is unknown or unreachable. Nothing was sent, so there is nothing to rewind.
+        // The leader is unknown or unreachable. No batch was sent, so none needs to be queued again.
         if (!this.#isRetriable(error)) this.#fail(error)
         else await this.#backOff(error)
       }

@@ -116,7 +116,7 @@ export class Producer {
       ? this.#currentPartition
       : (fixedPartition ?? partitionForKey(key as Buffer, partitionCount))
     const writer = this.#writerOf(partition)
-    // Two records that each fit the limit must not form a batch that exceeds it.
+    // Send the open batch first if this record would make it larger than `batchBytes`.
     if (writer.recordCount > 0 && writer.sizeWith(key, value, extras) > batchBytes) this.#seal(partition, writer)
     writer.append(key, value, extras)
     this.#openRecords++

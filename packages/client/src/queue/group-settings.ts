@@ -50,7 +50,8 @@ export function shouldApply({ name, option }: GroupSetting, currentConfigs: Conf
   const entry = currentConfigs.get(name)
   if (entry === undefined) return false
   if (option !== null || !entry.isOwn) return true
-  // A backoff above the default maximum also raised the maximum to the same value. Only that override may be replaced.
+  // A `backoff` option above the default maximum also sets share.retry.backoff.max.ms, to the same value. That is the
+  // only group override that a queue default may replace.
   const isRaisedMax = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
   return isRaisedMax && entry.value === currentConfigs.get(BACKOFF_SETTING)?.value
 }

@@ -5,9 +5,12 @@ import { QueueError, RejectError } from './errors.ts'
 import { messageOf } from './explain.ts'
 import type { Codec, Handler, Job } from './types.ts'
 
-/** A worker prefetches the jobs that it will start within this time: several round trips, each with a commit. */
+/**
+ * A worker prefetches the jobs that it expects to start within this time, which covers several round trips to the
+ * broker, including their commit latency.
+ */
 const PREFETCH_HORIZON_MS = 50
-/** The weight of the latest job in the mean duration. */
+/** The weight of the latest job in the moving average of job durations. */
 const DURATION_WEIGHT = 1 / 64
 
 export interface JobRunnerOptions<Data> {
@@ -27,7 +30,10 @@ export interface JobRunnerOptions<Data> {
 const DEFAULT_PREFETCH_MAX = 256
 /** Prefetched jobs are released once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
-/** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
+/**
+ * Prefetching pauses this long after a redelivery. More redeliveries usually follow, and the worker releases those that
+ * it cannot start at once.
+ */
 const REDELIVERY_PAUSE_MS = 1000
 /** Each job loop yields to the event loop this often, so that synchronous handlers do not delay lock renewals. */
 const SLICE_MS = 10
@@ -201,7 +207,10 @@ export class PrefetchEstimator {
     this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finishedCount)
   }
 
-  /** Discards the estimate. Called when slow jobs stall prefetched jobs, since the mean covers only finished jobs. */
+  /**
+   * Discards the estimate. Called when prefetched jobs wait too long behind slow running jobs, which the mean duration
+   * does not include yet.
+   */
   reset(): void {
     this.#finishedCount = 0
     this.#meanMs = 0

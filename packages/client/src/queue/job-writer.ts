@@ -12,7 +12,7 @@ import type { QueueSetup } from './queue-setup.ts'
 import type { AddedJob, AddOptions } from './types.ts'
 
 const ADD_OPTION_NAMES: readonly (keyof AddOptions)[] = ['key', 'headers', 'delay']
-/** Concurrent jobs without a key go to one partition in runs of this length, so that they share a batch. */
+/** This many consecutive keyless jobs go to the same partition, so that concurrent jobs share a batch. */
 const RUN_LENGTH = 100
 /** The maximum age of cached metadata. A refresh discovers added partitions. */
 const METADATA_AGE_MS = 30_000

@@ -42,7 +42,10 @@ export function textOf(name: string, value: string): string {
   return value
 }
 
-/** Omits the delay and redrive headers, which a handler may have copied from its own job. */
+/**
+ * Converts a job's headers. Omits two that a handler may have copied from its own job: the delay header, and the header
+ * that marks a job requeued from the dead-letter topic.
+ */
 export function headersOf(headers: AddOptions['headers']): { key: string; value: Buffer }[] {
   if (headers === undefined || headers === null) return []
   const isMap = types.isMap(headers)
@@ -55,7 +58,7 @@ export function headersOf(headers: AddOptions['headers']): { key: string; value:
     .map(([name, text]) => ({ key: textOf('a header name', name), value: Buffer.from(textOf(`header ${name}`, text)) }))
 }
 
-/** Invalid UTF-8 must reject a job, instead of changing its text. */
+/** Throws on invalid UTF-8, so that the job is rejected instead of run with replacement characters. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 const JSON_CODEC: Codec<unknown> = {

@@ -36,7 +36,10 @@ export class PartitionWriter {
   #pendingJobs: PendingJob[] = []
   /** The batch in flight, which the broker may have written. */
   #inFlightJobs: PendingJob[] = []
-  /** Null until a producer id is assigned. A failed batch leaves a sequence gap, so the next one needs a new id. */
+  /**
+   * Null until a producer id is assigned. A failed batch leaves a gap in the sequence numbers, so the next batch needs
+   * a new producer id.
+   */
   #writer: BatchWriter | null = null
   #batchBytes = BATCH_BYTES
   #isRunning = false

@@ -64,7 +64,8 @@ export class QueueClient {
     if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
     const options = { address, clientId: this.#clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS }
     return Connection.open(options).catch(error => {
-      // Avoid this broker, or each request that any broker can serve would first wait for the connect timeout.
+      // Prefer other brokers for requests that any broker can serve. Otherwise each such request would first wait for
+      // this broker's connect timeout.
       this.cluster.avoid(address)
       throw error
     })

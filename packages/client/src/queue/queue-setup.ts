@@ -66,7 +66,10 @@ export class QueueSetup {
     return this.#setupPromise
   }
 
-  /** The coordinator decides where a new group starts, so it must know the settings before a worker joins. */
+  /**
+   * Runs the setup for a worker, and waits until the group coordinator knows share.auto.offset.reset, from which it
+   * chooses a new group's start offsets.
+   */
   async runForWorker(): Promise<void> {
     const { client, groupId, settings } = this.#options
     await this.run()
@@ -116,7 +119,7 @@ export class QueueSetup {
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
     this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
-    // A plain producer on an existing topic must not create a group that no worker may ever join.
+    // If the topic exists and no group option is set, this queue may only produce: do not create an unused group.
     const hasGroupOptions = groupId !== topic.name || settings.some(({ option }) => option !== null)
     if (isNew || hasGroupOptions) await this.#initializeGroup(groupConfigs)
   }
@@ -217,7 +220,10 @@ export class QueueSetup {
     }
   }
 
-  /** Waits until these brokers know the settings. A later leader or coordinator has them from the metadata log. */
+  /**
+   * Waits until these brokers report the group settings. A broker that becomes leader or coordinator later has already
+   * read them from the metadata log.
+   */
   async #awaitSettings(
     expected: readonly Omit<GroupSetting, 'option'>[],
     brokers: () => Promise<readonly number[]>
@@ -239,7 +245,7 @@ export class QueueSetup {
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
   }
 
-  /** Resolves to whether the topic was missing. */
+  /** Creates the topic if it is missing. Resolves to whether it was missing. */
   async #ensureTopic(topic: NewTopic): Promise<boolean> {
     const { client } = this.#options
     const subject = `topic ${topic.name}`
@@ -270,7 +276,8 @@ export class QueueSetup {
       if (!isDenied(error)) throw error
       const reason = `cannot check that the dead-letter topic ${name} exists, and without it dead jobs stay in the backlog`
       const failure = new QueueError('TOPIC_AUTHORIZATION_FAILED', `${reason}; grant Describe on it`)
-      // The broker writes the dead letters, so a group that is already configured may work without that ACL.
+      // Only warn if the group already uses this dead-letter topic: the broker writes the dead letters, so this client
+      // may not need the Describe ACL.
       if (!hasValue(groupConfigs, DEAD_LETTER_SETTING, name)) throw failure
       onWarning(failure)
     }

@@ -18,7 +18,10 @@ import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from '.
 /** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
 const OUTAGE_MS = 5000
 const OUTAGE_REPEAT_MS = 30_000
-/** How often at most an early job triggers a read of the delay setting. The cause may also be clock skew. */
+/**
+ * The minimum interval between reads of the group's delay setting when jobs arrive before they are due. Clock skew can
+ * make jobs look early even though delays are enabled.
+ */
 const EARLY_JOB_CHECK_MS = 30_000
 /** `close` resolves at most this long after its deadline. */
 export const CLOSE_MARGIN_MS = 3000

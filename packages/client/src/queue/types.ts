@@ -51,7 +51,10 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly backoffMax?: Duration | undefined
   /** Whether jobs with the same key run one at a time, in the order in which they were added. */
   readonly ordered?: boolean | undefined
-  /** Whether the group honors delays. A worker or the first delayed job enables them, unless disabled. */
+  /**
+   * Whether the group honors job delays. If unset, a worker or the first delayed job enables delays, unless the group's
+   * own setting disables them.
+   */
   readonly delays?: boolean | undefined
   /** The topic for jobs that are rejected or have no attempts left. `true` means `dlq.` and the queue's name. */
   readonly deadLetter?: boolean | string | undefined
@@ -65,7 +68,7 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
 }
 
 export interface AddOptions {
-  /** Selects the partition, and the order in an `ordered` queue. It does not deduplicate. */
+  /** Selects the partition. In an `ordered` queue, jobs with the same key run in order. It does not deduplicate. */
   readonly key?: string | null | undefined
   /** `streambus.delay.ms` and `streambus.redriven.from` are dropped, so that a job's headers can be passed on. */
   readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
@@ -110,7 +113,9 @@ export interface WorkerOptions<Data = unknown> {
 }
 
 export interface CloseOptions {
-  /** How long running jobs may take before their signals are aborted. `close` ends within 3 s more. Default 30 s. */
+  /**
+   * How long running jobs may take before their signals are aborted. `close` resolves at most 3 s later. Default: 30 s.
+   */
   readonly timeout?: Duration | undefined
 }
 

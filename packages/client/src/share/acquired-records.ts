@@ -44,7 +44,7 @@ export function walkAcquired(
     })
   } catch (error) {
     if (!(error instanceof CorruptBatchError)) throw error
-    // A corrupt header may give a wrong last offset, so nothing after it counts as a gap.
+    // A corrupt batch header may give a wrong last offset, so report all remaining offsets as unreadable, not as gaps.
     skipTo(Number.POSITIVE_INFINITY, (first, last) => visitor.unreadable(first, last, error))
   }
   skipTo(Number.POSITIVE_INFINITY, gap)

@@ -1,11 +1,12 @@
-// Divides a share consumer's free capacity among the partition leaders, so that no leader is starved.
+// Divides the number of records that a share consumer can still acquire among the partition leaders, so that no leader
+// is starved.
 
 export interface FetchSource {
   /** Whether the session can send a fetch now. */
   readonly canFetch: boolean
   /** Whether the session's last fetch returned records. A new session counts as busy. */
   readonly isBusy: boolean
-  /** Whether the fetch would carry acknowledgements, whose confirmation must not wait for records. */
+  /** Whether the fetch would carry acknowledgements. It must not long-poll then, which would delay their results. */
   readonly hasOutcomes: boolean
   /** When the session's last fetch was sent. */
   readonly fetchedMs: number
@@ -18,9 +19,12 @@ export interface FetchLimits {
   readonly maxWaitMs: number
 }
 
-/** MaxWaitMs while the capacity allows a long poll on every leader. */
+/** MaxWaitMs when the consumer has room for at least one record per leader, and so can long-poll all leaders. */
 const IDLE_WAIT_MS = 500
-/** MaxWaitMs when leaders outnumber the capacity and are polled in rotation. Also an idle leader's poll interval. */
+/**
+ * MaxWaitMs when the consumer has room for fewer records than there are leaders, and so polls them in turn. Also the
+ * poll interval of an idle leader while another leader has records.
+ */
 const ROTATION_MS = 100
 
 /**

@@ -70,7 +70,10 @@ export class PartitionLocks {
   readonly partition: number
   readonly #options: PartitionLocksOptions
   readonly #locks = new Map<number, Lock>()
-  /** Locks from an earlier session. Only a key-ordered group keeps them, so each is verified by a renewal. */
+  /**
+   * Locks from an earlier share session. The broker keeps them only for a group with share.key.ordering.enable, so the
+   * member renews each lock to check that it still holds it.
+   */
   readonly #unverifiedLocks = new Set<Lock>()
   #renewals: Ack[] = []
   #outcomes: Ack[] = []
@@ -203,7 +206,7 @@ export class PartitionLocks {
     if (first?.type === AcknowledgeType.renew && RENEWAL_DISABLED.test(error.message)) {
       for (const { lock } of acks) if (lock !== null) this.#stopRenewing(lock, error)
     } else if (acks.length > 1) {
-      // One invalid offset fails all acknowledgements of its partition.
+      // One invalid offset fails all acknowledgements of its partition, so retry each in its own request.
       this.retry(acks, true)
     } else if (first?.lock && (first.type !== AcknowledgeType.renew || first.lock.settle === null)) {
       this.#markLost(first.lock, 'the broker has released it, after an expiry, a disconnect or a failover', error)

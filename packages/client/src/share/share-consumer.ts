@@ -243,7 +243,8 @@ export class ShareConsumer {
       locksOf: partition => this.#locksOf(partition),
       onAcquired: (locks, response, terms) => this.#deliver(locks, response, terms),
       onProgress: isFilled => {
-        // That leader may have more records, so end the other leaders' long polls to free their capacity.
+        // A leader that returned MaxRecords may have more records. End the other leaders' long polls, so that the
+        // capacity reserved for them can go to this leader.
         if (isFilled) for (const other of this.#sessions.values()) other.interrupt()
         this.#dispatchSoon()
       },
@@ -318,7 +319,7 @@ export class ShareConsumer {
     this.#dispatch()
   }
 
-  /** Waits for the end of the event loop turn, so that its acknowledgements share one request. */
+  /** Defers sending to the end of the event loop turn, so that the turn's acknowledgements share one request. */
   #dispatchSoon(): void {
     if (this.#isDispatchDue) return
     this.#isDispatchDue = true

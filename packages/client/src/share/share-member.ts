@@ -119,7 +119,7 @@ export class ShareMember {
       this.#options.onAssignment(new Map(topics.map(({ topicId, partitions }) => [topicId, new Set(partitions)])))
     }
     if (this.#hasPartitions) this.#attempts = 0
-    // Kafka assigns partitions in a later heartbeat, so a member without any does not wait for the whole interval.
+    // Kafka assigns partitions only in a later heartbeat, so a member without partitions sends its next one early.
     const policy = { ...DEFAULT_RETRY, pauseMsMax: response.heartbeatIntervalMs }
     return this.#hasPartitions ? response.heartbeatIntervalMs : pauseMs(policy, this.#attempts++)
   }

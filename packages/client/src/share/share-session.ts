@@ -48,14 +48,17 @@ const MISSING_RESULT: PartitionResult = {
   errorCode: Errors.UNKNOWN_SERVER_ERROR.code,
   errorMessage: 'the response has no result for its acknowledgements'
 }
-/** Two, so that a second request can interrupt a long poll, or send acknowledgements while the first is committing. */
+/**
+ * Two, so that a second request can interrupt a long poll, or carry new acknowledgements while the broker persists
+ * those of the first request.
+ */
 const IN_FLIGHT_MAX = 2
-/** Longer than a coordinator failover, during which a leader cannot commit. */
+/** Longer than a share coordinator failover, during which a leader cannot persist acknowledgements. */
 const REQUEST_TIMEOUT_MS = 15_000
 /** A response that takes this long may mean that the leader has been replaced. */
 const OVERDUE_MS = 2000
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
-/** First version with renewal and record_limit. */
+/** The first ShareFetch and ShareAcknowledge version with lock renewal and the record_limit acquire mode. */
 const RENEW_VERSION = 2
 const RECORD_LIMIT = 1
 const CLOSE_EPOCH = -1
@@ -253,10 +256,10 @@ export class ShareSession implements FetchSource {
       return { partitionIndex, errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage }
     })
     const durationMs = response.acquisitionLockTimeoutMs
-    // Acknowledgements come first, because the response may deliver a record again that the request released.
+    // Handle the acknowledgement results first: this response may redeliver a record that its request released.
     this.#complete(request, results, durationMs)
     const canRenew = (this.#connection?.versionOf(shareAcknowledgeApi) ?? 0) >= RENEW_VERSION
-    // Only StreamBus advertises ExportMetadata.
+    // Only StreamBus supports the `unstarted` outcome. Detect it by ExportMetadata, which no other broker advertises.
     const canGiveBack = (this.#connection?.versionOf(exportMetadataApi) ?? null) !== null
     const terms = { sinceMs: request.sentMs, durationMs, canRenew, canGiveBack }
     let count = 0

@@ -40,7 +40,7 @@ function Dialog({ task }: { readonly task: Task }): VNode {
   const form = useRef<HTMLFormElement>(null)
   const { step, problem, edit, preview, apply } = useSteps(task, () => new Fields(form.current as HTMLFormElement))
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  // Previews a task without a form at once, and previews again after the user has entered a token.
+  // Load the preview at once if the task has no form. After a 401, reload it when the user enters the admin token.
   useLayoutEffect(() => void ((task.form === undefined || problem?.status === 401) && preview()), [token.value])
   const close = (): void => dialog.current?.close()
   const onSubmit = (event: Event): void => {
@@ -48,7 +48,7 @@ function Dialog({ task }: { readonly task: Task }): VNode {
     void preview()
   }
   const isApplying = step.name === 'applying'
-  // Closing now would hide the result.
+  // Keep the dialog open while the change is being applied, so that the user sees the result.
   const onCancel = (event: Event): void => void (isApplying && event.preventDefault())
   const onClose = (): void => void (openTask.value = null)
   const closeButton = html`<button type="button" disabled=${isApplying} onClick=${close}>Close</button>`

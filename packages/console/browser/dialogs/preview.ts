@@ -13,7 +13,7 @@ interface PreviewProps {
   readonly preview: Preview
   readonly isBusy: boolean
   readonly apply: (preview: Preview) => void
-  /** Other buttons. */
+  /** Buttons to show before the apply button. */
   readonly children: Children
 }
 

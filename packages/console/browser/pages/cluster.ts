@@ -74,7 +74,10 @@ function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { reado
   </table>`
 }
 
-/** Leaders report the ISR counts, so they are lower bounds while a live broker does not respond. */
+/**
+ * The cluster's partition counts. Counts based on the ISR come from the leaders, so they are lower bounds while an
+ * unfenced broker does not respond.
+ */
 function Partitions({ page }: { readonly page: Page }): VNode {
   const { counts, offline, replicas, brokers, missingBrokers } = page
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))

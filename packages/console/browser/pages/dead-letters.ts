@@ -1,4 +1,5 @@
-// The redrive page of a dead-letter topic: previews what becomes of the selected letters, then sends their jobs back.
+// The page that redrives dead letters: previews the result for the selected ones, then sends their jobs back to their
+// queue.
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeadLetterLine, DeadLetterReport, LetterCount } from '../../src/dead-letters/report.ts'

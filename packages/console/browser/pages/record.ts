@@ -88,12 +88,12 @@ function jsonErrorOf(json: string): string | null {
     JSON.parse(json)
     return null
   } catch (error) {
-    // The label next to the message already shows this suffix.
+    // Remove the suffix, because the page shows a "not valid JSON" label next to the message.
     return (error as Error).message.replace(/ is not valid JSON$/, '')
   }
 }
 
-/** Changes only whitespace, because parsing would round large numbers. Invalid JSON is returned unchanged. */
+/** Indents JSON without reserializing it, which would round large numbers. Invalid JSON is returned unchanged. */
 function indentJson(text: string): string {
   if (jsonErrorOf(text) !== null) return text
   let depth = 0

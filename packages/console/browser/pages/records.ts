@@ -13,7 +13,7 @@ import { route } from '../route.ts'
 import { FieldText, RecordDetails } from './record.ts'
 import { queryOf, RecordFilter } from './record-filter.ts'
 
-/** The phone breakpoint of the style sheets, below which tables have fewer columns. */
+/** The style sheets' breakpoint for phone screens. Below this width, tables have fewer columns. */
 const phoneQuery = matchMedia('(max-width: 700px)')
 
 const isNarrow = signal(phoneQuery.matches)

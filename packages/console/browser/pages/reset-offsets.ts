@@ -27,7 +27,7 @@ const ALL_PARTITIONS = ''
 const idOf = ({ topic, partition }: Pick<OffsetReset, 'topic' | 'partition'>): string => `${topic} ${partition}`
 
 export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | null {
-  // The selection is stored by name, because the order of the partitions changes with their lag.
+  // Store the selected topic and partition, not a row index, because the row order changes with the lag.
   const [selectedId, setSelectedId] = useState(() => group.offsets.map(idOf)[0] ?? ALL_PARTITIONS)
   const [kind, setKind] = useState<PreviewTarget['kind']>('skip')
   const [preview, setPreview] = useState<ResetPreview | null>(null)

@@ -1,4 +1,4 @@
-// One subject: a diff of two versions, and their compatibility.
+// The page of one schema registry subject: a diff of two versions, and their compatibility.
 
 import type { VNode } from 'preact'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'

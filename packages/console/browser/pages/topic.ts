@@ -79,7 +79,7 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
   return html`<${Records} topic=${name} partitions=${partitions} bootstrap=${bootstrap} />`
 }
 
-/** For a share group's dead-letter topic, this tab defaults to redriving jobs instead of copying records. */
+/** For a dead-letter topic, this tab defaults to sending jobs back to their queue instead of copying records. */
 function RedriveTab({ topic: { name, partitions, settings } }: { readonly topic: Page }): VNode {
   const optIn = settings.find(setting => setting.name === 'errors.deadletterqueue.group.enable')
   const mode = route.value.query.get('mode') ?? (optIn?.value?.toLowerCase() === 'true' ? 'jobs' : 'copy')

@@ -1,4 +1,4 @@
-// One transactional id: its open transaction, the partitions that it blocks, and the abort.
+// The page of one transactional id: its open transaction, the partitions that it blocks, and the option to abort it.
 import type { VNode } from 'preact'
 import type { BlockedPartition, TransactionPage as Page } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'

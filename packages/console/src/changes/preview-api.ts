@@ -64,7 +64,10 @@ async function preview(request: AdminRequest, tasks: AdminTasks): Promise<Previe
   }
 }
 
-/** Plans the change again and compares it with the preview, so the broker keeps no state between the two. */
+/**
+ * Recomputes the change, and applies it only if it still matches the preview. The broker therefore keeps no state
+ * between the preview and apply requests.
+ */
 async function apply(request: AdminRequest, tasks: AdminTasks): Promise<Applied> {
   const body = bodyOf(request)
   const { fingerprint, password = '' } = body

@@ -1,4 +1,5 @@
-// The cluster operations of a dead-letter redrive. The console and the CLI implement them with the caller's ACLs.
+// The cluster operations needed to redrive dead letters (send their jobs back to the source topic). The console and the
+// CLI implement them with the caller's ACLs.
 import { type Visit, visitBatches } from '../records/batches.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import { unavailableText } from '../records/redrive-target.ts'

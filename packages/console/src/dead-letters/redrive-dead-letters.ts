@@ -11,7 +11,10 @@ import type { DeadLetterReport, LetterCount, LetterOutcome } from './report.ts'
 import { type DeadLetter, readLetter, SourcePartition } from './source-partition.ts'
 
 const REPORT_MS = 250
-/** The maximum dead letters in memory per step. Each step first reads the new records of its source partitions. */
+/**
+ * The maximum number of dead letters that are read into memory and redriven together. Each such step first scans the
+ * source partitions for jobs that were already redriven.
+ */
 const STEP_LETTERS_MAX = 2_000
 const STEP_BYTES_MAX = 4 * 1024 * 1024
 /** The maximum number of redriven job ids in memory. */

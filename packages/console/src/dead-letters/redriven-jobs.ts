@@ -22,9 +22,9 @@ export class RedrivenJobs {
   readonly #store: DeadLetterStore
   readonly #source: SourceName
   readonly #otherRunJobs = new Set<JobId>()
-  /** The jobs of this run that the scan has not reached yet. */
+  /** Jobs that this redrive has sent, and that `scan` has not yet seen in the source partition. */
   readonly #unscannedSentJobs = new Set<JobId>()
-  /** The jobs of this run that the scan has reached. */
+  /** Jobs that this redrive has sent, and that `scan` has seen. A second copy reveals a concurrent redrive. */
   readonly #scannedSentJobs = new Set<JobId>()
   #scannedRange: { from: number; until: number } | null = null
 
@@ -45,7 +45,7 @@ export class RedrivenJobs {
     return this.isRecreated(origin) ? `${origin.offset}/${origin.topicId}` : `${origin.offset}`
   }
 
-  /** The value of the origin header. */
+  /** The streambus.redriven.from header value that identifies this job. */
   originOf(id: JobId): string {
     return `${this.#source.topic}-${this.#source.partition}@${id}`
   }
@@ -87,8 +87,8 @@ export class RedrivenJobs {
   }
 
   /**
-   * The id of the job that this record is a redriven copy of, or null. The plain record redrive names the dead letter
-   * as the origin, so for its copies the job is taken from the DLQ headers.
+   * The id of the job that this record is a redriven copy of, or null. In a copy made by records/redrive.ts,
+   * streambus.redriven.from points to the dead letter instead of the job, so the id comes from the dead-letter headers.
    */
   #originalOf({ headers }: RecordView): JobId | null {
     const text = headers.findLast(({ key }) => key === ORIGIN_HEADER)?.value?.toString()

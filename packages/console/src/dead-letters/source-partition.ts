@@ -36,7 +36,10 @@ export function readLetter(record: RecordView, topic: string, partition: number)
   return { partition, offset, origin, job: isCopy ? cloneRecord(record) : null }
 }
 
-/** Drops the delay header, since the job has already waited. `original` replaces any earlier origin header. */
+/**
+ * Builds the record to send back. Drops the delay header, since the job has already waited, and sets the
+ * streambus.redriven.from header to `original`.
+ */
 function redrivenJob({ key, value, headers }: NewRecord, original: string): NewRecord {
   const jobHeaders = withoutDeadLetterHeaders(headers).filter(
     each => each.key !== DELAY_HEADER && each.key !== ORIGIN_HEADER

@@ -37,7 +37,7 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
   const { fromOffset, untilOffset, find, kind } = visit
   if (read.nextOffset <= fromOffset) return `its leader has no committed record at offset ${fromOffset}`
   const buffer = Buffer.from(read.batches.buffer, read.batches.byteOffset, read.batches.length)
-  // Retention may have moved the log start into a batch.
+  // Retention may have moved the log start offset into the middle of a batch. Skip the records below it.
   const firstOffset = Math.max(fromOffset, read.logStartOffset)
   let stoppedAt: number | null = null
   walkBatches(buffer, (position, sizeBytes) => {

@@ -23,7 +23,7 @@ export class CopyWriter {
   readonly #store: Pick<RecordStore, 'append'>
   readonly #topic: string
   readonly #producerId: number
-  /** The next sequence by partition, which is also the number of records written there. */
+  /** The next producer sequence number by partition, which is also the number of records written there. */
   protected readonly sequences: Map<number, number>
   /** Records that this instance has written. */
   writtenCount = 0
@@ -42,7 +42,7 @@ export class CopyWriter {
   /** Writes the partitions concurrently, and each one in order up to its first failure. */
   async write(copies: readonly RecordCopy[]): Promise<WriteFailure[]> {
     const groups = [...Map.groupBy(copies, copy => copy.target).values()]
-    // Waits for all writes, because the count must include every one of them before an error is reported.
+    // Wait for all writes even if one fails, so that `writtenCount` is exact when the error is reported.
     const results = await Promise.allSettled(groups.map(group => this.#writeBatches(batchesOf(group))))
     return results.flatMap(result => {
       if (result.status === 'rejected') throw result.reason

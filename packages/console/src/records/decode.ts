@@ -71,7 +71,10 @@ function isJson(text: string): boolean {
   return /^\s*[[{]/.test(text)
 }
 
-/** Java's serializers write 4 or 8 bytes, big-endian. Null for 8 bytes that are no safe integer or plausible double. */
+/**
+ * Decodes a big-endian number of 4 or 8 bytes, as Java's serializers write it. Null for 8 bytes that are neither a safe
+ * integer nor a plausible double.
+ */
 function asNumber(bytes: Buffer): string | null {
   if (bytes.length === 4) return String(bytes.readInt32BE(0))
   if (bytes.length !== LONG_BYTES) return null

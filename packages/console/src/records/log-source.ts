@@ -1,4 +1,4 @@
-// The released, synchronous interface to local logs, and its adapter to RecordStore.
+// LogSource, a synchronous interface to local logs that is part of the published API, and its adapter to RecordStore.
 import type {
   AppendRequest,
   AppendResult,

@@ -35,7 +35,7 @@ export interface ScanResult<T> {
   readonly isAll: boolean
   /** The partitions that cannot be read now. */
   readonly unavailable: readonly PartitionProblem[]
-  /** The batches that were skipped since the previous line. */
+  /** The undecodable batches that were skipped since the previous line of the streamed response. */
   readonly undecodable: readonly PartitionProblem[]
 }
 
@@ -76,7 +76,7 @@ export interface RecordPosition {
   readonly offset: number
 }
 
-/** The progress of a redrive. */
+/** The progress of a redrive, which copies selected records from a source topic to a target topic. */
 export interface RedriveProgress {
   /** Records written since the request's cursor. In a dry run: records that this response has counted. */
   readonly sent: number

@@ -1,5 +1,5 @@
-// The interface through which the console can read and write records. An unavailable partition is a result, not an
-// exception: its reason is a string that continues "Partition 3 cannot be read: ". A denial by the ACLs is thrown.
+// The interface through which the console reads and writes records. For an unavailable partition, a method returns a
+// reason string, worded to follow "Partition 3 cannot be read: ". An ACL denial throws.
 import type { PartitionOffsets } from '@streambus/admin/changes'
 
 export interface NewRecord {

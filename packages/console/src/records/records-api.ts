@@ -32,7 +32,10 @@ import { type ScanSources, scan } from './scan.ts'
 const ROUTE = '/console/api/records'
 const LIST_FIELD_BYTES = 4 * 1024
 const FULL_FIELD_BYTES = 1024 * 1024
-/** The maximum response duration, below the admin port's stream limit. The page resumes from the last cursor. */
+/**
+ * The maximum response duration, below the admin port's time limit for streamed responses. The page then resumes from
+ * the last cursor.
+ */
 const RESPONSE_MS_MAX = 240_000
 /** By default nginx buffers a response, which would hold back a live tail. */
 const STREAM_HEADERS = { 'X-Accel-Buffering': 'no' }

@@ -16,11 +16,11 @@ export interface Checkpoint {
   readonly targetCount: number
   /** The source offsets that remain, by ascending partition. */
   readonly ranges: readonly Range[]
-  /** The next sequence of each target partition that has records of this redrive. */
+  /** The next producer sequence number of each target partition that has records of this redrive. */
   readonly sequences: readonly (readonly [partition: number, next: number])[]
   /** The checkpoint's time in epoch milliseconds. Any write that `sequences` does not cover happened later. */
   readonly atMs: number
-  /** The size of all ranges at the start. */
+  /** The number of source offsets in all ranges when the redrive started. */
   readonly total: number
   /** The records that had been reported as written. */
   readonly sent: number

@@ -1,5 +1,6 @@
-// Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and
-// each copy names its origin. So the producer's last record in a target partition shows its progress there.
+// Writes a redrive's records to the target topic exactly once. A redrive is one idempotent producer that sends in
+// source order, and a header gives each record's source position. The producer's last record in a target partition
+// therefore shows where to resume.
 import { ORIGIN_HEADER } from '@streambus/protocol/records'
 import { visitBatches } from './batches.ts'
 import { CopyWriter, type RecordCopy } from './copy-writer.ts'
@@ -11,7 +12,10 @@ export class RedriveTarget extends CopyWriter {
   readonly #store: RecordStore
   readonly #topic: string
   readonly #producerId: number
-  /** Per target partition written after the checkpoint: its last record's source position and checkpointed sequence. */
+  /**
+   * The target partitions with writes after the checkpoint. `last` is the source position of the last record written,
+   * and `sequence` is the producer sequence number in the checkpoint.
+   */
   readonly #partitionsAhead = new Map<number, { readonly last: RecordPosition; readonly sequence: number }>()
 
   constructor(store: RecordStore, topic: string, { producerId, sequences }: Checkpoint) {
@@ -48,8 +52,8 @@ export class RedriveTarget extends CopyWriter {
   }
 
   /**
-   * The sequences for a checkpoint at `next`. A partition that is still ahead of it keeps its old sequence, so that
-   * `recover` detects its extra writes again.
+   * The producer sequence numbers for a checkpoint at source position `next`. A target partition that already has
+   * records from `next` onward keeps its previously checkpointed number, so that `recover` finds those records again.
    */
   sequencesAt(next: RecordPosition): { readonly sequences: Checkpoint['sequences']; readonly isCurrent: boolean } {
     for (const [partition, { last }] of this.#partitionsAhead)

@@ -26,7 +26,7 @@ export interface RedriveRequest {
   readonly query: RecordQuery
   readonly to: string
   readonly perSecond: number
-  /** A dry run only counts. Resuming from the cursor of its first line sends the counted records. */
+  /** A dry run only counts. Resuming from the cursor of its first progress report sends the counted records. */
   readonly isDryRun: boolean
   /** The checkpoint to resume from. Null starts a new redrive. */
   readonly resume: Checkpoint | null
@@ -200,7 +200,7 @@ class RedriveRun {
     throw new Error([...new Set(sentences)].join(' '))
   }
 
-  /** Moves the checkpoint within the first range. */
+  /** Advances the checkpoint to `offset` in the source partition that is being read. */
   #advance(offset: number): void {
     const [[partition, , end], ...laterRanges] = this.#checkpoint.ranges as readonly [Range, ...Range[]]
     const ranges: readonly Range[] = offset < end ? [[partition, offset, end], ...laterRanges] : laterRanges

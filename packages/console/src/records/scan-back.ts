@@ -2,7 +2,7 @@
 import type { ScanResult } from './record-json.ts'
 import { READS_MAX, type RecordMapper, type Scanner, type UnreadRange } from './scanner.ts'
 
-/** Offsets of a partition that one round of a search covers. */
+/** The number of offsets per partition that one round of a search reads. */
 const SEARCH_WINDOW_OFFSETS = 50_000
 /** The maximum number of matching records in memory, over all partitions. */
 const CANDIDATES_MAX = 5_000
@@ -18,7 +18,7 @@ interface PartitionProgress {
   readonly partition: number
   readonly from: number
   readonly to: number
-  /** The records from here to `to` have been sent. */
+  /** The scan position, which moves backwards. Matching records from this offset up to `to` were sent to the client. */
   upper: number
 }
 
@@ -64,7 +64,7 @@ export async function* scanBack<T>(
       })
       if (scanner.isReportDue && windows.some(isUnread)) yield report([])
     }
-    // Skip a window whose read failed midway: it lacks its newest records, so its position must not move.
+    // Skip a window whose read failed midway. Its newest records are unread, so the scan must not move past them.
     const readWindows = windows.filter(({ next, end }) => next >= end)
     const records = takeNewest(readWindows, remainingCount)
     remainingCount -= records.length

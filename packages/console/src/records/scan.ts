@@ -66,7 +66,7 @@ class ForwardScan<T> {
     const { query } = scanner
     const startedMs = host.wallMs()
     await this.#updateRanges(partitions)
-    // A partition that comes back, or is added, shows the records since the tail began.
+    // If a partition comes back online or is added later, read it from the time at which the live tail began.
     if (query.isLive && this.#defaultStart.kind === 'end') this.#defaultStart = { kind: 'time', timeMs: startedMs }
     let remainingCount = query.limit
     const count = (): boolean => --remainingCount > 0

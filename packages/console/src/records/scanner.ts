@@ -83,7 +83,10 @@ export class Scanner {
     return this.query.kind === 'committed' ? Math.min(highWatermark, lastStableOffset) : highWatermark
   }
 
-  /** Reads once from each span and advances it. When `onMatch` returns false, the other spans stay where they are. */
+  /**
+   * Reads once from each range in `spans` and advances its `next`. Once `onMatch` returns false, the remaining ranges
+   * are not advanced.
+   */
   async read<S extends UnreadRange>(
     spans: readonly S[],
     onMatch: (span: S, record: RecordView, status: TransactionStatus | null) => boolean,

@@ -79,7 +79,7 @@ export const groupMetrics = {
     consumerGroupRebalances: counter(
       'streambus_consumer_group_rebalances_total',
       'Rebalances started, by reason.',
-      // `childrenMax` allows for the default limit of 500 groups, with 12 reasons each.
+      // The series limit covers the default maximum of 500 groups, with 12 reasons each.
       { ...ownerScope, labels: ['group', 'reason'], cardinality: 'G', childrenMax: 6_000, whenEmpty: ['', ''] }
     ),
     consumerGroupRebalance: histogram(

@@ -1,7 +1,8 @@
 // Defines the metrics of the object store: tiered storage and the continuous backup.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// Every metric has a label, so that a cluster without an object store has no series. `backend` is `s3` or `file`.
+// An unlabelled metric is always served, so each of these has a label: a cluster without an object store then has no
+// series. `backend` is `s3` or `file`.
 
 const backend = { labels: ['backend'] } as const
 const fromLeaders = { labels: ['topic'], scope: 'owner', cardinality: 'T' } as const

@@ -1,4 +1,4 @@
-// Defines the metrics of partition logs, log directories, the retention clock and compaction.
+// Defines the metrics of partition logs, log directories, compaction, and wall-clock jumps that affect retention.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 const disk = { buckets: 'diskSeconds' } as const

@@ -1,9 +1,9 @@
 // Defines the 44 core metrics, whose names and types never change.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// These metrics exist from the first scrape and have no labels, except for the group of the consumer lag, because
-// queries divide one by another and alert on a bare rate(). Six gauges end in `_total`, against Prometheus convention;
-// broker.ts defines equivalents without the suffix.
+// Queries divide these metrics by each other and alert on a bare rate(), so they exist from the first scrape and have
+// no labels. The exception is the consumer lag, which is labelled by group. Six gauges end in `_total`, against
+// Prometheus convention; broker.ts defines equivalents without the suffix.
 
 const core = { stability: 'seed' } as const
 const cluster = { stability: 'seed', scope: 'cluster' } as const

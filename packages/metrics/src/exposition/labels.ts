@@ -32,7 +32,7 @@ export function labelText(labels: Readonly<Record<string, string>>): string {
   return text
 }
 
-/** The name and labels for each line of a cell, in the order of the snapshot's values. */
+/** The name and labels for each output line of one series, in the order of the snapshot's values. */
 export function prefixesOf(name: string, labels: string, cell: Cell): readonly string[] {
   const labelBlock = labels === '' ? '' : `{${labels}}`
   if (cell instanceof Histogram) {

@@ -49,7 +49,8 @@ export function* writeSnapshot(
   format: Format,
   linesPerPiece: number
 ): Generator<string, void> {
-  // Uses join, because V8 would flatten a concatenated string later, outside this time slice.
+  // Build each piece with join(). With `+=`, V8 would defer the copying until the string is used, outside this event
+  // loop turn.
   let parts: string[] = []
   let lines = 0
   for (const metric of metrics) {

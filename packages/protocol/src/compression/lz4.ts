@@ -5,7 +5,8 @@ import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 import { OutputBuffer } from './output-buffer.ts'
 import { xxhash32 } from './xxhash32.ts'
 
-// Frames are parsed here, because the native package has no output limit for them and reads only the first.
+// This file parses the frames, because the native package's frame decoder has no output limit and reads only the first
+// frame.
 
 const VERSION_BITS = 0x40
 /** Set in a block's length field if the block is uncompressed. */

@@ -67,7 +67,7 @@ export function nativeSnappy(): SnappyBlocks {
     compressSync(bytes: Buffer, options: { copyOutputData: boolean }): Buffer
     uncompressSync(block: Buffer, options: { copyOutputData: boolean }): Buffer
   }
-  // From 32 KiB on, an external buffer over the native memory was measured to cost 4 times as much as a copy.
+  // Copy the output: from 32 KiB on, wrapping native memory in an external Buffer was measured to cost 4 times as much.
   const options = { copyOutputData: true }
   return {
     compress: bytes => native.compressSync(bytes, options),

@@ -30,7 +30,7 @@ export function gzip(bytes: Buffer): Buffer {
 /** Decompresses one or more gzip members (RFC 1952), and rejects trailing bytes. */
 export function gunzip(bytes: Buffer, outputBytesMax: number): Buffer {
   const { buffer, engine } = gunzipLeading(bytes, outputBytesMax)
-  // Node ignores trailing zeros as padding.
+  // Node accepts trailing zeros as padding, so check that it consumed the whole input.
   if (engine.bytesWritten !== bytes.length)
     throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
   if (buffer.length > outputBytesMax) throw new DecompressedTooLarge('gzip', outputBytesMax)

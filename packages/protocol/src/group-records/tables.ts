@@ -1,4 +1,4 @@
-// Message tables for the records of `__consumer_offsets`, as Kafka 4 defines them.
+// The schemas of the records in `__consumer_offsets`, as Kafka 4 defines them.
 import {
   array,
   bytes,
@@ -50,7 +50,7 @@ export const groupKey = key('GroupKey', GROUP)
 export const memberKey = key('GroupMemberKey', MEMBER)
 export const regexKey = key('ConsumerGroupRegularExpressionKey', [string('groupId'), string('regularExpression')])
 
-/** A generation of a classic group. Version 3 is the last that tools can read. */
+/** A generation of a classic group. Version 3 is the last that Kafka's tools can read. */
 export const classicGroupValue = message({
   name: 'GroupMetadataValue',
   versions: '0-4',
@@ -75,7 +75,10 @@ export const classicGroupValue = message({
 })
 export type ClassicGroupValue = Message<typeof classicGroupValue>
 
-/** A consumer group's metadata (KIP-848). The hash may be clamped: it is only compared with ours, all below 2^53. */
+/**
+ * A consumer group's metadata (KIP-848). Clamping `metadataHash` to a safe integer is harmless: it is only compared
+ * with hashes that StreamBus computes, which are all below 2^53.
+ */
 export const consumerGroupValue = message({
   name: 'ConsumerGroupMetadataValue',
   versions: '0',
@@ -179,7 +182,7 @@ export const shareAssignmentValue = message({
 })
 export type ShareAssignmentValue = Message<typeof shareAssignmentValue>
 
-// The state of share partitions. Kafka has no such records: it keeps that state in a topic of its own.
+// StreamBus's own records for the state of share partitions. Kafka keeps that state in a separate topic.
 
 const SHARE_PARTITION = fields(string('groupId'), uuid('topicId'), int32('partition'))
 

@@ -1,4 +1,4 @@
-// Tables of the Produce request and response.
+// Schemas of the Produce request and response.
 import {
   api,
   array,

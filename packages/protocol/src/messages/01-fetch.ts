@@ -1,4 +1,4 @@
-// Tables of the Fetch request and response.
+// Schemas of the Fetch request and response.
 import {
   api,
   array,
@@ -51,7 +51,7 @@ export const fetchRequest = message({
         int64('logStartOffset', { since: 5, fallback: -1, ignorable: true, clamped: true }),
         int32('partitionMaxBytes'),
         uuid('replicaDirectoryId', { since: 17, tag: 0, ignorable: true }),
-        // Kafka's default is the largest int64, for replicas that do not send it.
+        // For followers that omit this field, Kafka defaults to the largest int64; this uses the largest safe integer.
         int64('highWatermark', {
           since: 18,
           tag: 1,

@@ -1,4 +1,4 @@
-// Tables of the ListOffsets request and response.
+// Schemas of the ListOffsets request and response.
 import { api, array, int8, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Looks up offsets by timestamp. Negative values are special: −1 latest, −2 earliest, −3 max timestamp, and so on. */

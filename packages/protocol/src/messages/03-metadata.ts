@@ -1,4 +1,4 @@
-// Tables of the Metadata request and response.
+// Schemas of the Metadata request and response.
 import { api, array, boolean, int16, int32, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
 /** Null topics mean all of them; an empty list means none, except in version 0, which has no null and means all. */

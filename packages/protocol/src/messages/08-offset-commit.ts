@@ -1,4 +1,4 @@
-// Tables of the OffsetCommit request and response.
+// Schemas of the OffsetCommit request and response.
 import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
 /** A non-member commits with generation −1 and no member id. Topic ids replace names from version 10. */

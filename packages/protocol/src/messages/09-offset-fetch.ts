@@ -1,4 +1,4 @@
-// Tables of the OffsetFetch request and response.
+// Schemas of the OffsetFetch request and response.
 import {
   api,
   array,

@@ -1,4 +1,4 @@
-// Tables of the FindCoordinator request and response.
+// Schemas of the FindCoordinator request and response.
 import { api, array, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** One key up to version 3, many keys from 4. Key types: 0 group, 1 transactional id, 2 share group. */

@@ -1,4 +1,4 @@
-// Tables of the ApiVersions request and response.
+// Schemas of the ApiVersions request and response.
 import { api, array, boolean, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /**

@@ -1,4 +1,4 @@
-// Tables of the OffsetForLeaderEpoch request and response.
+// Schemas of the OffsetForLeaderEpoch request and response.
 import { api, array, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Requests a leader epoch's end offset, to detect truncation. Replica id −1 is a consumer, −2 a debugging client. */

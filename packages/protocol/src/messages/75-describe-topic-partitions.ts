@@ -1,4 +1,4 @@
-// Tables of the DescribeTopicPartitions request and response.
+// Schemas of the DescribeTopicPartitions request and response.
 import {
   api,
   array,

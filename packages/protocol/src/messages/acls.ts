@@ -1,4 +1,4 @@
-// Message tables of DescribeAcls (29), CreateAcls (30) and DeleteAcls (31).
+// Message schemas of DescribeAcls (29), CreateAcls (30) and DeleteAcls (31).
 import { api, array, fields, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** The filter fields of DescribeAcls and DeleteAcls. Null matches any value. */

@@ -1,5 +1,5 @@
-// Message tables of ExportMetadata (1000) and HoldCommits (1001). They are not Kafka APIs: `streambus backup --cluster`
-// uses them.
+// Message schemas of ExportMetadata (1000) and HoldCommits (1001). They are not Kafka APIs: `streambus backup
+// --cluster` uses them.
 import {
   api,
   array,
@@ -46,7 +46,10 @@ export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 
 export const exportMetadataApi = api(1000, exportMetadataRequest, exportMetadataResponse)
 
-/** Pauses or resumes a transaction coordinator's commit markers. The client names the pause with `holdId`. */
+/**
+ * Makes a transaction coordinator pause or resume writing commit markers. `holdId`, chosen by the client, identifies
+ * the pause.
+ */
 const holdCommitsRequest = message({
   name: 'HoldCommitsRequest',
   versions: '0',

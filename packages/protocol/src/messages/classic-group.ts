@@ -1,4 +1,4 @@
-// Message tables of JoinGroup (11), Heartbeat (12), LeaveGroup (13) and SyncGroup (14).
+// Message schemas of JoinGroup (11), Heartbeat (12), LeaveGroup (13) and SyncGroup (14).
 import { api, array, boolean, bytes, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** The metadata is opaque to the broker. Version 0 uses the session timeout as the rebalance timeout. */

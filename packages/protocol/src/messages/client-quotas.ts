@@ -1,4 +1,4 @@
-// Message tables of DescribeClientQuotas (48) and AlterClientQuotas (49).
+// Message schemas of DescribeClientQuotas (48) and AlterClientQuotas (49).
 import {
   api,
   array,

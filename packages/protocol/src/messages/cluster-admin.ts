@@ -1,4 +1,4 @@
-// Message tables of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
+// Message schemas of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
 import { api, array, boolean, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null `topicPartitions` selects all partitions. `electionType` 0 is a preferred election, and 1 an unclean one. */

@@ -1,4 +1,5 @@
-// Message tables of DescribeConfigs (32), AlterConfigs (33), IncrementalAlterConfigs (44) and ListConfigResources (74).
+// Message schemas of DescribeConfigs (32), AlterConfigs (33), IncrementalAlterConfigs (44) and ListConfigResources
+// (74).
 import { api, array, boolean, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null keys mean all of them. Resource types: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */

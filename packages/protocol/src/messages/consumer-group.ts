@@ -1,4 +1,4 @@
-// Message tables of ConsumerGroupHeartbeat (68) and ConsumerGroupDescribe (69).
+// Message schemas of ConsumerGroupHeartbeat (68) and ConsumerGroupDescribe (69).
 import {
   api,
   array,

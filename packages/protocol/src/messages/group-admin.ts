@@ -1,4 +1,4 @@
-// Message tables of DescribeGroups (15), ListGroups (16), DeleteGroups (42) and OffsetDelete (47).
+// Message schemas of DescribeGroups (15), ListGroups (16), DeleteGroups (42) and OffsetDelete (47).
 import { api, array, boolean, bytes, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Describes classic groups only. */

@@ -1,4 +1,4 @@
-// Message tables of AlterReplicaLogDirs (34) and DescribeLogDirs (35).
+// Message schemas of AlterReplicaLogDirs (34) and DescribeLogDirs (35).
 import { api, array, boolean, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 export const alterReplicaLogDirsRequest = message({

@@ -1,4 +1,4 @@
-// Message tables of DescribeQuorum (55), AddRaftVoter (80) and RemoveRaftVoter (81).
+// Message schemas of DescribeQuorum (55), AddRaftVoter (80) and RemoveRaftVoter (81).
 import {
   api,
   array,

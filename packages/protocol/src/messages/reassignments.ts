@@ -1,4 +1,4 @@
-// Message tables of AlterPartitionReassignments (45) and ListPartitionReassignments (46).
+// Message schemas of AlterPartitionReassignments (45) and ListPartitionReassignments (46).
 import { api, array, boolean, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null replicas cancel the partition's reassignment. */

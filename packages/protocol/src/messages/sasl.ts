@@ -1,4 +1,4 @@
-// Message tables of SaslHandshake (17) and SaslAuthenticate (36).
+// Message schemas of SaslHandshake (17) and SaslAuthenticate (36).
 import { api, array, bytes, int16, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** After a v0 handshake, SASL tokens are sent without Kafka headers; after v1, in SaslAuthenticate (KIP-152). */

@@ -1,4 +1,4 @@
-// Message tables of DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
+// Message schemas of DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
 import { api, array, bytes, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 export const describeUserScramCredentialsRequest = message({

@@ -1,4 +1,4 @@
-// Message tables of ShareFetch (78) and ShareAcknowledge (79).
+// Message schemas of ShareFetch (78) and ShareAcknowledge (79).
 import {
   api,
   array,

@@ -1,4 +1,4 @@
-// Message tables of DescribeShareGroupOffsets (90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
+// Message schemas of DescribeShareGroupOffsets (90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
 import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
 /** Null `topics` selects every partition for which the group has state. */

@@ -1,4 +1,4 @@
-// Message tables of ShareGroupHeartbeat (76) and ShareGroupDescribe (77).
+// Message schemas of ShareGroupHeartbeat (76) and ShareGroupDescribe (77).
 import {
   api,
   array,

@@ -1,4 +1,4 @@
-// Message tables of CreateTopics (19), DeleteTopics (20), DeleteRecords (21) and CreatePartitions (37).
+// Message schemas of CreateTopics (19), DeleteTopics (20), DeleteRecords (21) and CreatePartitions (37).
 import {
   api,
   array,
@@ -14,7 +14,10 @@ import {
   uuid
 } from '../schema/index.ts'
 
-/** −1 partitions or replicas mean the broker's default, from version 4 on. Versions 0 and 1 serve old kafka-go. */
+/**
+ * From version 4, −1 partitions or replicas selects the broker's default. Versions 0 and 1 are supported for old
+ * kafka-go clients.
+ */
 export const createTopicsRequest = message({
   name: 'CreateTopicsRequest',
   versions: '0-7',

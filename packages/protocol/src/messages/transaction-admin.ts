@@ -1,4 +1,4 @@
-// Message tables of DescribeProducers (61), DescribeTransactions (65) and ListTransactions (66).
+// Message schemas of DescribeProducers (61), DescribeTransactions (65) and ListTransactions (66).
 import { api, array, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Requests the active producers of partitions from their leader. */

@@ -1,4 +1,4 @@
-// Message tables of InitProducerId (22), AddPartitionsToTxn (24), AddOffsetsToTxn (25), EndTxn (26), WriteTxnMarkers
+// Message schemas of InitProducerId (22), AddPartitionsToTxn (24), AddOffsetsToTxn (25), EndTxn (26), WriteTxnMarkers
 // (27) and TxnOffsetCommit (28).
 import {
   api,

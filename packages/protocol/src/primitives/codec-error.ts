@@ -1,5 +1,5 @@
 // Errors for bytes that cannot be decoded and values that cannot be encoded, with the path of the field.
-/** The bytes violate the protocol. The only consequence is that their connection is closed. */
+/** The received bytes violate the protocol. Only the connection that sent them is closed. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
   /** Position in the buffer at which reading failed. */

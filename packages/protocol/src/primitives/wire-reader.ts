@@ -5,8 +5,8 @@ import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
 
 /**
  * Limits the total array elements and tagged fields of a frame, at any depth (CVE-2026-111108: nested counts multiply;
- * CVE-2026-111115: 20 million tagged fields in one header). It is ten times what all partitions of a full broker need.
- * Each object costs about 100 bytes and half a microsecond.
+ * CVE-2026-111115: 20 million tagged fields in one header). It is ten times what a request for all partitions of a
+ * fully loaded broker needs. Each decoded object costs about 100 bytes and half a microsecond.
  */
 export const OBJECTS_MAX = 1_000_000
 /** A single structure's tagged fields may use the frame's entire object limit. */
@@ -15,7 +15,7 @@ export const TAGGED_FIELDS_MAX = OBJECTS_MAX
 const TAGGED_FIELD_BYTES_MIN = 2
 /** Kafka rejects longer strings in either encoding. */
 export const STRING_BYTES_MAX = 0x7fff
-/** UTF-8 length of U+FFFD, which replaces at least one byte. */
+/** The UTF-8 length of U+FFFD. It may replace a single invalid byte, so decoding can triple a string's size. */
 const REPLACEMENT_BYTES = 3
 
 /**
@@ -214,7 +214,7 @@ export class WireReader {
     return this.int8() >= 0
   }
 
-  /** Number of tagged fields of a structure. They share the frame's object budget. */
+  /** Reads the number of tagged fields of a structure. They count towards the frame's `OBJECTS_MAX`. */
   taggedFieldCount(): number {
     return this.#chargeObjects(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
   }

@@ -226,7 +226,7 @@ export class WireWriter {
   #text(value: string, isCompact: boolean): void {
     const length = value.length
     if (length <= ASCII_LOOP_CHARACTERS) {
-      // The length fits in one compact byte. Write optimistically as ASCII, and rewind on any other character.
+      // A string this short has a one-byte compact length. Write it as ASCII, and start over at a non-ASCII character.
       const position = this.#reserve(length + 2)
       const scratch = this.#scratch
       let next = position

@@ -7,7 +7,10 @@ import { decompressOrReject } from './invalid-record-error.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
 
-/** The largest batch to compress with gzip. Every client supports gzip, but larger batches block the event loop. */
+/**
+ * `buildWithin` prefers gzip, which every client supports, up to this size. Larger batches use zstd, because gzip would
+ * block the event loop for too long.
+ */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
 
 /** The header fields of a batch. The defaults are those of a non-idempotent producer. */

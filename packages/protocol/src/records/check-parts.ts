@@ -29,7 +29,7 @@ class StreamingRecordParser {
   #step: ParseStep = ParseStep.KEY
   #index = 0
   #headersLeft = 0
-  /** The unparsed end of the last chunk, which was too short for a step. */
+  /** The end of the previous chunk, which may have been too short for the next `ParseStep`. */
   #unparsedBytes: Buffer = Buffer.alloc(0)
   /**
    * The positions of the next step and the record's end, relative to `#unparsedBytes`. Both may be in a later chunk.
@@ -58,7 +58,7 @@ class StreamingRecordParser {
     if (this.#position < bytes.length) cursor.fail(`bytes follow the last of ${this.#index} records`)
   }
 
-  /** Runs the steps that start at or before `lastStepStart`. */
+  /** Runs each `ParseStep` that starts at or before the byte position `lastStepStart`. */
   #parse(bytes: Buffer, lastStepStart: number): RecordCursor {
     const { recordCount } = this.#check
     const cursor = new RecordCursor(bytes, this.#position, bytes.length)

@@ -12,7 +12,7 @@ export interface RecordError {
 
 /** A batch that must not be appended, with the protocol's error for it. Nothing of the batch was changed. */
 export class InvalidRecordError extends Error {
-  // Callers may match on this released name.
+  // Differs from the class name, because callers may match on the name that earlier releases used.
   override readonly name = 'BatchRefused'
   readonly error: ErrorCode
   /** The individual invalid records, if any. The whole batch is rejected regardless (KIP-467). */

@@ -1,4 +1,4 @@
-// Compiles a message table into a decoder for one version.
+// Compiles a message schema into a decoder for one version.
 import { DecodeError, withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'

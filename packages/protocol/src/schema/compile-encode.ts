@@ -1,4 +1,4 @@
-// Compiles a message table into an encoder for one version.
+// Compiles a message schema into an encoder for one version.
 import { EncodeError, withFieldPath } from '../primitives/codec-error.ts'
 import { type RecordBytes, WireWriter } from '../primitives/wire-writer.ts'
 import { minimumBytes, type WireFormat } from './compile-decode.ts'
@@ -7,7 +7,7 @@ import { type Members, structEncoder } from './struct-codec.ts'
 import { formatVersions, includesVersion } from './versions.ts'
 
 export type Encode = (writer: WireWriter, value: unknown) => void
-/** An encoder that yields between steps, for time slicing. */
+/** An encoder written as a generator, so that the caller can spread a large message over several event loop turns. */
 export type EncodeSteps = (writer: WireWriter, value: unknown) => Generator<void, void>
 
 /** The initial size of the scratch buffer in which a tagged value is encoded, because its size must precede it. */

@@ -1,4 +1,4 @@
-// Types of the fields in a message table, from which the TypeScript types of messages are inferred.
+// Types of the fields in a message schema, from which the TypeScript types of messages are inferred.
 import type { VersionRange } from './versions.ts'
 
 export type PrimitiveKind =
@@ -28,7 +28,7 @@ export interface ArrayType {
 }
 export type ValueType = PrimitiveType | StructType | ArrayType
 
-/** One row of a message table, as the compiler and the tests read it. */
+/** One field of a message schema, as the codec compiler and the tests read it. */
 export interface FieldSpec {
   readonly name: string
   readonly type: ValueType
@@ -40,7 +40,9 @@ export interface FieldSpec {
   readonly tag: number | null
   /** The default value, for versions without the field and for omitted input. It is shared, and therefore frozen. */
   readonly fallback: unknown
-  /** If true, versions without the field drop its value. If false, they throw for any value but the fallback. */
+  /**
+   * If true, versions without the field drop its value. If false, encoding them throws for any value but the default.
+   */
   readonly ignorable: boolean
   /** For int64 fields: whether decoding clamps a value beyond ±(2^53 − 1) instead of rejecting it. */
   readonly clamped: boolean
@@ -63,14 +65,17 @@ type OutOf<F> = TypesOf<F> extends { readonly out: infer T } ? T : never
 type InOf<F> = TypesOf<F> extends { readonly in: infer T } ? T : never
 type IsOptional<F> = TypesOf<F> extends { readonly optional: true } ? true : false
 
-/** The input type of a structure's encoder. Fields with a fallback, a tag or a limited version range are optional. */
+/**
+ * The input type of a structure's encoder. Fields with a declared default, a tag or a limited version range are
+ * optional.
+ */
 export type InputOf<Fields extends readonly AnyField[]> = {
   readonly [F in Fields[number] as IsOptional<F> extends true ? never : F['name']]: InOf<F>
 } & {
   readonly [F in Fields[number] as IsOptional<F> extends true ? F['name'] : never]?: InOf<F> | undefined
 }
 
-/** The decoded type of a structure. Fields that the version lacks have their fallback. */
+/** The decoded type of a structure. Fields that the version lacks have their default value. */
 export type OutputOf<Fields extends readonly AnyField[]> = {
   readonly [F in Fields[number] as F['name']]: OutOf<F>
 } & { readonly [INPUT]?: InputOf<Fields> }

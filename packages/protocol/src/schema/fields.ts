@@ -1,4 +1,4 @@
-// Functions that declare the fields of a message table: int32(), string(), array(), struct() and others.
+// Functions that declare the fields of a message schema: int32(), string(), array(), struct() and others.
 import { ZERO_UUID } from '../primitives/uuid.ts'
 import type { RecordBytes } from '../primitives/wire-writer.ts'
 import type { AnyField, Field, InputOf, OutputOf, PrimitiveKind, ValueType } from './field.ts'

@@ -1,4 +1,4 @@
-// Turns message tables into lazily compiled codecs, and pairs a request and a response codec as an API.
+// Turns message schemas into lazily compiled codecs, and pairs a request and a response codec as an API.
 import { withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { WireWriter } from '../primitives/wire-writer.ts'
@@ -36,13 +36,13 @@ export interface MessageDefinition<F extends readonly AnyField[]> {
   readonly fields: F
 }
 
-/** A message's codec together with the table it comes from. */
+/** A message's codec together with its schema: the table of fields from which the codec is compiled. */
 export interface MessageTable<F extends readonly AnyField[]> extends MessageCodec<OutputOf<F>> {
   readonly definition: MessageDefinition<F>
   readonly fields: F
 }
 
-/** The decoded type of a message table. */
+/** The decoded type of a message schema. */
 export type Message<Table> = Table extends MessageCodec<infer T> ? T : never
 
 /**
@@ -120,7 +120,10 @@ export interface ApiSchema<Req, Res> {
   readonly response: MessageCodec<Res>
 }
 
-/** Pairs the two tables of an API, which must cover the same versions. The API is named after its request. */
+/**
+ * Pairs the request and response codecs of an API, which must cover the same versions. The API is named after its
+ * request.
+ */
 export function api<Req, Res>(
   key: number,
   request: MessageCodec<Req>,

@@ -1,7 +1,6 @@
-// Generates the function that reads or writes the members of one structure.
-//
-// A loop over member names shares one property access among all structures, which V8 cannot optimize. Generated code
-// has its own access for each member. Only names from the message tables become source text.
+// Generates the function that reads or writes the fields of one structure. A generic loop would use one megamorphic
+// property access for all structures, which V8 cannot optimize; generated code has one access per field. Only field
+// names from the message schemas become source text.
 import { withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { WireWriter } from '../primitives/wire-writer.ts'
@@ -9,7 +8,7 @@ import type { WireWriter } from '../primitives/wire-writer.ts'
 export type Members = Record<string, unknown>
 
 export interface StructDecoding {
-  /** Every member with its fallback, in the order of the result's properties. */
+  /** Every field with its default value, in the order of the result's properties. */
   readonly template: Readonly<Members>
   /** The untagged members of this version, in wire order, and their decoders. */
   readonly names: readonly string[]

@@ -47,7 +47,9 @@ export class Durability {
     this.#voteChanges.made++
   }
 
-  /** Records a truncation of the log. A write in flight then confirms only the entries that remain. */
+  /**
+   * Records a truncation of the log. When a write in flight completes, its truncated entries do not count as durable.
+   */
   truncateFrom(index: number): void {
     const last = index - 1
     this.#writtenIndex = Math.min(this.#writtenIndex, last)

@@ -101,9 +101,9 @@ export class Election {
     const isGranted = isEligible && !hasLeader && !hasPriority && this.#state.recoverTo === null
     const result = { kind: 'pre-vote-result', askedInTerm: term, isGranted } as const
     this.#state.send(from, result)
-    // Two simultaneous candidates would split the vote, so the one without priority withdraws.
+    // Two simultaneous candidates would split the vote, so a pre-candidate that grants a pre-vote becomes a follower.
     if (isGranted && this.role === 'pre-candidate') this.resetToFollower()
-    // The sender may have rejected this node's first request while it still had a leader, so request again.
+    // The sender may have rejected this node's pre-vote request before it lost its leader, so resend that request.
     if (hasPriority && !this.#retriedVoters.has(from)) {
       this.#retriedVoters.add(from)
       this.#requestPreVote(from)
@@ -181,7 +181,10 @@ export class Election {
     this.#state.send(id, { kind: 'vote', last, isTransfer: this.#isTransfer })
   }
 
-  /** Whether this node has priority over pre-candidate `other`, whose log ends at `last`. Both nodes agree on this. */
+  /**
+   * Whether this node has priority over pre-candidate `other`, whose log ends at `last`. The more up-to-date log wins,
+   * then the lower id, so both nodes reach the same result.
+   */
   #hasPriorityOver(other: NodeId, last: Position): boolean {
     const lastLocal = this.#state.log.last
     if (lastLocal.term !== last.term || lastLocal.index !== last.index) return isUpToDate(lastLocal, last)

@@ -35,7 +35,8 @@ export class Follower {
     this.#matchedIndex = Math.max(this.#matchedIndex, lastIndex, commitIndex)
     this.#state.commitTo(Math.min(body.commitIndex, this.#matchedIndex))
     this.#isResponseDue = true
-    // Delay the acknowledgement until more entries are durable: the old durable index is of no use to the leader.
+    // If matching entries still await their fsync, acknowledge after it: the old durable index does not help the
+    // leader.
     const { durableIndex } = this.#state.durability
     if (durableIndex < this.#matchedIndex) this.#acknowledgedIndex = Math.max(this.#acknowledgedIndex, durableIndex)
   }

@@ -111,7 +111,10 @@ export class Leader {
     this.#maybeSendTimeoutNow(follower)
   }
 
-  /** Probes follower `id` again, because messages may have been lost with the old connection. */
+  /**
+   * Finds out again where the log of follower `id` matches, because messages may have been lost with the old
+   * connection.
+   */
   onReconnect(id: NodeId): void {
     const follower = this.#followers.get(id)
     if (follower !== undefined && follower.state !== 'snapshot') follower.probe()

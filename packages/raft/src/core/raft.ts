@@ -71,7 +71,10 @@ export interface Ready {
   /** The entries to apply, in order. They are committed, and durable on this node. */
   readonly committed: readonly Entry[]
   readonly reads: readonly ReadState[]
-  /** A snapshot to fetch, store and pass to `snapshotInstalled`. The core repeats this request while it applies. */
+  /**
+   * A snapshot to fetch from the leader, store and pass to `snapshotInstalled`. The core repeats this request as long
+   * as it needs the snapshot.
+   */
   readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
 }
 
@@ -81,7 +84,7 @@ export class Raft {
   readonly #follower: Follower
   #leader: Leader | null = null
   #appliedIndex: number
-  /** Bytes of retained entries, including those that the snapshot covers. */
+  /** The size of the entries that the snapshot covers but that stay in memory for lagging followers. */
   #retainedBytes = 0
   #reads: ReadState[] = []
   #wantedSnapshot: Ready['wantedSnapshot'] = null
@@ -217,7 +220,8 @@ export class Raft {
     if (rejection !== null) return rejection
     const { log, commitIndex } = this.#state
     if (log.membershipIndex > commitIndex) return 'change-pending'
-    // A leader must first commit in its own term, or its change and an earlier leader's could have disjoint majorities.
+    // A leader must first commit an entry of its own term. Otherwise its new membership and an uncommitted one from an
+    // earlier leader could have majorities that do not overlap.
     if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'
     const membership = applyChange(log.membership, change)
     if (membership === null) return 'senseless'

@@ -141,8 +141,8 @@ export class Driver<Result> {
     if (this.#isStopped) return null
     const ready = this.raft.takeReady()
     if (ready !== null) return ready
-    // Notify listeners even without a Ready, because a node that has just started must connect to the members. A
-    // listener may propose a command, so check for a Ready again.
+    // Run the change callbacks even without a Ready, because a node that has just started needs `onMembership` to
+    // connect to its peers. A callback may propose a command, so check for a Ready again.
     this.#notifyChanges()
     return this.#isStopped ? null : this.raft.takeReady()
   }

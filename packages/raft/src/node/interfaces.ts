@@ -63,7 +63,9 @@ export interface RaftStorage {
   reserve?(commandBytes: number): boolean
   /** Performs writes in call order. Calls `onDurable` after an fsync that covers this write. */
   write(write: Write, onDurable: () => void): void
-  /** Records that a leader has resent the lost entries, so that this node may also vote after a restart. */
+  /**
+   * Persists that a leader has resent the entries that this node lost, so that a restart does not suspend voting again.
+   */
   recovered(): void
   /** True if a second snapshot is needed for redundancy. The driver then takes one, however short the log is. */
   readonly lacksSnapshot?: boolean
@@ -71,13 +73,13 @@ export interface RaftStorage {
   saveSnapshot(snapshot: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void
   /** Allows the storage to delete the entries up to `index`. */
   dropPrefix(index: number): void
-  /** Reads one piece of a snapshot. `done` receives null if the piece no longer exists or is unreadable. */
+  /** Reads one chunk of a snapshot. `done` receives null if the chunk no longer exists or is unreadable. */
   readPiece(snapshot: Position, piece: number, done: (storedPiece: FoundPiece | null) => void): void
-  /** The number of consecutive pieces of this snapshot that were already received. */
+  /** The number of consecutive chunks of this snapshot that were already received. */
   receivedCount(snapshot: Position): number
-  /** Stores a received piece. Any other partly received snapshot may be discarded. */
+  /** Stores a received snapshot chunk. Any other partly received snapshot may be discarded. */
   receivePiece(snapshot: Position, piece: number, bytes: Uint8Array): void
-  /** Completes a snapshot transfer. `done` receives the durable, verified pieces, or null if they must be refetched. */
+  /** Completes a snapshot transfer. `done` receives the durable, verified chunks, or null if they must be refetched. */
   completeReceived(
     snapshot: SnapshotInfo,
     pieceCount: number,

@@ -32,7 +32,8 @@ export class SnapshotFetch {
     const fetch = this.#fetch
     if (fetch === null || !isSamePosition(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
-      // Request the last stored piece again: it may be the final one, and only a response has the piece count.
+      // Resume by requesting the last stored chunk again. It may be the snapshot's final chunk, and the follower learns
+      // the chunk count only from a response.
       const requestedPiece = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
       this.#fetch = { snapshot, from, requestedPiece, hasProgressed: false, isCompleting: false }
       this.#requestPiece(this.#fetch)

@@ -23,7 +23,7 @@ export interface DiskStorageOptions {
   readonly identity: Identity
   /**
    * Provides the initial state of a single-node cluster, whose `identity` must be the same at every startup. The state
-   * is written first. After a crash it is either complete, or this function is called again.
+   * becomes the first log entries. If a crash leaves them incomplete, the next startup calls this function again.
    */
   readonly founding?: (() => BootstrapState) | undefined
   /** Called after a disk failure. Any unsynced write may be lost, so the process must exit. */
@@ -32,7 +32,10 @@ export interface DiskStorageOptions {
   readonly makeRoom?: () => boolean
   /** Called when durable data is corrupt. The node fetches lost entries again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
-  /** True if the files are from a backup, which omits the `DurableMark` file. No node may run on them. */
+  /**
+   * True if the files are from a backup, which omits the file with the log's durable end offset (`DurableMark`). No
+   * Raft node may run on these files.
+   */
   readonly isBackup?: boolean
   /** Receives the entry log's events, for metrics and logging. */
   readonly probe?: LogProbe
@@ -132,8 +135,8 @@ export class DiskStorage implements RaftStorage {
   }
 
   /**
-   * Stores the initial state of a new cluster as a snapshot, which the other members then fetch. The snapshot is the
-   * commit point: after an earlier crash, the node starts as a new one.
+   * Stores the initial state of a new cluster as a snapshot, which the other members then fetch. If the node crashes
+   * before that snapshot is durable, it restarts as a new node.
    */
   async bootstrap(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
     const snapshot = { ...FIRST_POSITION, membership }
@@ -161,7 +164,10 @@ export class DiskStorage implements RaftStorage {
     await this.#snapshots.close()
   }
 
-  /** Writes the term to the vote file, because releases without clustering reject a log with a higher term. */
+  /**
+   * Writes the current term to the vote file to allow a downgrade: releases without clustering reject a log whose term
+   * is higher than the vote file's.
+   */
   #saveTermForDowngrade(): void {
     if (this.#hasFailed || !this.#isTermInLog || !this.#voteFile.exists) return
     try {
@@ -277,7 +283,8 @@ export class DiskStorage implements RaftStorage {
   #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
     const currentVote = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
-    // A recovering node may refetch old entries that list it as the only voter, so it must not trust them.
+    // A node that is refetching lost entries may receive an outdated membership in which it is the only voter. It must
+    // not conclude that it is the only voter now.
     const isStillSoleVoter =
       membership === undefined
         ? currentVote.isAlone
@@ -368,7 +375,8 @@ function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: Vote
 }
 
 function hasVoteChanged(oldVote: StoredVote, newVote: StoredVote): boolean {
-  // Earlier releases take the term from the log only for a single voter.
+  // A node with peers must write a newer term to the vote file to allow a downgrade: earlier releases read the term
+  // from the log only on a single voter.
   const isTermBehind = !newVote.isAlone && oldVote.term < newVote.term
   return oldVote.recoverTo !== newVote.recoverTo || oldVote.isAlone !== newVote.isAlone || isTermBehind
 }

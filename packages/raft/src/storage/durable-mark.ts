@@ -2,7 +2,7 @@
 import { type Clock, crc32c, type Disk, type DiskError, type DiskFile, type Timer } from '@streambus/base'
 
 const SLOT_COUNT = 2
-/** The file stores the offset in two slots. Each fills a disk sector, so a torn write corrupts only one. */
+/** The file has two copies (slots) of the offset. Each fills a disk sector, so a torn write corrupts only one. */
 const SLOT_BYTES = 512
 const VALUE_BYTES = 8
 /** The delay before the background fsync, which covers all writes since the last fsync. Commits do not wait for it. */
@@ -45,7 +45,10 @@ export class DurableMark {
     })
   }
 
-  /** Writes `offset` to both slots and fsyncs. Unlike `write`, this can lower the mark, as a truncation requires. */
+  /**
+   * Writes `offset` to both slots and fsyncs. Unlike `write`, this can lower the stored offset, as a log truncation
+   * requires.
+   */
   reset(offset: number): void {
     for (let slot = 0; slot < SLOT_COUNT; slot++) this.#writeSlot(slot, offset)
     this.#file.syncNow()

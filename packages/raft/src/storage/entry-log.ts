@@ -1,4 +1,5 @@
-// Stores the Raft log in a storage-log `Log`, and distinguishes lost entries from a torn last write.
+// Stores the Raft log in a storage-log `Log`. A separate file, the `DurableMark`, records the log's fsynced end offset,
+// which distinguishes lost entries from a torn last write.
 import { assert, type Disk, microtask, readWhole } from '@streambus/base'
 import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
@@ -34,7 +35,10 @@ export interface EntryLogOptions extends Pick<LogOptions, 'disk' | 'clock' | 'di
   readonly probe?: LogProbe
   /** The first index, if the log has to be created. */
   readonly beginsAt: number
-  /** A single voter's redundant copy of the log. While the copy is active, every entry is also written to it. */
+  /**
+   * The second copy of the Raft log that a single voter keeps on the same disk. While it is active, every entry is also
+   * written to it.
+   */
   readonly copy: LogCopy
 }
 
@@ -72,13 +76,15 @@ export class EntryLog {
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
         recoveryPoint: this.#durableMark.offset,
         lowerRecoveryPoint: offset => {
-          // Keep the mark when recovery quarantines a segment: the repair must know where the log ended.
+          // Do not lower the stored durable end offset when recovery quarantines a corrupt segment: `LogRecovery` needs
+          // it to know which entries were lost.
           if (isOpen) this.#durableMark.reset(offset)
         }
       })
       isOpen = true
       this.#checkEndOffset()
-      // Recovery has fsynced the log. Fsync a new durable mark too, so that a blank mark later implies corruption.
+      // Recovery has fsynced the log. Fsync a new `DurableMark` file too, so that a later startup can treat a file
+      // without a valid offset as corrupt.
       if (this.#durableMark.isBlank) this.#durableMark.reset(this.#log.logEndOffset)
       else this.#durableMark.write(this.#log.logEndOffset)
     } catch (error) {
@@ -88,33 +94,36 @@ export class EntryLog {
     this.#log.onDurable(() => this.#onDurable())
   }
 
-  /** The index of the last durable entry according to the durable mark. Does not open the log. */
+  /** The index of the last durable entry according to the `DurableMark` file. Does not open the log. */
   static lastDurableIndex(disk: Disk, directory: string): number {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
   }
 
-  /** Whether the durable mark is missing or corrupt, so that lost entries cannot be detected. */
+  /** Whether the file with the durable end offset is missing or corrupt, so that lost entries cannot be detected. */
   static lacksMark(disk: Disk, directory: string): boolean {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.isBlank
   }
 
-  /** Whether the log or its durable mark exists. */
+  /** Whether the log or its `DurableMark` file exists. */
   static exists(disk: Disk, directory: string): boolean {
     return disk.exists(directory) || disk.exists(markPath(directory))
   }
 
-  /** Resets the durable mark after the log was quarantined, so that an empty log can be opened in its place. */
+  /**
+   * Resets the stored durable end offset after the log was quarantined, so that an empty log can be opened in its
+   * place.
+   */
   static resetMark(disk: Disk, directory: string): void {
     const mark = new DurableMark(disk, markPath(directory))
     mark.reset(0)
     mark.close()
   }
 
-  /** Deletes the log and its durable mark. */
+  /** Deletes the log and its `DurableMark` file. */
   static remove(disk: Disk, directory: string): void {
     disk.removeDirectory(directory)
     if (disk.exists(markPath(directory))) disk.unlink(markPath(directory))
@@ -227,9 +236,11 @@ export class EntryLog {
   #onDurable(): void {
     if (this.#isClosed) return
     const { durableEndOffset } = this.#log
-    // Write the mark before acknowledging: an acknowledged entry must not look like a torn tail after a crash.
+    // Store the durable end offset before acknowledging. Otherwise recovery could mistake a corrupt acknowledged entry
+    // for a torn write, and silently truncate it.
     this.#durableMark.write(durableEndOffset)
-    // A single voter skips this fsync, because its log copy also shows where the log ended.
+    // A single voter skips this fsync, because its second copy of the Raft log (`LogCopy`) also shows where the log
+    // ended.
     if (!this.#options.copy.isActive) this.#durableMark.syncSoon(this.#options.clock, this.#options.onFatal)
     while (this.#syncWaiters[0] !== undefined && this.#syncWaiters[0].endOffset <= durableEndOffset) {
       this.#syncWaiters.shift()?.durable()
@@ -241,14 +252,17 @@ export class EntryLog {
     for (const waiter of this.#syncWaiters) waiter.endOffset = Math.min(waiter.endOffset, logEndOffset)
   }
 
-  /** Raises the durable mark above a corrupt tail before its truncation, so that a restart still detects the loss. */
+  /**
+   * Before recovery truncates a corrupt tail, raises the stored durable end offset past the tail's first entry, so that
+   * a restart still detects the loss.
+   */
   #markIfCorrupt(tail: TornTail): void {
     if (!isCorruptTail(this.#options.disk, tail)) return
     this.#expectedEndOffset = tail.fromOffset + 1
     this.#durableMark.reset(this.#expectedEndOffset)
   }
 
-  /** Throws LogCorrupt if the log ends before the durable mark, even if all its batches are valid. */
+  /** Throws LogCorrupt if the log ends before the stored durable end offset, even if all its batches are valid. */
   #checkEndOffset(): void {
     if (this.#log.logEndOffset >= this.#expectedEndOffset) return
     const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
@@ -262,8 +276,9 @@ export class EntryLog {
 }
 
 /**
- * Hides two harmless events from a probe: the truncation of preallocated zeros, which are not a torn tail, and an
- * offset gap from 0, because the log starts after a snapshot (`LogRecovery` checks that no entry is missing between).
+ * Hides two harmless events from the log's event listener `probe`. One is the truncation of preallocated zeros, which
+ * are not a torn tail. The other is an offset gap from 0, which is normal for a log that starts after a snapshot;
+ * `LogRecovery` checks that no entry is missing between snapshot and log.
  */
 function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
   let savedTailBytes = 0
@@ -282,7 +297,7 @@ function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): 
   }
 }
 
-/** The durable mark's path. It is outside the log's directory, so that it stays when the log is quarantined. */
+/** The `DurableMark` file's path. It is outside the log's directory, so that it stays when the log is quarantined. */
 function markPath(directory: string): string {
   return `${directory}.durable`
 }

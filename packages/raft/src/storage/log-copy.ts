@@ -1,4 +1,4 @@
-// A second copy of a single voter's log, because no other node could restore lost entries.
+// A second copy of the Raft log, which a single voter keeps on the same disk because no peer can resend lost entries.
 import { type Clock, type Disk, DiskError, type DiskFile, parentOf, readWhole, withFile } from '@streambus/base'
 import type { Entry, Position } from '../core/entry.ts'
 import { type BatchPosition, EntryBatches } from './entry-batches.ts'

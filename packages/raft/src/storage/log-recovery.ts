@@ -8,7 +8,10 @@ import { EntryLog, type EntryLogOptions } from './entry-log.ts'
 import type { LogCopy } from './log-copy.ts'
 import type { StoredVote, VoteFile } from './vote-file.ts'
 
-/** The term of bootstrap entries, written before the first leader. A log that begins with one is complete. */
+/**
+ * The term of bootstrap entries, written before the first election. A log that begins with such an entry needs no
+ * snapshot.
+ */
 export const BOOTSTRAP_TERM = 0
 
 const EMPTY_SNAPSHOT: SnapshotInfo = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
@@ -53,7 +56,8 @@ export class LogRecovery {
   /** Throws LogCorrupt if the only voter has lost entries. Throws DiskError. */
   open(): OpenedLog {
     const { vote, isSnapshotCorrupt } = this.#input
-    // Decide by the vote file, because a log that has lost its tail may wrongly show this node as the only voter.
+    // The vote file decides whether this node is the only voter: a log that has lost its tail may have an outdated
+    // membership.
     const needsDurableMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
     const isMarkMissing = needsDurableMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
     const recoverTo = isMarkMissing ? this.#suspendVoting() : vote.recoverTo
@@ -90,16 +94,16 @@ export class LogRecovery {
     const snapshot = snapshotBeforeBootstrap(entries)
     if (entries.length === 0 && vote.isAlone && hasRunBefore)
       throw this.#corruptionError('there is neither a log nor a snapshot')
-    // A single voter's empty log may begin anywhere: its bootstrap was interrupted.
+    // If a single voter's log is empty, its bootstrap was interrupted, so any first index is valid.
     if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1)
       throw this.#gapError(log.firstIndex)
     return { log, entries, snapshot, recoverTo: vote.recoverTo }
   }
 
   /**
-   * Appends the entries that a power loss removed from the log but that its copy still has. They are either fsynced
-   * entries that the disk lost, or unacknowledged proposals. Keeping such proposals is safe, because their indexes were
-   * never used for other entries.
+   * Appends the entries that a power loss removed from the Raft log but that its second copy (`LogCopy`) still has.
+   * They are either fsynced entries that the disk lost, or unacknowledged proposals. Keeping such proposals is safe,
+   * because their indexes were never used for other entries.
    */
   #appendFromCopy(openedLog: OpenedLog): OpenedLog {
     const { log, entries, snapshot } = openedLog
@@ -143,7 +147,10 @@ export class LogRecovery {
     return []
   }
 
-  /** Rebuilds a single voter's corrupt log with the help of its copy. Rethrows `error` if entries are still missing. */
+  /**
+   * Rebuilds a single voter's corrupt log from its readable entries and its second copy (`LogCopy`). Rethrows `error`
+   * if entries are still missing.
+   */
   #restore(error: LogCorrupt): OpenedLog {
     const { disk, clock, onDamage } = this.#options
     const directory = this.#directory
@@ -185,11 +192,14 @@ export class LogRecovery {
     return { log, entries: [], snapshot, recoverTo }
   }
 
-  /** Stores and returns the position that a leader has to confirm before this node votes again. */
+  /**
+   * Returns the position up to which a leader must restore this node's log before the node votes again, and writes it
+   * to the vote file.
+   */
   #suspendVoting(): Position {
     const { disk } = this.#options
     const { vote, voteFile } = this.#input
-    // Scan the segments too, because the durable mark may be corrupt, or out of date after a power loss.
+    // Scan the segments too, because the stored durable end offset may be corrupt, or out of date after a power loss.
     const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
     const lastStoredIndex = (lastBatch?.endOffset ?? 0) - 1
     const durableIndex = Math.max(EntryLog.lastDurableIndex(disk, this.#directory), lastStoredIndex)
@@ -239,7 +249,10 @@ interface SalvageOptions extends Pick<EntryLogOptions, 'disk' | 'clock' | 'direc
   readonly durableIndex: number
 }
 
-/** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
+/**
+ * Merges the valid entries of the Raft log and its second copy (`LogCopy`). Returns null if an entry is missing from
+ * both. Read-only. Throws DiskError.
+ */
 function salvageEntries(options: SalvageOptions): Entry[] | null {
   const { copied, fromIndex, durableIndex } = options
   const entriesByIndex = new Map(copied.map(entry => [entry.index, entry]))

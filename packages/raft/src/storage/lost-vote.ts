@@ -44,10 +44,10 @@ export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> 
   const hasLog = EntryLog.exists(disk, `${directory}/log`)
   if (storedVote !== null && !(storedVote instanceof VoteUnreadable)) {
     if (storedVote.isAlone || storedVote.cluster !== identity.cluster) return 'kept'
-    // Without the log and its durable mark, there is no record of which entries the node has acknowledged.
+    // Without the log and its stored durable end offset, nothing shows which entries the node has acknowledged.
     return hasLog && storedVote.id === identity.id ? 'kept' : 'lost'
   }
-  // Only a single voter has a copy of its log.
+  // Only a single voter keeps a second copy of its Raft log, and a single voter needs no vote file.
   if (storedVote === null && disk.exists(`${directory}/log.copy`)) return 'kept'
   if (storedVote === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
   try {
@@ -73,7 +73,10 @@ export function becomeNewMember({
   new VoteFile(disk, `${directory}/vote`).write({ ...identity, term: 0, vote: null, recoverTo: null, isAlone: false })
 }
 
-/** Reads the stored membership. Recovers as a single voter, so no vote is written. Throws LogCorrupt, DiskError. */
+/**
+ * Reads the stored membership. Runs log recovery as if this node were the only voter, so that it does not write the
+ * vote file. Throws LogCorrupt, DiskError.
+ */
 async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   const { disk, clock, directory, identity } = options
   const { latest, isCorrupt } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()

@@ -28,14 +28,14 @@ const CRC_BYTES = 4
 const RETAINED_SNAPSHOTS = 2
 
 /**
- * Every write is fsynced, because LevelDB may lose an older file of its own log and keep a newer one. A manifest
- * therefore implies that its pieces exist. Their checksums are still verified at every read.
+ * Every write is fsynced, because a crash may make LevelDB lose an older write-ahead log file and keep a newer one.
+ * With the fsyncs, a stored manifest implies that its chunks exist. Their checksums are still verified at every read.
  */
 export class SnapshotStore {
   readonly #database: SnapshotDatabase
   /** The snapshot being received, and the number of its consecutive pieces so far. */
   #incomingSnapshot: { readonly snapshot: Position; count: number } | null = null
-  /** Manifests of snapshots that could not be read at the start. */
+  /** Manifests of the snapshots that were unreadable when the store was opened. */
   readonly #corruptManifests = new Set<string>()
 
   constructor(database: SnapshotDatabase) {

@@ -24,7 +24,7 @@ export interface HandshakeRequest {
   readonly isForProgram?: boolean
   /** A request for the receiver's host application, which responds in `greeting`. */
   readonly question?: string
-  /** Identifies the sender's process, as in the response. Older versions omit it. */
+  /** Identifies the sender's process, like `HandshakeResponse.incarnation`. Older versions omit it. */
   readonly incarnation?: string
 }
 
@@ -36,9 +36,9 @@ export interface HandshakeResponse {
   /** Whether the responding node has never belonged to a cluster. */
   readonly isNew: boolean
   /**
-   * Why the handshake was rejected, or null if it was accepted. `another process`: the caller is a copy of a node that
-   * is connected here. `another quorum`: the operator has declared the caller lost, and the cluster has continued
-   * without it.
+   * Why the handshake was rejected, or null if it was accepted. `another process`: a different process with the
+   * caller's node id is already connected. `another quorum`: the operator has declared the caller permanently lost, and
+   * the quorum has continued without it.
    */
   readonly refusal: 'another cluster' | 'another node' | 'another version' | 'another process' | 'another quorum' | null
   /** The host application's information for joining nodes, or its response to `question`. */

@@ -27,7 +27,7 @@ export interface LinkListener {
   gone(id: NodeId): void
   /** Called when a peer is connected to another process with this node's id, which implies a copied data directory. */
   refusedAsCopy?(id: NodeId): void
-  /** Called when a peer rejects this node because the operator has declared it lost. */
+  /** Called when a peer rejects this node because the operator has removed it from the quorum as permanently lost. */
   refusedAsLost?(member: Member): void
 }
 
@@ -184,7 +184,10 @@ export class Link {
     this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#connect())
   }
 
-  /** Runs on `end` and `error` as well as `close`, which Node emits only after the turn's other I/O events. */
+  /**
+   * Reports a disconnect once. It also runs on the socket's `end` and `error` events, because Node emits `close` only
+   * after the other I/O events of the event loop turn.
+   */
   #reportDisconnect(): void {
     if (this.#isDisconnectReported || !this.#isOpen) return
     this.#isDisconnectReported = true

@@ -50,7 +50,7 @@ export interface TcpTransportOptions extends LinkListener {
   told?(from: NodeId, bytes: Uint8Array): void
   /** Receives a connection that a peer opened with `connectToApplication`. Default: the connection is closed. */
   visited?(from: NodeId, socket: Socket): void
-  /** Whether the operator has declared a node lost. Its connections are rejected. */
+  /** Whether the operator has removed a node from the quorum as permanently lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
   /** Called when a peer connects to this address but expects a different node or cluster. */
   misdialed?(caller: Caller): void
@@ -254,7 +254,7 @@ export class TcpTransport {
         this.#options.misdialed?.({ cluster: request.cluster, address, to })
       return null
     }
-    // Connect back to the peer, except after a discovery handshake or for an application connection.
+    // Connect back to the peer, unless it only wants to identify this node or to reach the host application.
     if (request.to !== null && request.isForProgram !== true) {
       this.#inboundPeers.set(socket, { id: request.from, address: request.address })
       this.setMembers(this.#members)

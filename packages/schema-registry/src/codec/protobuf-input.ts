@@ -50,7 +50,7 @@ export class MessageReader {
     if (fields !== null) return this.#readObject(type, fields)
     if (!STRING_ENCODED_TYPES.test(type.typeName) || typeof value !== 'string')
       return throwInvalidValue(type.name, value)
-    // Validate the format here, because @bufbuild/protobuf ignores any text after the first `s`.
+    // Validate a Duration such as `90.5s` here, because @bufbuild/protobuf ignores any text after the `s`.
     if (type.name === 'Duration' && !DURATION.test(value)) {
       throw new Error(`invalid Duration: ${JSON.stringify(value)}; write it as 90.5s, with at most 9 decimal places`)
     }

@@ -1,5 +1,6 @@
-// Finds what the JSON of a Protobuf message cannot show. It reads the bytes, because the library's decoder drops the
-// unknown fields of wrappers, `Struct` and map entries, and turns a `Value` without a kind in a `Struct` into null.
+// Finds the data that is lost when a Protobuf message is converted to JSON. It reads the encoded bytes, because
+// @bufbuild/protobuf's decoder drops the unknown fields of wrappers, `Struct` and map entries, and turns a `Value`
+// without a kind in a `Struct` into null.
 import type { DescField, DescMessage } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { namesOf } from './protobuf-registry.ts'
@@ -20,12 +21,15 @@ export function unknownFieldsWarning(numbers: Iterable<number>, owner: string): 
   return `the schema cannot show field ${[...numbers].join(', ')} of ${owner}, which is left out`
 }
 
-/** Warns about data that JSON omits. Decode `bytes` first, because only the decoder limits the recursion depth. */
+/**
+ * Warns about data that JSON omits. The caller must decode `bytes` first: the decoder rejects excessive nesting, and
+ * this function has no depth limit.
+ */
 export function warnOfLosses(type: DescMessage, bytes: Uint8Array, warn: (text: string) => void): void {
   walkMessage(type, new BinaryReader(bytes), { warn, isInStruct: false })
 }
 
-/** Reads to the end of the bytes or of the group. */
+/** Checks a message's fields, up to the end of its bytes or a Protobuf end-group tag. */
 function walkMessage(type: DescMessage, reader: BinaryReader, walk: WalkContext): void {
   const fields = FIELD_CACHE.get(type) ?? new Map(type.fields.map(field => [field.number, field]))
   FIELD_CACHE.set(type, fields)

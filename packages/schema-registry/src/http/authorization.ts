@@ -21,7 +21,7 @@ export function authorize({ method, path }: RegistryRoute, call: RouteRequest, s
     const isRegistration = method === 'POST' && path === '/subjects/:subject/versions'
     const operation = method === 'DELETE' ? 'DELETE' : isRegistration ? 'WRITE' : 'READ'
     requirePermission(operation, subject)
-    // Also check the resolved subject, which the route uses and which may differ from the name in the request.
+    // Also check the subject after alias resolution, because that is the subject that the route uses.
     const target = subjectOf(call, state)
     requirePermission(operation, target)
     // Check the references too, because the response may include a referenced schema.

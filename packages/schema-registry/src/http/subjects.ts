@@ -110,7 +110,8 @@ class SubjectRoutes {
       })
       if (registeredSchema.isNew) probe.schemaRegistered()
       if (registeredSchema.isChecked) probe.compatibilityChecked(level, true)
-      // Python's client caches the response, and can parse a Protobuf schema only in the form that it sent.
+      // Return a Protobuf schema in the format of the request, text or serialized descriptor. The Python client caches
+      // the response, and can parse only the format that it sent.
       const isSerializedRequest = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
       const format = call.query.get('format') || (isSerializedRequest ? 'serialized' : '')
       if (format === '') return registeredEntity(registeredSchema)

@@ -51,7 +51,7 @@ export type RegistryRecord =
   /** Removes the soft-deleted versions. */
   | { readonly kind: 'clear-subject'; readonly subject: string | null }
   | { readonly kind: 'context'; readonly context: string; readonly exists: boolean }
-  /** The highest id that a context has assigned. It outlives the hard delete of that schema. */
+  /** The highest schema id that a context has assigned. This record remains after that schema is hard-deleted. */
   | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
 const TENANT = 'default'

@@ -24,7 +24,7 @@ export class Catalogue {
     return this.#state.subjectNames
   }
 
-  /** The live versions, oldest first. */
+  /** The versions that are not soft-deleted, oldest first. */
   versions(subject: string): readonly SchemaVersion[] {
     return this.#state.versions(subject).filter(({ isDeleted }) => !isDeleted)
   }
@@ -33,7 +33,7 @@ export class Catalogue {
     return rulesFor(this.#state, subject).level
   }
 
-  /** The live versions that reference this version. */
+  /** The versions that reference this version, except soft-deleted ones. */
   referrers({ subject, version }: Pick<SchemaVersion, 'subject' | 'version'>): readonly SchemaVersion[] {
     return this.#state.referrers(subject, version).filter(({ isDeleted }) => !isDeleted)
   }

@@ -1,4 +1,4 @@
-// Removes versions: soft deletes, after which ids still resolve, hard deletes, and the purge before an import.
+// Removes versions: soft deletes, after which schema ids still resolve, and hard deletes, also on entering IMPORT mode.
 import { errors, type RegistryError } from '../errors.ts'
 import { type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
@@ -25,8 +25,9 @@ const externalReferrers = ({ referrers, subject }: RemovalTarget) =>
 const referencedError = ({ subject, version }: RemovalTarget): RegistryError => errors.referenceExists(subject, version)
 
 /**
- * The conditions that block a removal; the client gets the first error. A soft-deleted referrer can be
- * restored, so it blocks a hard delete. Referrers in the same subject are deleted with that subject.
+ * The conditions that block a removal; the client gets the first error. A referrer is a version that references the one
+ * being removed. A soft-deleted referrer can be restored, so it blocks a hard delete. Referrers in a subject that is
+ * being deleted do not block it.
  */
 const REMOVAL_CHECKS: readonly RemovalCheck[] = [
   {
@@ -106,7 +107,10 @@ export function deleteContext(state: RegistryState, context: string): WritePlan<
   return { records: [{ kind: 'context', context, exists: false }], result: null }
 }
 
-/** Entering IMPORT mode purges the scope unless it is forced, because imported ids and versions could collide. */
+/**
+ * Plans a mode change. Unless forced, entering IMPORT mode hard-deletes the soft-deleted versions of the subject or
+ * context, and fails if it has other versions, because imported ids and versions could collide with them.
+ */
 export function updateMode(
   state: RegistryState,
   subject: string | null,

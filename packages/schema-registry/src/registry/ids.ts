@@ -36,8 +36,8 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
 }
 
 /**
- * Returns the end of the conflict message for two versions with one id, or null if they are the same schema. If their
- * texts are equal, both stay in the state, because clients may depend on them.
+ * Compares two versions with the same schema id. Returns the last words of the conflict message, or null if they are
+ * the same schema. If their texts are equal, the registry keeps both, because clients may depend on them.
  */
 function describeIdReuse(owner: StoredSchema, other: StoredSchema): string | null {
   if (owner.schema !== other.schema) return 'and is ignored'
@@ -61,7 +61,7 @@ export function maxIdRecords(state: RegistryState, records: readonly RegistryRec
   })
 }
 
-/** The records that keep a new log from assigning any id that occurs in `log`. */
+/** Returns `max-id` records for a new `_schemas` topic, so that the registry never reuses a schema id from `log`. */
 export function idReservations(log: readonly NewRecord[]): NewRecord[] {
   const maxIds = new Map<string, number>()
   const reserve = (context: string, id: number): unknown => maxIds.set(context, Math.max(id, maxIds.get(context) ?? 0))

@@ -102,7 +102,7 @@ export class Lookup {
     const qualifiedSubjects = otherContexts
       .map(context => `${contextPrefix(context)}${subject}`)
       .filter(name => this.#state.hasSubject(name, true))
-    // Ignore errors in the other contexts, because the schema does not parse where its references are missing.
+    // Treat an error in another context as no match: that context may lack the schema's references, so parsing fails.
     return find(subject) ?? firstFound(qualifiedSubjects, name => nullIfRejected(() => find(name)))
   }
 

@@ -54,7 +54,7 @@ export class ParsedSchemas {
   get(version: SchemaVersion, state: RegistryState): ParsedSchema {
     const cachedSchema = this.#cache.get(version)
     const schema = cachedSchema ?? this.parse(version, version.subject, state)
-    // A Map keeps insertion order, so its first entry is the least recently used.
+    // Reinsert the entry to move it to the end of the Map, so that the first entry is the least recently used.
     this.#cache.delete(version)
     this.#cache.set(version, schema)
     if (cachedSchema === undefined) this.#cachedChars += version.schema.length

@@ -5,7 +5,7 @@ import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { type PayloadTask, payloadProblemOf } from './tasks.ts'
 
-/** The magic byte, in the data or in a header, selects a schema id or a GUID. */
+/** The magic byte, in the data or in a header, indicates whether a schema id or a GUID follows. */
 const MAGIC_ID = 0
 const MAGIC_GUID = 1
 const ID_BYTES = 5

@@ -24,7 +24,7 @@ const CONFIG_KEYS = [
 
 const UNSUPPORTED_SETTINGS = ['validateFields', 'validateRules']
 
-/** The effective config of a subject: each setting comes from the nearest scope that has it. */
+/** The effective config of a subject. Each setting comes from the subject, else its context, else the global config. */
 export function effectiveConfig(state: RegistryState, subject: string | null): JsonObject {
   const configs = scopesOf(subject).map(scope => state.config(scope) ?? {})
   const entries = CONFIG_KEYS.flatMap(key => {
@@ -39,7 +39,7 @@ function isSet(value: Json | undefined): boolean {
   return value !== undefined && value !== null
 }
 
-/** The subject's own config; undefined if it has none. The global config always has a level. */
+/** The subject's own config; undefined if it has none. The global config always has a compatibility level. */
 export function ownConfig(state: RegistryState, subject: string | null): JsonObject | undefined {
   const config = state.config(subject)
   const isGlobal = subject === null || subject === contextPrefix(GLOBAL_CONTEXT)

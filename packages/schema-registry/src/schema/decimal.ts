@@ -49,8 +49,8 @@ export function decimalText(units: bigint, scale: number): string {
 }
 
 /**
- * The bit length of `units`. It caps a scaling exponent, because a larger exponent changes neither a comparison with
- * `units` nor divisibility by `units`.
+ * The bit length of `units`. Callers scale the other operand by at most 10 to this power, to keep BigInts small: a
+ * higher power changes neither its comparison with `units` nor its divisibility by `units`.
  */
 function bitsOf({ units }: Decimal): number {
   return units.toString(2).length

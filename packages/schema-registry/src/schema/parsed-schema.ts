@@ -1,9 +1,12 @@
-// The interface that every schema format implements, and the findings that its compatibility check returns.
+// The interface that every schema format implements, and the incompatibilities (findings) that it reports.
 import { type Json, parseJson } from './json-text.ts'
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 
-/** How strictly JSON Schemas are compared. LENIENT allows adding and removing properties in any content model. */
+/**
+ * How strictly JSON Schemas are compared. LENIENT allows adding and removing properties, whether or not the schema
+ * accepts undeclared properties.
+ */
 export type CompatibilityPolicy = 'STRICT' | 'LENIENT'
 
 export interface ParsedSchema {

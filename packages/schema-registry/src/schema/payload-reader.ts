@@ -4,7 +4,8 @@
 export const DEPTH_MAX = 500
 
 /**
- * Limits the values in a payload, because nested zero-byte values, such as records of nulls, can grow exponentially.
+ * Limits the number of values in a payload. Its size is no bound: values such as records of nulls take zero bytes, and
+ * nesting them multiplies their number exponentially.
  */
 const VALUES_BASE = 100_000
 const VALUES_PER_BYTE = 20

@@ -15,11 +15,14 @@ export interface Requirement<T> {
   readonly anyOf: Iterable<Pair<T>>
   /** Reported if the requirement is not met. Its path is relative to the pair. */
   readonly finding?: Finding
-  /** If set, the findings of the pairs in `anyOf` are reported too, below this path. */
+  /** If set, the incompatibilities of the pairs in `anyOf` are reported too, with this path prefix. */
   readonly step?: string
 }
 
-/** Lists a pair's requirements. It must `spend` one step per member, which throws SchemaInvalid past the limit. */
+/**
+ * Lists a pair's requirements. It must call `spend` with one step per member of the type, such as a field. `spend`
+ * throws SchemaInvalid once STEPS_MAX is exceeded.
+ */
 type RequirementsOf<T> = (pair: Pair<T>, spend: (steps: number) => void) => readonly Requirement<T>[]
 
 interface Vertex<T> {

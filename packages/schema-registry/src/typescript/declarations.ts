@@ -7,7 +7,10 @@ export class Declarations {
   readonly #names = new Map<object, string>()
   readonly #inProgressTypes = new Set<object>()
 
-  /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
+  /**
+   * Returns the type name for the schema node `owner`. The first call runs `write` to generate the declaration, which
+   * may be recursive.
+   */
   declare(owner: object, preferredName: string, write: (name: string) => string): string {
     const existingName = this.#names.get(owner)
     if (existingName !== undefined) return existingName

@@ -20,7 +20,7 @@ export interface FilterRules {
   readonly map: KeyMap
   /** The key map covers the offsets below this one. */
   readonly endOffset: number
-  /** The end of the cleanable range. Its last batch is kept, so that the end offset can be read from the batches. */
+  /** The end of the cleanable range. Its last batch is kept, even if empty, so that its last offset is not lost. */
   readonly upToOffset: number
   readonly nowMs: number
   readonly skips?: TimeSkips
@@ -38,8 +38,8 @@ export interface FilterRules {
 export type BatchAction = 'drop' | 'copy' | 'empty' | 'rebuild'
 
 /**
- * Whether a delete horizon (−1 if none) has passed. Tests can fast-forward time (`skips`); only the skips since the
- * horizon was set count, and it was set `delete.retention.ms` before it expires.
+ * Whether a delete horizon (−1 if none) has passed. Tests can fast-forward the clock (`skips`). Only the time skipped
+ * after the horizon was set, which was at `horizonMs - deleteRetentionMs`, is added to `nowMs`.
  */
 export function hasHorizonPassed(
   horizonMs: number,
@@ -86,7 +86,7 @@ export class BatchFilter {
     const horizonMs = (batch.attributes & DELETE_HORIZON_BIT) === 0 ? -1 : readBaseTimestamp(bytes, at)
     const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
-    // The transaction tracker must see every transactional batch.
+    // Call the tracker before any early return, because it must see every transactional batch.
     const isDiscardable = isControl
       ? transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)

@@ -4,7 +4,7 @@ import { computeCrc, HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
 
-/** Callbacks that throttle or cancel a compaction round. The cleaner thread calls them between chunks. */
+/** Callbacks that throttle or cancel a compaction round. The cleaner thread calls them between I/O operations. */
 export interface CompactionHooks {
   /** Reports bytes read or written. May block to enforce log.cleaner.io.max.bytes.per.second. */
   throttle(bytes: number): void
@@ -14,7 +14,7 @@ export interface CompactionHooks {
 
 export const NO_HOOKS: CompactionHooks = { throttle() {}, shouldStop: () => false }
 
-/** Thrown between two chunks when `shouldStop` returns true; `compactLog` catches it. */
+/** Thrown between I/O operations when `shouldStop` returns true; `compactLog` catches it. */
 export class CompactionStopped extends Error {
   override readonly name = 'CompactionStopped'
 }
@@ -33,8 +33,8 @@ export interface BatchReaderOptions {
 }
 
 /**
- * Iterates over the batches of segment files and verifies each CRC, because rewriting a batch would give corrupt data a
- * valid one. A batch is a view of a buffer that the next call overwrites.
+ * Iterates over the batches of segment files. It verifies each CRC, because a rewritten batch gets a new CRC, which
+ * would hide the corruption. The current batch is a view of a buffer that `next` overwrites.
  */
 export class BatchReader {
   readonly batch = new StoredBatch()

@@ -49,13 +49,13 @@ export interface CompactionInput {
 
 export interface CompactionResult {
   /**
-   * `stopped` means that `shouldStop` cancelled the round. Groups passed to `onGroup` may still be swapped in; all
-   * other cleaned files are deleted.
+   * `stopped` means that `shouldStop` cancelled the round. Cleaned segments already passed to `onGroup` may still
+   * replace the old segments; all other cleaned files are deleted.
    */
   readonly outcome: 'done' | 'stopped'
   /** The cleaned segments to pass to `swapIn`, in order. Excludes those passed to `onGroup`. */
   readonly groups: readonly CleanedGroup[]
-  /** The new first dirty offset, once all groups are swapped in. */
+  /** The new first dirty offset. It applies only after `swapIn` has installed all of the round's cleaned segments. */
   readonly endOffset: number
   readonly stats: CompactionStats
 }
@@ -65,8 +65,8 @@ export interface CompactionHost {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly hooks?: CompactionHooks
   /**
-   * Receives each cleaned segment as soon as it is durable, so that compaction needs extra space for one group instead
-   * of the whole log. The caller must swap them in in order. The round does not wait for that.
+   * Receives each cleaned segment as soon as it is durable, so that compaction needs extra disk space for one segment
+   * instead of the whole log. The caller must pass them to `swapIn` in order; the round does not wait for that.
    */
   readonly onGroup?: (group: CleanedGroup) => void
 }
@@ -233,7 +233,7 @@ function buildKeyMap(options: BuildMapOptions): number {
         file.close()
       }
     }
-    // Offsets may be missing at the end of a segment that was cleaned before.
+    // Advance to the segment's end offset, because an earlier compaction may have removed its last batches.
     endOffset = Math.max(endOffset, segment.endOffset)
   }
   return endOffset
@@ -261,8 +261,8 @@ function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptio
 const FILE_OVERHEAD_BYTES = 5 * 4096
 
 /**
- * Limits what a round writes on a nearly full disk; segments that do not fit are skipped. All cleaned segments of the
- * round count, because it does not wait until the old files are deleted.
+ * Limits what a compaction round writes on a nearly full disk; segments that do not fit are skipped. The space of
+ * replaced segments is not added back, because the round does not wait for their deletion.
  */
 class SpaceBudget {
   /** The end offset of the last skipped segment, or −1 if none was skipped. */

@@ -14,7 +14,9 @@ export interface RoundBounds {
   readonly checkpointed: number
   readonly lastStableOffset: number
   readonly highWatermark: number
-  /** The trusted wall-clock time, against which record ages are measured. */
+  /**
+   * The time against which record ages are measured: the wall clock, without forward jumps that are not trusted yet.
+   */
   readonly nowMs: number
 }
 
@@ -62,7 +64,8 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   })
   const input = (): RoundInput => ({
     directory: log.directory,
-    // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.
+    // With time-based retention, a merged segment may span at most segment.ms, so the timestamps of already compacted
+    // segments are needed too.
     segments: config.retentionMs < 0 ? metadata : metadataFrom(-1),
     firstDirtyOffset: dirtyStart,
     upToOffset: plan.upToOffset,
@@ -75,7 +78,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   return { plan, generation: options.generation, input }
 }
 
-/** Ages a segment's timestamps by the time that a test has fast-forwarded since its records were appended. */
+/** Subtracts from a segment's timestamps the time that a test has fast-forwarded since its records were appended. */
 function backdateMetadata(
   metadata: SegmentMetadata,
   { firstAppendMs, lastAppendMs }: AppendTimes,

@@ -98,9 +98,9 @@ export function firstDirtyOffset(
 }
 
 /**
- * Computes the cleanable range and whether compaction is due. The range has only whole segments below the last stable
- * offset, the high watermark, the durable end and the active segment, up to the first that holds a record younger than
- * min.compaction.lag.ms.
+ * Computes the cleanable range and whether compaction is due. The range consists of whole inactive segments that are
+ * durable and below both the last stable offset and the high watermark. It ends before the first segment with a record
+ * younger than min.compaction.lag.ms.
  */
 export function planCompaction(input: PlanInput): CompactionPlan {
   const { segments, config, nowMs } = input
@@ -173,7 +173,8 @@ export function groupSegments(
       sizeBytes + segment.sizeBytes <= config.segmentBytes &&
       indexBytes + segment.indexBytes <= config.indexBytesMax &&
       mergedRange.newestMs - mergedRange.oldestMs <= spanMaxMs &&
-      // An empty segment has no offsets to index, and would otherwise never be merged.
+      // Exempt an empty segment from the relative offset limit: it has no index entries, and might otherwise never be
+      // merged.
       (segment.sizeBytes === 0 || segment.endOffset - 1 - first.baseOffset <= INT32_MAX)
     if (!fitsInGroup) {
       group = []

@@ -27,9 +27,9 @@ export interface CleanedGroup extends Replacement {
 }
 
 /**
- * Compacts adjacent segments into one durable `.cleaned` segment, with its indexes and manifest. Returns null if
- * nothing would change, and 'skipped' if the result exceeds `bytesMax`; files remain only if it returns a group. Groups
- * must be rewritten in offset order, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped.
+ * Compacts adjacent segments into one durable `.cleaned` segment, with its indexes and swap manifest. Returns null if
+ * nothing would change, or 'skipped' if the result exceeds `bytesMax`; both cases leave no files behind. Groups must be
+ * rewritten in offset order, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped.
  */
 export function rewriteGroup(
   group: readonly SegmentMetadata[],

@@ -1,4 +1,4 @@
-// Plans how to complete or undo a segment swap that a crash interrupted.
+// Plans how to complete or undo an interrupted swap: the replacement of segments by their compacted version.
 import { crc32c } from '@streambus/base'
 import { parseRows, printRows } from '../directory/checkpoints.ts'
 import { INDEX_KINDS, logFileName, SEGMENT_KINDS } from '../file-names.ts'
@@ -27,7 +27,7 @@ export interface SwapRecovery {
 export interface SwapRecoveryInput {
   /** The file names in the partition directory. */
   readonly names: readonly string[]
-  /** The contents of each swap manifest, by file name. */
+  /** The contents of each swap manifest (the list of segments that a swap replaces), by file name. */
   readonly manifests: ReadonlyMap<string, string>
 }
 
@@ -99,7 +99,8 @@ export function planCompletion(replaced: readonly number[], names: Set<string>, 
     steps.push({ do: 'sync' })
   }
   remove(manifestName(base), names, steps)
-  // If the manifest reappeared after a power loss, recovery would delete newer segments with the same names.
+  // Fsync the deletion: if a power loss restored the manifest, recovery would delete newer segments that reuse the base
+  // offsets listed in it.
   steps.push({ do: 'sync' })
 }
 

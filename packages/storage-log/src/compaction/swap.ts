@@ -21,8 +21,8 @@ export interface Replacement {
 }
 
 /**
- * Writes the uncommitted manifest. The cleaned files must already be fsynced. When it returns, the manifest and the
- * names of all these files are durable. Throws DiskError.
+ * Writes the manifest, which lists the segments to replace, under a temporary name. The cleaned files must already be
+ * fsynced. On return, the manifest and the directory entries of all these files are durable. Throws DiskError.
  */
 export function writeManifest(disk: Disk, directory: string, baseOffsets: readonly number[]): void {
   const path = `${directory}/${manifestName(baseOffsets[0] as number)}${CLEANED_SUFFIX}`

@@ -20,8 +20,8 @@ export interface AbortedRange {
 /** The read limit for a control batch. A normal transaction marker has 78 bytes. */
 const MARKER_BYTES_MAX = 1024
 /**
- * Limits a round's aborted transactions to about 60 MB. Beyond it, the round ends at the next segment boundary, but it
- * always includes one dirty segment so that compaction makes progress.
+ * Limits the in-memory list of aborted transactions to about 60 MB. Past the limit, the compaction round ends at the
+ * next segment boundary, but it always includes one dirty segment so that compaction makes progress.
  */
 const ABORTED_TRANSACTIONS_MAX = 1 << 20
 

@@ -64,8 +64,8 @@ export function writeCheckpoint(disk: Disk, path: string, rows: readonly string[
 }
 
 /**
- * Reads an offset checkpoint of a log directory. A corrupt or missing file yields no entries. That is safe, because the
- * offsets only save work. The caller logs `problem`.
+ * Reads an offset checkpoint of a log directory. A corrupt or missing file yields no entries, which is safe: without
+ * the offsets, recovery and compaction only repeat work. The caller logs `problem`.
  */
 export function readOffsetCheckpoint(
   disk: Disk,

@@ -76,7 +76,7 @@ export class LogDirectory {
     const lock = ballast.withReserve(() => disk.lock(`${path}/.lock`))
     try {
       const directory = new LogDirectory(disk, lock, { path, ballast })
-      // A killed process may have created partition directories whose names are not fsynced yet.
+      // A killed broker may have created partition directories without fsyncing their parent, so fsync it now.
       const isUsed = disk.list(path).some(({ name }) => !name.startsWith('.'))
       if (isUsed && !directory.cleanStart) disk.syncDirectory(path)
       return directory
@@ -197,7 +197,10 @@ export class LogDirectory {
     return this.#firstDirtyOffsets.get(topic, partition) ?? -1
   }
 
-  /** Durably stores the first dirty offset, only after a round's segments are swapped in. Null removes the entry. */
+  /**
+   * Durably stores the first dirty offset; null removes the entry. Call it only after the compacted segments have
+   * replaced the old ones.
+   */
   saveFirstDirtyOffset(topic: string, partition: number, offset: number | null): void {
     if (offset !== null) this.#firstDirtyOffsets.set(topic, partition, offset)
     else if (this.#firstDirtyOffsets.get(topic, partition) !== undefined) {
@@ -228,7 +231,7 @@ export class LogDirectory {
     }
     this.#recoveryPoints.replace(recoveryPoints)
     this.#logStarts.replace(logStartOffsets)
-    // Skip the file and its fsync if no partition is replicated.
+    // Skip the high watermark checkpoint and its fsync if no partition is replicated.
     if (highWatermarks.length + this.#highWatermarks.size > 0) this.#highWatermarks.replace(highWatermarks)
   }
 

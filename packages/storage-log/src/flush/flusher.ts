@@ -137,7 +137,10 @@ export class Flusher implements JournaledLog {
     this.#markAllDurable()
   }
 
-  /** Invalidates the log's journal entries before a truncation, so that a replay cannot undo it. Throws DiskError. */
+  /**
+   * Invalidates the log's journal entries before a truncation, so that crash recovery cannot restore the truncated
+   * records from the journal. Throws DiskError.
+   */
   invalidateJournal(): void {
     if (this.#journal?.has(this.name) === true) this.syncNow()
     this.#journal?.invalidate([this.name])

@@ -1,4 +1,5 @@
-// One of the journal's two files. Each reuse (a generation) overwrites it with frames: checksummed groups of writes.
+// One of the write-ahead journal's two alternating files. It holds frames: checksummed groups of segment writes. Each
+// reuse of the file, called a generation, overwrites it from the beginning.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
 import type { Segment } from '../segment/segment.ts'
 import type { FrameBuilder, GenerationEnd } from './journal-frame.ts'
@@ -47,7 +48,10 @@ export class JournalFile {
   #isDirectoryEntryDurable: boolean
   #end: GenerationEnd
   #allocatedBytes: number
-  /** The logs with entries in the file. Those of its previous generation count until the file is overwritten. */
+  /**
+   * The names of the logs with entries in the current generation. `has` also checks those of the previous generation
+   * until the file is overwritten.
+   */
   #logNames: Set<string>
   #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
@@ -81,7 +85,8 @@ export class JournalFile {
       // Skip a log that was closed meanwhile, because its file may be deleted.
       if (!this.unflushedLogs.has(log)) continue
       const done = (error: DiskError | null): void => {
-        // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.
+        // After a failed fsync, keep the journal entries and do not retry: a retry could succeed although the segment's
+        // data never reached the disk.
         if (error !== null) return
         this.#flushingCount--
         this.unflushedLogs.delete(log)

@@ -1,4 +1,5 @@
-// Encodes and decodes journal frames. Each entry of a frame is a byte range of a segment file, with its position.
+// Encodes and decodes journal frames. A frame is one checksummed journal write; each of its entries holds a byte range
+// of a segment file, with its position.
 import { crc32c, type DiskFile } from '@streambus/base'
 
 const MAGIC = 0x53424a31
@@ -26,7 +27,7 @@ export interface JournalEntry {
   readonly bytes: Buffer | null
 }
 
-/** The end of a file's current generation, where the next frame is appended. */
+/** The end of the valid frames in a journal file, where the next frame is appended. */
 export interface GenerationEnd {
   /** Increases each time a file is reused, which distinguishes current frames from leftover older ones. */
   readonly generation: number

@@ -8,7 +8,9 @@ import { readTopicIdBytes } from './stale-entries.ts'
 
 /** Size at which the journal switches to its other file. */
 const FILE_BYTES = 8 * 1024 * 1024
-/** A log with more unsynced bytes fsyncs its own segment, because writing them twice would cost more than the fsync. */
+/**
+ * A log with more unsynced bytes than this fsyncs its own segment, which is cheaper than copying them to the journal.
+ */
 const ENTRY_BYTES_MAX = 32 * 1024
 const FRAME_BYTES_MAX = 1024 * 1024
 
@@ -129,7 +131,8 @@ export class Journal {
   }
 
   /**
-   * Call after all logs are closed. Returns false if the journal must be kept, because an unopened log's fsync failed.
+   * Call after all logs are closed. Returns false if the journal files must be kept, because the fsync failed for a log
+   * that was replayed at startup but never opened.
    */
   close(): boolean {
     this.#isRotationDue = false
@@ -143,7 +146,8 @@ export class Journal {
   #rotate(): void {
     this.#isRotationDue = false
     this.#other.flushLogs()
-    // Keep the other file until this file's old entries are overwritten, because it may hold their invalidations.
+    // Do not reuse the other file until the current file's previous generation is overwritten: the other file may hold
+    // the entries that invalidate that generation's entries.
     if (!this.#current.isReplaced || this.#other.unflushedLogs.size > 0 || !this.#flushUnopened(this.#other)) return
     const previousFile = this.#current
     this.#current = this.#other
@@ -152,7 +156,7 @@ export class Journal {
     previousFile.flushLogs()
   }
 
-  /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
+  /** Fsyncs the last segment of each log that was replayed at startup but not opened. Returns false on a disk error. */
   #flushUnopened({ unopenedLogs }: JournalFile): boolean {
     try {
       for (const name of unopenedLogs) {

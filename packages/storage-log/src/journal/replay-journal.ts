@@ -18,7 +18,7 @@ export function hasJournal(disk: Disk, directory: string): boolean {
   return JOURNAL_FILES.some(file => disk.exists(`${directory}/${file}`))
 }
 
-/** A journal file as the last process left it. */
+/** The state of a journal file as found at broker startup. */
 export interface RecoveredJournalFile extends GenerationEnd {
   /** The file name. */
   readonly file: string
@@ -48,7 +48,7 @@ function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
     const bytes = Buffer.alloc(untilBytes)
     file.read(bytes, 0)
     file.write([bytes], 0)
-    // Remove a torn frame, so that it cannot be mistaken for a later one.
+    // Truncate any torn frame, so that its bytes cannot be mistaken for a frame that is appended later.
     file.truncate(untilBytes)
     // Fsync before the other file is written, because this file may invalidate entries in it.
     file.syncNow()
@@ -133,8 +133,8 @@ function replayEntries(disk: Disk, directory: string, entries: readonly JournalE
 }
 
 /**
- * Opens a segment for replay, or throws. Skipping the segment would lose its journaled records, because the journal is
- * reused and a later attempt may open the log.
+ * Opens a segment for replay, or throws. Skipping the segment would lose records: the journal would overwrite their
+ * entries, and the log could later be opened without them.
  */
 function openForReplay(disk: Disk, path: string): DiskFile {
   try {

@@ -1,11 +1,12 @@
-// Recognizes journal entries whose invalidation was lost, so that a replay never writes them into a newer log.
+// Detects journal entries that predate a log's truncation or re-creation, even if the entry that invalidated them was
+// lost, so that crash recovery never replays them over newer data.
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
 import type { JournalEntry } from './journal-frame.ts'
 
-/** Topic ids are random, so ids that differ in at most this many of 22 characters count as one corrupted id. */
+/** Topic ids are random, so two that differ in at most this many of 22 characters are the same id, one copy corrupt. */
 const CORRUPT_CHARACTERS_MAX = 4
 
 /** Reads the topic id, which distinguishes partitions of the same name. Null if there is none. Throws DiskError. */

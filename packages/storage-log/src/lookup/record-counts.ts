@@ -38,7 +38,9 @@ export class RecordCounts {
 
 class CountCache {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
-  /** Record counts above the last stable offset (LSO), by start offset. Cleared when the LSO or the bound moves. */
+  /**
+   * Record counts above the last stable offset (LSO), by start offset. Cleared when the LSO or `untilOffset` changes.
+   */
   readonly #unstableCounts = new Map<number, number>()
   #untilOffset = -1
   #lastStableOffset = -1
@@ -188,7 +190,7 @@ class CountScan {
     return 'decided'
   }
 
-  /** Counts the records of a run that precede `offset`. */
+  /** Counts the consumer-visible records of a `CountedRun` that precede `offset`. */
   #recordsBefore(segment: Segment, run: CountedRun, offset: number): number {
     if (offset >= run.endOffset) return run.records
     const cachedCount = run.countsByOffset.get(offset)
@@ -275,7 +277,7 @@ class CountedRun {
   records = 0
   /** Last offset of the next batch, if its transaction was open when it was examined; else −1. */
   undecidedOffset = -1
-  /** A sequence number of the last use, for LRU eviction. */
+  /** The value of the cache's use counter when this run was last used, for LRU eviction. */
   lastUse = 0
   /** Caches the number of records before each requested offset. */
   readonly countsByOffset = new Map<number, number>()

@@ -81,7 +81,7 @@ function maxTimestampBelow(segment: Segment, untilOffset: number): number {
   const bounds = { logStartOffset: segment.baseOffset, untilOffset }
   const indexedTimestamp = segment.indexedMaximum(untilOffset)
   const maxTimestamp = scanMaxTimestamp(segment, segment.positionForTimestamp(indexedTimestamp), bounds)
-  // If the indexed timestamp was too high, the scan began too late, so scan the whole segment.
+  // If no scanned batch reaches the indexed timestamp, the index entry is wrong, so scan the whole segment.
   return maxTimestamp >= indexedTimestamp ? maxTimestamp : scanMaxTimestamp(segment, 0, bounds)
 }
 
@@ -145,7 +145,7 @@ export function firstRecordSince(
   for (let remainingRecords = readRecordCount(bytes, 0); remainingRecords > 0 && !cursor.isAtEnd; remainingRecords--) {
     const length = cursor.varint()
     const end = cursor.position + length
-    cursor.position++ // attributes
+    cursor.position++ // Skip the attributes byte.
     const createTime = baseTimestamp + cursor.varint()
     const recordTimestamp = batch.isLogAppendTime ? batch.maxTimestamp : createTime
     const offset = batch.baseOffset + cursor.varint()

@@ -125,7 +125,8 @@ export class SnapshotFiles {
 
   /**
    * Loads the newest valid snapshot in [from, until], or an empty state at offset 0 if there is none. `from` is the
-   * first stored offset. An older snapshot is unusable, because the markers of its open transactions may be deleted.
+   * log's first offset on disk. An older snapshot is unusable, because the markers that end its open transactions may
+   * have been deleted.
    */
   restore(range: { from: number; until: number }, expiry: { nowMs: number; expirationMs: number }): SnapshotRestore {
     for (const candidate of this.#offsets) {

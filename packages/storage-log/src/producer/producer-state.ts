@@ -177,9 +177,9 @@ export class ProducerState {
 
   /**
    * Validates a batch's epoch and sequence, and throws AppendError if either is wrong. Returns −1 for a new batch, and
-   * the original's last offset for a duplicate. For a duplicate older than the five cached batches it returns a later
-   * offset: see `isCached`. A client can resend such a batch after a failover, if the old leader's response arrives
-   * late.
+   * the original's last offset for a duplicate. For a duplicate older than the five cached batches (see `isCached`), it
+   * returns the oldest cached batch's last offset. A client can resend such a batch after a failover, if the old
+   * leader's response arrives late.
    */
   check(batch: SequencedBatch): number {
     const entry = this.#producers.get(batch.producerId)
@@ -219,8 +219,8 @@ export class ProducerState {
   }
 
   /**
-   * Throws AppendError if a batch would start a transaction unknown to its coordinator, which would hang. `admission`
-   * is the offset of the producer's last marker at the time of the verification request.
+   * Throws AppendError if a batch would open a transaction that its coordinator does not know and so would never end.
+   * `admission` is the offset of the producer's last marker when the broker asked the coordinator to verify the batch.
    */
   checkVerificationGuard(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch

@@ -42,7 +42,8 @@ export function classifyBadTail(file: DiskFile, options: BadTailOptions): BadTai
   const next = findValidBatch(file, { from: position + 1, until: fileBytes }, endOffset)
   if (next < 0) return position === 0 && !beginsLikeABatch(file, endOffset) ? 'foreign' : 'torn'
   // Extend the search for a zero sector into the next batch's base offset and length, which its CRC does not cover.
-  // Also search up to the invalid batch's declared end, because `next` may be only a match inside its payload.
+  // Also search up to the invalid batch's declared end, because `next` may point at record data that looks like a
+  // batch.
   const gapEnd = Math.max(next + UNCHECKED_BYTES, position + declaredBytes(file, position, fileBytes))
   return hasZeroSector(file, position, gapEnd) ? 'lost-sectors' : 'corrupt'
 }

@@ -43,7 +43,8 @@ export function findHoles(search: HoleSearch): HoleSearchResult {
       ...knownExtents.filter(extent => extent.sizeBytes === sizeBytes).map(endOf)
     )
     const wasCompacted = baseOffset < firstDirtyOffset
-    // Older releases recorded compaction gaps only in the index footer. Without one, rely on the cleaner checkpoint.
+    // Older releases recorded compaction gaps only in the `.txnindex` footer. If that is missing too, assume that a gap
+    // in a segment below the first dirty offset comes from compaction.
     const isPresumedGap = wasCompacted && !gaps.hadFile && footerExtent === null
     if (recordedEnd >= endOffset || isPresumedGap) {
       if (wasCompacted && !batchesReachEnd(segment)) unrecorded.push(segment)

@@ -29,7 +29,7 @@ export interface RecoveryPlan {
 /** Plans recovery from the directory listing and the checkpoints. It does no I/O, so tests can tabulate every case. */
 export function planRecovery(input: RecoveryInput): RecoveryPlan {
   const baseOffsets = offsetsOf(input.names, 'log')
-  // Segments below the log start offset are deleted. A crash during their deletion may have left any of them.
+  // Drop all segments that lie entirely below the log start offset. A crash during their deletion may have left some.
   const retainedOffsets = baseOffsets.filter(
     (_, i) => i === baseOffsets.length - 1 || (baseOffsets[i + 1] as number) > input.logStartOffset
   )

@@ -70,11 +70,11 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const { disk, directory } = context
   makeDurableDirectory(disk, directory)
   const initialNames = namesIn(disk, directory)
-  // List again only after a change: listing thousands of directories twice adds seconds to startup.
+  // List the directory again only if `recoverSwaps` changed it: thousands of extra listings add seconds to startup.
   const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
   const start = findLogStart(options)
   const deletableOffset = deletableBelow(start, names)
-  // Ignore a recovery point among deleted records, whose absence is not data loss.
+  // Ignore a recovery point at or below the log start offset, so that deleted records are not reported as lost.
   const recoveryPoint = options.recoveryPoint > deletableOffset ? options.recoveryPoint : 0
   const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletableOffset })
   if (plan.quarantined !== null) throw stillQuarantinedError(directory, plan.quarantined)
@@ -98,7 +98,8 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
 
   const endOffset = (segments.at(-1) as Segment).endOffset
   const startOffset = decideLogStart(options, start, endOffset)
-  // Do not use the directory's checkpoint here: the loss of the first segment may itself have raised that offset.
+  // Drop lost ranges only below the offset in the partition's own `log-start-offset` file. The log directory's
+  // checkpoint may have been raised by the loss of the first segment itself.
   if (start.isOwn) lost.truncateFromStart(startOffset)
   if (lost.problem !== null) assumeAllLost({ ...options, lost }, startOffset, endOffset)
   if (endOffset < startOffset) return resetToLogStart(options, files, segments, startOffset)
@@ -122,13 +123,14 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
 
 interface StoredLogStart {
   readonly offset: number
-  /** Whether the offset comes from the partition's own file. */
+  /** Whether the offset comes from the partition's `log-start-offset` file, not from its backup or the checkpoint. */
   readonly isOwn: boolean
   readonly problem: string | null
 }
 
 /**
- * Reads the log start offset from the partition's own file. Falls back on the higher of its copy and the checkpoint.
+ * Reads the partition's `log-start-offset` file. If it is missing or corrupt, uses the higher of the offsets in its
+ * backup copy and in the log directory's checkpoint.
  */
 function findLogStart({ context, logStartOffset }: RecoverOptions): StoredLogStart {
   const { offset, problem } = readLogStart(context.disk, context.directory)
@@ -178,7 +180,7 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
     lost.save()
     if (mustWriteGapsFile || unrecorded.length > 0) gaps.record(unrecorded, segments)
   } catch (error) {
-    // A full disk must not keep the log offline. The next open detects the same lost ranges again.
+    // A full disk must not keep the log offline. Recovery detects the same lost ranges when the log is reopened.
     if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   }
 }
@@ -238,14 +240,15 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
 }
 
 /**
- * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpoint (0 if unknown). No CRC
- * covers base offsets, so a higher end is suspect too. A mismatch is handled like an unclean shutdown.
+ * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpointed recovery point (0 if
+ * unknown). A higher end offset may come from a corrupt base offset, which no CRC covers. Any mismatch is handled like
+ * an unclean shutdown.
  */
 function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
     active.load()
     if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
-    // `plan.recoveryPoint` omits a checkpoint at or below the log start offset, so compare with both.
+    // `plan.recoveryPoint` ignores a checkpoint at or below the log start offset, so use the higher of the two.
     return active.endOffset === Math.max(plan.recoveryPoint, checkpoint)
   } catch (error) {
     if (error instanceof LogCorrupt) return false
@@ -268,7 +271,8 @@ function handleInvalidTail(
   const tail = { position, fileBytes, endOffset, recoveryPoint }
   const kind = classifyBadTail(active.handle, tail)
   if (kind === 'torn' || kind === 'lost-sectors') {
-    // Corruption since the last checkpoint can look like a torn write, so save the tail unless it is all zeros.
+    // Corruption above the recovery point can look like a torn write, so copy the tail to a `.torn` file unless it is
+    // all zeros.
     if (isZeroUntil(active.handle, position, fileBytes)) return false
     const path = saveTornTail(active, position, fileBytes)
     const bytes = fileBytes - position
@@ -356,7 +360,7 @@ function resetToLogStart(
   }
 }
 
-/** Yields the epochs saved before compaction, then the epoch of every batch. A yielded object may be reused. */
+/** Yields the leader epochs in `compacted-epochs`, then the epoch of every batch. A yielded object may be reused. */
 function* epochStartsOf(
   { disk, directory }: SegmentContext,
   names: readonly string[],

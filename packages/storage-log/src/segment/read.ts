@@ -40,12 +40,14 @@ export const CHUNK_BYTES = 64 * 1024
 
 export interface ReadHost {
   readonly pool: ReadBufferPool
-  /** Runs and times one deferred read, and handles its errors. `read` returns the number of bytes read. */
+  /**
+   * Runs and times the read of one chunk of a streamed result, and handles its errors. `read` returns the bytes read.
+   */
   runDeferredRead(read: () => number): void
 }
 
 interface DeferredReadOptions {
-  /** The segment file, borrowed until this read is released. */
+  /** The segment's data file, which stays readable until this result is released. */
   readonly file: BorrowedFile
   readonly position: number
   readonly bytes: number
@@ -117,8 +119,8 @@ export function emptyRead(nextOffset: number): ReadResult {
 
 /**
  * Reads complete batches of one segment from the batch boundary `position`. That takes one read, or two if the first
- * batch exceeds `bytesMax`. A result above `bytesAtOnce` is deferred, except for its first chunk. Throws LogCorrupt if
- * the bytes are not batches.
+ * batch exceeds `bytesMax`. Of a result larger than `bytesAtOnce`, only the first chunk is read now; the rest is
+ * streamed while the response is sent. Throws LogCorrupt if the bytes are not batches.
  */
 export function readBatches(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options

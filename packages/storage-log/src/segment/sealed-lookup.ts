@@ -46,8 +46,9 @@ export class SealedLookup {
   }
 
   /**
-   * Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. The preceding index
-   * entry is used too, because an entry with a corrupt offset may still point to a batch with the same timestamp.
+   * The position from which to scan for the first record with a timestamp ≥ `timestamp`. It is the earlier position of
+   * two adjacent index entries, because a corrupt entry passes validation if it points to a later batch with the same
+   * timestamp.
    */
   positionForTimestamp(timestamp: number): number {
     const entries = this.#withIndexFile('timeindex', file => lastTimeEntries(file, timestamp))

@@ -1,4 +1,4 @@
-// The file handle of a segment: opened on demand, closed to free descriptors, and kept open for deferred reads.
+// The file handle of a segment: opened on demand, closed to free descriptors, and kept open for streamed reads.
 import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isOutOfDescriptors, LogCorrupt, RecordsGone } from '../errors.ts'
 import type { OpenFile, OpenFiles } from './open-files.ts'
@@ -15,11 +15,11 @@ export interface SegmentFileOptions {
 
 /** A data file kept open for a streamed read. It stays readable even if the segment is deleted or replaced. */
 export interface BorrowedFile {
-  /** Whether only borrowers keep the file open, as after the segment was deleted or replaced. */
+  /** Whether the file is open only for streamed reads in progress, as after the segment was deleted or replaced. */
   readonly isHeldByBorrowers: boolean
   /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were truncated. */
   readBorrowed(target: Buffer, position: number): void
-  /** Ends the borrow. Call it exactly once. */
+  /** Releases the file when the streamed read ends. Call it exactly once. */
   endBorrow(): void
 }
 
@@ -37,7 +37,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   #isClosePending = false
   #borrowerCount = 0
   #isHeldByBorrowers = false
-  /** The lowest truncation point while the file was borrowed. Borrowers must not read past it. */
+  /** The lowest position to which the file was truncated during streamed reads. They must not read past it. */
   #borrowLimitBytes = Number.POSITIVE_INFINITY
 
   constructor(options: SegmentFileOptions) {
@@ -153,7 +153,8 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   }
 
   /**
-   * Closes the file. A borrowed file stays open until it is released, because its path may be reused for another file.
+   * Closes the file, or keeps it open until the streamed reads in progress end. They could not reopen it, because its
+   * path may then belong to another file.
    */
   close(): void {
     this.#isHeldByBorrowers = this.#borrowerCount > 0
@@ -161,7 +162,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     try {
       void this.handle
     } catch (error) {
-      // If the file cannot be opened, only its deferred reads fail.
+      // Ignore a failed open here. The streamed reads in progress fail at their next chunk.
       if (!(error instanceof DiskError)) throw error
       this.#isHeldByBorrowers = false
       this.#borrowLimitBytes = 0

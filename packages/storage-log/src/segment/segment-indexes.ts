@@ -251,7 +251,8 @@ export class SegmentIndexes {
   /** Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
     const entry = this.#timeIndex.lower(timestamp)
-    // Use the preceding entry too: an entry with a corrupt offset may still point to a batch with the same timestamp.
+    // Take the earlier position of this entry and the preceding one, because a corrupt entry passes validation if it
+    // points to a later batch with the same timestamp.
     if (entry < 1) return 0
     const position = this.#positionOfTimeEntry(entry)
     const previousPosition = this.#positionOfTimeEntry(entry - 1)
@@ -276,8 +277,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * Writes the unsaved index entries without an fsync, because a lost or torn index is rebuilt. With `isFinal`, no
-   * batch follows, so the maximum timestamp gets an entry. Throws DiskError.
+   * Writes the unsaved index entries without an fsync, because a lost or torn index is rebuilt. `isFinal` means that no
+   * more batches follow, and adds the maximum timestamp to the time index. Throws DiskError.
    */
   save(endOffset: number, isFinal: boolean): void {
     if (!this.#isLoaded || this.#savedEndOffset === endOffset) return
@@ -304,7 +305,7 @@ export class SegmentIndexes {
     const file = this.#readFooter()
     if (file === null || !this.#readEntries()) return -1
     const { aborted, footer } = file
-    // The offset index may be newer than the footer. Batches past the footer's end offset must be scanned again.
+    // The offset index may be newer than the `.txnindex` footer, so rescan the batches past the footer's end offset.
     const entry = this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)
     if (entry >= 0 && !this.#isEntryValid(entry)) return -1
     const position = entry < 0 ? 0 : this.#offsets.position(entry)

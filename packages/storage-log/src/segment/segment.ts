@@ -233,7 +233,7 @@ export class Segment {
     return this.scannerAt(position, SCAN_CHUNK_BYTES)
   }
 
-  /** Borrows the data file for a deferred read. The caller must release it. */
+  /** Keeps the data file readable for a streamed read. The caller must call `endBorrow` on the result. */
   borrow(): BorrowedFile {
     return this.#file.borrow()
   }
@@ -311,9 +311,7 @@ export class Segment {
     this.#isMaxTimestampKnown = true
   }
 
-  /**
-   * The size and end offset that the segment had when its index footer was written; null without a valid index footer.
-   */
+  /** The segment's size and end offset as recorded in its `.txnindex` footer, or null without a valid footer. */
   footerExtent(): SegmentExtent | null {
     return this.#indexes.footerExtent()
   }

@@ -60,7 +60,7 @@ function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: bo
   checkRows(text, addFinding)
   report.file({ path, kind: 'offset-checkpoint', bytes: bytes.length, counts: { partitions: text.rows.length } })
   const entries = text.rows.map((row, i): [string, number] => [`${text.names[i]}-${row[0]}`, row[1] as number])
-  // The broker treats a corrupt checkpoint as missing.
+  // Treat a corrupt checkpoint as missing, as the broker does.
   return text.problem === null ? new Map(entries) : null
 }
 

@@ -34,7 +34,8 @@ export class EpochsCheck {
     if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#startOffsets = rows.map(row => row[1] as number)
-    // Kafka's checkpointed log start can lag a minute behind this file, so also use the first epoch's start offset.
+    // Kafka's checkpointed log start offset can lag a minute behind the leader epoch checkpoint, so raise it to the
+    // first epoch's start offset.
     this.#logStartOffset = Math.max(logStartOffset, isKafka ? (this.#startOffsets[0] ?? 0) : 0)
     for (let i = 1; i < rows.length; i++) this.#checkIncreasing(i)
   }

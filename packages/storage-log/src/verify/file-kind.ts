@@ -38,7 +38,7 @@ export interface StoredFileName {
   readonly kind: StoredFileKind
   /** The offset in the file name: a segment's base offset, or the offset of a snapshot. 0 if the name has none. */
   readonly baseOffset: number
-  /** The suffixes, outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
+  /** The extra suffixes, last first, such as `cleaned` for `<base>.log.cleaned`. Empty for a regular log file. */
   readonly suffixes: readonly FileSuffix[]
   /** For a `.torn` file (a saved torn tail), its original position in the segment; otherwise 0. */
   readonly tornPosition: number

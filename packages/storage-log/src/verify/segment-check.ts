@@ -181,7 +181,10 @@ class SegmentCheck {
     this.#scan.isAfterCorruption = false
   }
 
-  /** Whether the batch overlaps the next batch. Bypasses the file window, which must keep the current batch. */
+  /**
+   * Whether the batch's offsets overlap the next batch's. Reads the file directly, because a read through the
+   * `FileWindow` buffer could overwrite the current batch.
+   */
   #overlapsNext(position: number): boolean {
     const { lastOffset, sizeBytes } = this.#batch
     const header = Buffer.allocUnsafe(HEADER_BYTES)
@@ -328,7 +331,8 @@ class SegmentCheck {
     const isComplete =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
     if (isComplete && (!this.#mayHaveTornTail || endOffset >= this.#job.recoveryPoint)) {
-      // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
+      // A frequently fsynced log preallocates zeros and truncates them at a clean shutdown, so they are expected only
+      // in the last segment after a crash.
       const severity = this.#mayHaveTornTail ? 'info' : 'warning'
       this.#addFinding(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
     } else {

@@ -154,7 +154,8 @@ export class ProducerReplay {
       }
     }
     const missingCount = this.#state.size - snapshot.size + problems
-    // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
+    // A producer missing from the snapshot is not corruption: it may have expired (producer.id.expiration.ms), which
+    // the log does not record.
     if (problems === 0 && missingCount > 0)
       addFinding('info', 'bad-snapshot', -1, `${missingCount} idle producers are no longer in it`)
   }

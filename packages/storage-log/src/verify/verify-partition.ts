@@ -154,7 +154,7 @@ class PartitionCheck {
     // A replay cannot begin at a snapshot below the first segment, because the batches between them are deleted.
     snapshots.checkUpTo((this.#segments[0] ?? 0) - 1, null)
     for (const [i, baseOffset] of this.#segments.entries()) {
-      // A snapshot at the segment's base offset has the transactions that are open there.
+      // Check the snapshot at the segment's base offset first, because it gives the replay the transactions open there.
       if (i === 0 || this.#scan.endOffset === baseOffset) snapshots.checkUpTo(baseOffset, replay)
       await this.#checkSegment(i, { epochs, snapshots, replay })
     }

@@ -3,7 +3,7 @@ import type { TimeSkip } from '@streambus/base'
 import type { Broker, Config, LocalAdmin } from '@streambus/broker'
 import type { FaultHost, FaultState } from '../faults/fault-state.ts'
 
-/** The faults and time skips that a broker receives when it starts or restarts. Structured-cloneable. */
+/** The active faults and the `advanceTime` jumps that a broker receives when it starts. Structured-cloneable. */
 export interface AgentState {
   readonly faults: FaultState
   readonly timeSkips: TimeSkip[]

@@ -18,7 +18,7 @@ export interface PartitionLag {
   readonly hasOpenTransaction: boolean
 }
 
-/** The unfinished jobs of a share group in one partition. */
+/** The records (jobs) of one partition that a share group has not finished processing. */
 export interface QueueBacklog {
   readonly topic: string
   readonly partition: number

@@ -45,7 +45,7 @@ export function recordCommands(context: AgentContext) {
     readRecords: (read: TopicRead) => readRecords(context, read),
     /** Sends a GET request to the schema registry. Resolves with null if the resource is not found. */
     async getSchema(path: string, query = ''): Promise<unknown> {
-      // The registry's code is not loaded for a broker without schemas.
+      // Return early if there are no schemas, to avoid loading the schema registry's code.
       if (parts().controller.image.topicByName('_schemas') === undefined) return null
       const request = { method: 'GET', path, query: new URLSearchParams(query), accept: 'application/json', body: '' }
       const { status, text } = await admin().handleSchemaRequest(request)

@@ -13,7 +13,7 @@ export interface Baseline {
   readonly schemas: readonly NewRecord[]
 }
 
-/** How many of a coordinator's shards this broker has cleared. */
+/** How many partitions of a coordinator's internal topic this broker has cleared, out of the total. */
 export interface ShardCount {
   readonly cleared: number
   readonly total: number
@@ -70,7 +70,7 @@ async function restore(context: AgentContext, baseline: Baseline): Promise<void>
   const currentTopics = topicTemplates(controller.image.records())
   const desiredTopics = topicTemplates(baseline.metadata)
   const schemas = await restoredSchemas(context, baseline.schemas)
-  // The registry's topic stays even if the baseline has none, because it holds the highest schema id.
+  // Keep `_schemas` even if it did not exist initially, because it records the highest schema id assigned so far.
   const schemasTopic = desiredTopics.get(SCHEMAS_TOPIC) ?? currentTopics.get(SCHEMAS_TOPIC)
   if (schemasTopic !== undefined) desiredTopics.set(SCHEMAS_TOPIC, schemasTopic)
   const unchangedTopics = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)

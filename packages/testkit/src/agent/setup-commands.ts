@@ -23,7 +23,7 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
     throw new Error(`the schema of topic ${topic} was not registered: ${message}`)
   }
   return {
-    /** Applies a spec, with its replication factors capped at the number of live brokers. */
+    /** Applies a parsed `streambus apply` file, with its replication factors capped at the number of live brokers. */
     async applySpec(spec: Spec) {
       const { applyForTest, localTarget } = await import('@streambus/apply')
       await applyForTest(spec, localTarget(admin()))

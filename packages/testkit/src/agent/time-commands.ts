@@ -3,7 +3,9 @@ import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/b
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
 import type { AgentContext } from './context.ts'
 
-/** Stores the time skips in the first log directory, so that a later `startBroker` on the same `dataDir` has them. */
+/**
+ * The file in the first log directory that stores the skipped time, for a later `startBroker` on the same `dataDir`.
+ */
 const TIME_SKIPS_FILE = 'testkit-time-skips.json'
 /** How long `expireCoordinatorState` waits for the coordinators' writes before it reports them as pending. */
 const COORDINATOR_TIMEOUT_MS = 1_000

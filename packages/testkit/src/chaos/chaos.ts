@@ -1,4 +1,4 @@
-// `chaos({ seed }, test)`: runs a test under seeded faults, and shrinks a failure to the faults that matter.
+// `chaos({ seed }, test)`: runs a test under random faults, and reduces a failing run to the faults that cause it.
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { checkedInteger, checkOptions } from '../check-options.ts'
 import { startBroker, type TestBroker } from '../start-broker.ts'

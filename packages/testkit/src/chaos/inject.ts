@@ -1,4 +1,4 @@
-// Counts the client requests of one run, and injects each fault of a schedule at its request.
+// Counts the client requests of one test run, and injects each scheduled fault when its target request arrives.
 import { nodeClock } from '@streambus/base/node'
 import { waitAtMost } from '@streambus/base/scheduling'
 import type { Controls } from '../controls.ts'
@@ -104,7 +104,7 @@ export class Injector {
         group === null ? { transactionalId: transactionalId ?? '' } : { group }
       ))
     }
-    // Move the leader of the first partition of the topic that is led by the broker that received the request.
+    // Among the topic's partitions that the receiving broker leads, move the leadership of the first.
     const [topic = ''] = topics
     for (let partition = 0; ; partition++) {
       const state = await rig.anyAgent.partitionState(topic, partition)

@@ -1,4 +1,4 @@
-// One run of a chaos test: a new broker or cluster, the test under one schedule, and the cleanup.
+// One run of a chaos test: starts a broker or cluster, runs the test under one schedule of faults, and cleans up.
 import { nodeClock } from '@streambus/base/node'
 import type { Controls } from '../controls.ts'
 import { Injector } from './inject.ts'
@@ -69,7 +69,7 @@ async function runOn<Target extends ChaosTarget>(
     withTimeout(work, stepName, timeoutMs).catch(error => errors.push(error))
   let isCleaned = false
   const defer = (cleanup: () => unknown): void => {
-    // A test that has timed out may still be creating clients.
+    // Run a late cleanup immediately, because a test that has timed out may still be creating clients.
     if (isCleaned) void step('the cleanup', cleanup)
     else cleanups.push(cleanup)
   }

@@ -48,10 +48,13 @@ export type ChaosFault = { readonly api: ChaosApi; readonly nth: number } & (
   | { readonly fault: 'disconnect' | 'dropResponse' | 'rebalance' | 'moveLeader' | 'moveCoordinator' | 'crash' }
 )
 
-/** The limit is below the five retries of KafkaJS, the lowest default among the clients. */
+/** Faults must not exhaust a client's retries. KafkaJS has the lowest default among the clients, five retries. */
 export const FAULTS_PER_API_MAX = 3
 const DELAY_MS_MAX = 300
-/** A frequent API gets faults only in its first N requests, with N picked from these. A small N suits short tests. */
+/**
+ * A frequently called API gets faults only in its first N requests. Each run picks N from this list; a small N suits
+ * short tests.
+ */
 const REQUEST_LIMITS = [8, 32, 32, 256]
 const RARE_API_LIMIT = 6
 

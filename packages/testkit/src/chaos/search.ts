@@ -1,4 +1,4 @@
-// Runs a test under the schedules of consecutive seeds, and shrinks the first one that fails.
+// Runs a test under the fault schedules of consecutive seeds, and minimizes the first schedule that makes it fail.
 import type { Clock } from '@streambus/base'
 import { ChaosError } from './report.ts'
 import { type ChaosFault, scheduleOf } from './schedule.ts'

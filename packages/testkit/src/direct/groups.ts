@@ -52,7 +52,7 @@ async function observeLag(
   if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
   const lags = await agent.partitionLags(group, topics, state.offsets)
   const total = lags.reduce((sum, lag) => sum + recordsBehind(lag), 0)
-  // A rebalance may assign a topic that the group has not consumed yet.
+  // During a rebalance the lag may be incomplete, because the group may be assigned a topic that it has not consumed.
   const areTopicsKnown = topicFilter !== undefined || state.state === 'Stable' || state.state === 'Empty'
   if (total <= max && areTopicsKnown) return { value: null }
   const summary = Number.isNaN(total) ? 'unknown' : `${total}${areTopicsKnown ? '' : ' during a rebalance'}`

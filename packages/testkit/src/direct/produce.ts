@@ -1,4 +1,4 @@
-// `produce()`: validates and encodes a test's records, and has an agent append them.
+// `produce()`: validates and encodes a test's records, and appends them through the testkit's agent in a broker.
 import { types } from 'node:util'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { NewRecord } from '../agent/record-commands.ts'

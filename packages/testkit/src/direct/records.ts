@@ -1,4 +1,4 @@
-// `records()` and `waitForRecords()`: read a topic through an agent, and decode its records.
+// `records()` and `waitForRecords()`: read a topic through the testkit's agent in a broker, and decode its records.
 import { isUtf8 } from 'node:buffer'
 import { inspect, types } from 'node:util'
 import type { RecordHeader } from '@streambus/protocol/records'
@@ -54,7 +54,7 @@ export async function waitForRecords<Value>(
   })
 }
 
-/** Reads each record once, however often it is polled. */
+/** Reads a topic incrementally, so that repeated polls read and decode each record only once. */
 class TopicReader<Value> {
   readonly #rig: Rig
   readonly #topic: string
@@ -145,7 +145,7 @@ function jsonOrText(bytes: Buffer): unknown {
   }
 }
 
-/** Text is UTF-8 without control characters, except tabs and line breaks. */
+/** Returns a string for UTF-8 without control characters other than tabs and line breaks; otherwise the bytes. */
 function textOrBytes(bytes: Buffer): string | Buffer {
   const isText = isUtf8(bytes) && bytes.every(byte => byte >= 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d)
   return isText ? bytes.toString() : bytes

@@ -45,10 +45,10 @@ async function attemptReset(rig: Rig, baseline: Baseline): Promise<void> {
   await catchUp()
   const { liveBrokers } = await anyAgent.membership()
   if (liveBrokers < agents.length) throw new Error(`only ${liveBrokers} of ${agents.length} brokers are live`)
-  // Delete transactions first, so that no marker is written to a new topic.
+  // Delete transactions before the topics are re-created, so that no abort marker is written to a re-created topic.
   checkCleared('transaction', await Promise.all(agents.map(agent => agent.deleteTransactions())))
   await anyAgent.restore(baseline)
-  // Delete groups last, so that no running consumer leaves an offset of an old topic behind.
+  // Delete groups last, because a running consumer could otherwise commit an offset from before the topics' reset.
   checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))
   await catchUp()
   await Promise.all(agents.map(agent => agent.restoreLogLevels()))

@@ -41,7 +41,7 @@ export class SchemaDecoder {
       const registeredSchema = (await registry.getSchema(id.path, 'subject=')) as RegisteredSchema | null
       this.#codecs.set(id.path, registeredSchema === null ? null : await codecOf(registry, registeredSchema))
     }
-    // In a header, Protobuf's message indexes follow the id.
+    // If the schema id is in a record header, Protobuf's message indexes follow it there.
     const payload = header === null ? bytes.subarray(id.length) : Buffer.concat([header.subarray(id.length), bytes])
     try {
       const json = this.#codecs.get(id.path)?.decode(payload)

@@ -1,4 +1,4 @@
-// The faults that change the cluster: each acts through the agents, and waits until it has taken effect.
+// Faults that change the cluster's state, such as leader moves. Each call waits until its fault has taken effect.
 
 import { nodeClock } from '@streambus/base/node'
 import type { AgentCommands } from '../agent/agent.ts'

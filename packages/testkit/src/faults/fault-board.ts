@@ -6,7 +6,7 @@ import type { LoggedRequest, RequestFaultHandle, RequestFilter, RequestLog } fro
 /** Stands for a request that names no topic. */
 const NO_TOPIC = ''
 
-/** Chooses a fault for a request, which waits for the result. */
+/** Chooses a fault for a request. The broker does not handle the request until the promise resolves. */
 type Interceptor = (request: LoggedRequest) => Promise<RuleAction | null>
 
 export class FaultBoard {
@@ -36,7 +36,9 @@ export class FaultBoard {
   readonly #agents: () => readonly AgentCommands[]
   /** The hit count and limit of each active rule, by rule id. */
   readonly #hitCounters = new Map<number, { hits: number; readonly count: number }>()
-  /** Each agent's pending long poll. The key is the node id, so that a restart releases the previous agent. */
+  /**
+   * Each broker's pending `nextFaults` long poll, by node id, so that a restarted broker's poll replaces its old one.
+   */
   readonly #pendingPolls = new Map<number, (state: FaultState) => void>()
   /** The node ids of brokers that have logged a request. A restarted broker can appear once per start. */
   #startedLogs: number[] = []

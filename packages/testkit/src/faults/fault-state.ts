@@ -1,4 +1,4 @@
-// What the test process and the agents exchange about faults. Everything is structured-cloneable.
+// The fault data that the test process exchanges with its agents in the brokers. All of it is structured-cloneable.
 import type { ErrorName, LoggedRequest, RequestFilter } from './types.ts'
 
 export type RuleAction =

@@ -31,7 +31,7 @@ export interface RequestFaultHandle extends FaultHandle {
 
 /** Each fault is active when its promise resolves. Request faults never affect replication or the testkit. */
 export interface Faults {
-  /** Responds with the error instead of handling the request. With `topic`, its other topics are served. */
+  /** Responds with the error instead of handling the request. With `topic`, the request's other topics are served. */
   error(fault: FaultScope & { readonly api: ApiName; readonly error: ErrorName }): Promise<RequestFaultHandle>
   /** Handles the request, then delays its response and the connection's later requests. */
   delay(fault: FaultScope & { readonly ms: number }): Promise<RequestFaultHandle>
@@ -77,8 +77,8 @@ export interface LoggedRequest {
 
 /** Client requests, oldest first. The extra properties are not enumerable, so the log compares like an array. */
 export interface RequestLog extends Array<LoggedRequest> {
-  /** How many older requests, matching or not, were dropped because a broker's log was full. */
+  /** How many older requests, matching or not, were dropped because a broker's request log was full. */
   readonly dropped: number
-  /** Brokers whose requests are missing, because they are paused or have stopped since. */
+  /** The brokers whose logged requests are missing, because the broker is paused or stopped after logging them. */
   readonly missingBrokers: readonly number[]
 }

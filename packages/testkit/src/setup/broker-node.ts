@@ -19,7 +19,7 @@ export interface BrokerNode extends RigNode {
   readonly addresses: Addresses | null
   /** Whether the broker has started and not exited. A paused broker counts as running. */
   readonly isRunning: boolean
-  /** The error that ended the last run. */
+  /** The fatal error that stopped the broker since it was last started, or null. */
   readonly fatal: Error | null
   start(): Promise<void>
   /** Resumes a paused broker. Only a broker in a child process supports this. */

@@ -28,7 +28,7 @@ export function forwardLine(logger: Logger, line: string): void {
   try {
     logger[level]({ ...fields, ...error }, message)
   } catch {
-    // A closed log stream must not fail the broker operation that logged.
+    // Ignore a logger error, such as a closed stream, so that it cannot fail the broker operation that is logging.
   }
 }
 

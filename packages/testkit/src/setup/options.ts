@@ -25,7 +25,7 @@ export interface SetupOptions {
   readonly secure?: boolean
   /** A pino logger, which receives the broker's log. */
   readonly logger?: Logger
-  /** Called when a broker stops because of a fatal error, such as a failed fsync. Without it, `stop` rejects. */
+  /** Called when a fatal error, such as a failed fsync, stops a broker. If unset, `stop` rejects with that error. */
   readonly onFatal?: (error: Error) => void
 }
 

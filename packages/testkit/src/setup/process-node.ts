@@ -156,7 +156,8 @@ export class ProcessNode implements BrokerNode {
       serialization: 'advanced',
       windowsHide: true
     })
-    // Windows needs no cleanup process: its job object kills the child, whose pid may then be reused at once.
+    // Kill the child if this process dies. On Windows the job object already does that, and a second kill could hit
+    // another process that has reused the pid.
     if (child.pid !== undefined && process.platform !== 'win32') child.once('exit', reapOnExit(child.pid))
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {

@@ -16,7 +16,7 @@ export function testDefaults(host: string): Settings {
     'schema.registry.listener': 'none',
     // A single broker needs no inter-broker listener. `startCluster` overrides this setting.
     'cluster.listener': 'none',
-    // Skip discovery: no existing cluster can know a test broker's newly chosen port.
+    // Do not wait for an existing cluster to contact this broker: none can know its newly chosen port.
     'cluster.discovery.ms': '0',
     // Tests need fresh metrics on every scrape.
     'metrics.cache.ms': '0',

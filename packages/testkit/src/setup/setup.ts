@@ -72,7 +72,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     const setup = new Setup(options, plan)
     try {
       await setup.#createNodes(plan)
-      // The first failure ends the start, because the other brokers may be waiting for the failed one.
+      // Fail as soon as one broker fails to start, because the others may be waiting for it.
       await Promise.all(setup.nodes.map(node => node.start()))
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
@@ -191,7 +191,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (registry !== undefined) this.#removeSamples ??= registerSamples(registry, this.#collect, 'own')
   }
 
-  /** Frees the caller's registry for another broker. */
+  /** Removes the brokers' metrics from the caller's prom-client registry, so that another broker can use it. */
   #unregisterMetrics(): void {
     this.#removeSamples?.()
     this.#removeSamples = null

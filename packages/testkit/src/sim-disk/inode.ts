@@ -139,8 +139,8 @@ export class MemoryInode {
 
   /**
    * The file after a power loss. `survivors[i]` is true if `changes()[i]` reached the device. A surviving sector
-   * extends the file as needed, and a surviving size alone adds zeros. Truncations are journaled, so they survive if
-   * any later change does.
+   * extends the file as needed, and a size change that survives without its data appends zeros. As on a journaling file
+   * system, a truncation survives if any later change does.
    */
   image(sequence: Sequence, survivors: readonly boolean[] = []): MemoryInode {
     const lastSurvivor = survivors.lastIndexOf(true)

@@ -5,7 +5,7 @@ import { type DiskTree, failure } from './tree.ts'
 
 export type DiskPlatform = 'linux' | 'darwin' | 'win32'
 
-/** For disks without a `platform` option. The test suite changes it to rerun the storage tests. */
+/** The default `platform` option. The test suite changes it to rerun the storage tests under other platforms' rules. */
 export const diskDefaults: { platform: DiskPlatform } = { platform: 'linux' }
 
 /**

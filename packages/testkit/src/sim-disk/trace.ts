@@ -24,7 +24,10 @@ export type DiskOperation =
 /** `lost`: the fsync failed and marked its pages clean. `nothing`: it failed or was skipped, and they stay dirty. */
 export type SyncOutcome = 'durable' | 'lost' | 'nothing'
 
-/** The operations on a disk, in order. Marks between them record what had been acknowledged by then. */
+/**
+ * The operations on a disk, in order. A test adds marks between them: values that describe what had been acknowledged
+ * by then, and so must survive a crash.
+ */
 export class DiskTrace<Mark = unknown> {
   readonly operations: DiskOperation[] = []
   readonly #marks: { at: number; mark: Mark }[] = []
@@ -44,7 +47,9 @@ export class DiskTrace<Mark = unknown> {
     this.#marks.push({ at: this.operations.length, mark })
   }
 
-  /** The mark that applies after the first `at` operations, with its position; null if there is none. */
+  /**
+   * The latest expected state (see `mark`) after the first `at` operations, with its position; null if there is none.
+   */
   markAt(at: number): { readonly at: number; readonly mark: Mark } | null {
     return this.#marks.findLast(entry => entry.at <= at) ?? null
   }

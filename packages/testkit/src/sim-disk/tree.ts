@@ -175,7 +175,7 @@ export class DiskTree {
       for (const effect of effects) {
         let entries = names.get(effect.directory)
         if (entries === undefined) names.set(effect.directory, (entries = new Map(effect.directory.durable)))
-        // A renamed file has only one name, even if earlier changes were lost.
+        // Remove the file's other names in this directory, which remain if the power loss dropped an earlier rename.
         for (const [name, node] of entries) if (node === effect.node) entries.delete(name)
         applyUpdate(entries, effect)
       }

@@ -109,7 +109,8 @@ export class FileStore implements ObjectStore {
           signal.throwIfAborted()
           await fs.unlink(file).catch(ignoreCodes('ENOENT'))
         }
-        // A deleted restore point must not reappear after a power loss, because its data objects are deleted next.
+        // Fsync the deletions. A deleted backup restore point must not reappear after a power loss, because the objects
+        // that it refers to are deleted next.
         for (const directory of new Set(files.map(file => path.dirname(file))))
           await fsyncDirectory(await this.#removeEmpty(directory)).catch(ignoreCodes('ENOENT'))
       })
@@ -158,7 +159,10 @@ export class FileStore implements ObjectStore {
     return this.#removeEmpty(path.dirname(directory))
   }
 
-  /** Only writing the owner file creates the root directory. Otherwise a missing root means an unmounted volume. */
+  /**
+   * Creates the directory for temporary files. Only a write of `cluster.json` may also create the store's root; for any
+   * other key, a missing root means that the volume is not mounted.
+   */
   async #prepareTemporaryDirectory(key: string): Promise<string> {
     const directory = path.join(this.#root, TEMP_DIRECTORY)
     const options = { recursive: key === OWNER_KEY, mode: DIRECTORY_MODE }
@@ -231,7 +235,7 @@ async function fsyncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await fs.open(directory)
   try {
-    // Some network file systems commit directory changes at once, and reject the call.
+    // Some network file systems reject a directory fsync, because they commit directory changes immediately.
     await handle.sync().catch(ignoreCodes('EINVAL', 'ENOTSUP'))
   } finally {
     await handle.close()

@@ -39,7 +39,7 @@ export function bucketAddress(bucket: string, region: string, customEndpoint?: U
   if (customEndpoint !== undefined)
     return { endpoint: customEndpoint, path: `${customEndpoint.pathname.replace(/\/+$/, '')}/${bucket}` }
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`
-  // AWS's wildcard certificate does not match a bucket name with dots.
+  // A bucket name with dots needs a path-style URL, because AWS's wildcard certificate would not match its host name.
   if (/^[a-z\d-]{3,63}$/.test(bucket)) return { endpoint: new URL(`https://${bucket}.${host}`), path: '' }
   return { endpoint: new URL(`https://${host}`), path: `/${bucket}` }
 }

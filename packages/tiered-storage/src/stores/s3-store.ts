@@ -106,13 +106,17 @@ class S3Store implements ObjectStore {
       return await this.#client.send({ ...this.#locate(key), operation: 'get', range, isExpected: isNotHtml })
     } catch (error) {
       if (!(error instanceof AccessDenied)) throw error
-      // S3 also responds with 403 for a missing key, unless the caller may list the whole bucket.
+      // S3 also returns 403 for a missing key unless the caller may list the whole bucket, so check whether the key
+      // exists.
       const [first] = this.#objectsIn(await this.#listPage(key, { 'max-keys': '1' }))
       throw first?.key === key ? error : new StoreError('not-found', `${key} does not exist in ${this.url}`)
     }
   }
 
-  /** The object's writer id, or null if it does not exist. Uses GET, because a HEAD response has no error code. */
+  /**
+   * The object's WRITER_HEADER value, or null if the object does not exist. Uses GET, because a HEAD response has no
+   * body to carry the S3 error code.
+   */
   async #writerOf(key: string): Promise<string | null> {
     try {
       return String((await this.#download(key, { start: 0, length: 1 })).headers[WRITER_HEADER])

@@ -17,7 +17,7 @@ const DAY_MS = 86_400_000
 const VALIDITY_DAYS = 30
 /** Renewal starts this long before expiry, which leaves time to notice failures. */
 const RENEW_BEFORE_MS = 10 * DAY_MS
-/** Host names have no spaces, so a listener certificate cannot pass as a peer certificate. */
+/** The subject of an inter-broker certificate. It has a space, so a certificate for a host name cannot match. */
 const PEER_SUBJECT = /^CN=peer (\d+)$/m
 
 /** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */

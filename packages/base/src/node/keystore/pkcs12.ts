@@ -5,7 +5,7 @@ import { type Keystore, KeystoreError, WRONG_PASSWORD } from './keystore.ts'
 
 const { asn1, pki } = forge
 
-/** Java marks trusted certificate entries with this attribute. node-forge keeps only attributes that have a name. */
+/** Java marks trusted certificates with this attribute. Register its OID, because node-forge drops unknown ones. */
 const TRUSTED_KEY_USAGE = 'trustedKeyUsage'
 pki.oids['2.16.840.1.113894.746875.1.1'] = TRUSTED_KEY_USAGE
 

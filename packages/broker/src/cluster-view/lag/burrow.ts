@@ -1,4 +1,4 @@
-// Evaluates Burrow's consumer lag rules: whether a group keeps up, falls behind or has stopped.
+// Applies the rules of Burrow, LinkedIn's lag monitor, to tell whether a group keeps up, lags or has stopped.
 /** Burrow's statuses, from best to worst. */
 const STATUSES = ['OK', 'WARN', 'STOP', 'STALL', 'REWIND'] as const
 

@@ -7,7 +7,7 @@ import { type CommitWindow, CommitWindows } from './commit-window.ts'
 
 /** The maximum number of (group, partition) pairs with a commit window. */
 const WINDOWS_MAX = 100_000
-/** Commits to partitions with a remote leader are collected this long, for one RPC per leader. */
+/** Commits for partitions led by other brokers are batched this long, so one RPC per leader gets their end offsets. */
 const BATCH_MS = 200
 
 /** One or more consecutive commits of a group for a partition. */

@@ -11,7 +11,10 @@ import type { Trend } from './trend.ts'
 export interface PartitionLagView extends GroupOffset, PartitionLagFacts {
   /** Markers, aborted records and compaction gaps, which Kafka's tools count as lag. */
   readonly hiddenOffsets: number | null
-  /** `lostRecords` during the first day, plus the records that the group skipped in the last hour. */
+  /**
+   * Records deleted before the group read them: `lostRecords` until the loss is a day old, plus the deleted records
+   * that the group's commits skipped in the last hour.
+   */
   readonly newlyLostRecords: number | null
   readonly isAboveEnd: boolean
 }
@@ -139,7 +142,10 @@ export function partitionLag(
   }
 }
 
-/** Records that a group has caught up in a partition with transactions, where its offset alone cannot show that. */
+/**
+ * Records in `window` that a group has caught up in a partition with transactions. Its committed offset cannot show
+ * that, because markers, aborted records or an open transaction keep it below the high watermark.
+ */
 export function recordIfCaughtUp(
   groupOffset: GroupOffset,
   backlog: Backlog,

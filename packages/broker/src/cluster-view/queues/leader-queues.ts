@@ -1,4 +1,5 @@
-// Measures the share partitions that this broker leads: their jobs, plus the records that they have not read yet.
+// Measures the share partitions that this broker leads: the records whose delivery they track (jobs), plus the records
+// that they have not read from the log yet.
 import type { Clock } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
 import type { ShareGroupSettings } from '../../config/share-group.ts'
@@ -18,7 +19,7 @@ const SLICE_MS = 5
 export interface QueueQuery extends PartitionId {
   readonly group: string
   readonly topicId: string
-  /** The owner of the share partition's state, according to the coordinator. */
+  /** The fencing token of the leader that last loaded the share partition's state, according to the coordinator. */
   readonly ownerId: string | null
 }
 
@@ -99,7 +100,8 @@ export class LeaderQueues {
     const { backlogs, totals } = this.#options
     const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
     const blockedRecords = stats.isFull ? unread.records : Math.min(unstableRecords, unread.records)
-    // Ignore the age of unread records if they may be delayed. `stats` has already read the jobs that are due.
+    // With delayed delivery, unread records may not be due yet, so ignore their age. Unless it is full, the share
+    // partition has read ahead in the log, so `stats` already covers the jobs that are due.
     const unreadAgeSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : unread.lagSeconds
     const [ready, blocked] = [stats.ready + unread.records - blockedRecords, stats.blockedByKey + blockedRecords]
     return {

@@ -1,4 +1,5 @@
-// The jobs of a share group, as metrics, the admin API and the console show them. Null always means unknown.
+// The jobs (records to process) of a share group, as metrics, the admin API and the console show them. Null always
+// means unknown.
 import type { JobCounts, JobFacts, JobTotals, QueueWorker } from '@streambus/admin/lag'
 import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
 
@@ -29,7 +30,7 @@ export interface QueueView {
   readonly workerCount: number
   /** Sorted by topic and partition. */
   readonly partitions: readonly QueuePartitionView[]
-  /** The number of further partitions, whose topics the caller may not describe. They count as unknown. */
+  /** The number of partitions omitted because the caller may not describe their topics. They count as unknown. */
   readonly hiddenPartitions?: number
 }
 

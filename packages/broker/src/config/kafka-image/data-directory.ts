@@ -1,4 +1,4 @@
-// Chooses the log directory of a container, so that a volume at a Kafka image's data path keeps the data.
+// Chooses a container's log directory, so that data lands on a volume mounted for a Kafka Docker image.
 import type { ImageVariables, ReadFile, SettingLookup } from './variables.ts'
 
 /** The default log directories of Confluent, Bitnami and Apache, each with the mount points that contain it. */
@@ -25,7 +25,10 @@ export interface DirectoryInput {
   readonly readFile: ReadFile
 }
 
-/** May choose a directory with Kafka's data, so that startup fails instead of silently using an empty directory. */
+/**
+ * Chooses `log.dirs`. A volume with Apache Kafka's data is deliberately not skipped: startup then fails, instead of
+ * silently using an empty directory.
+ */
 export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
   const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
@@ -37,13 +40,13 @@ export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
   if (hasStreamBusData(preset) && !effectiveDirectories().some(hasStreamBusData)) {
-    // Earlier releases ignored Kafka's variables and file. The data that those releases wrote must stay in use.
+    // Earlier releases ignored Kafka's variables and configuration file, and wrote to `preset`. Keep using that data.
     for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
     if (hasKafkaFile) image.set('log.dirs', preset)
     if (effectiveDirectories().includes(preset))
       image.notes.push(`${preset} already has data, so it stays the log directory`)
   }
-  // The images of Confluent and Bitnami set log.dirs, which overrides log.dir.
+  // Prefer a mounted volume to log.dir, as the Confluent and Bitnami images do by setting log.dirs.
   const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !effectiveDirectories().includes(path))
   if (hasImageVolume && !effectiveDirectories().some(hasData)) image.settings.delete('log.dir')
   if (lookup('log.dirs') === '' && lookup('log.dir') === '' && !hasData(preset)) {

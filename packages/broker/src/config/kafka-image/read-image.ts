@@ -101,7 +101,8 @@ function readSecurity(
   // The conventions of the Kafka images do not apply to a configuration that was written for StreamBus.
   if (image.settings.size === 0 && !hasKafkaFile) return []
   if ((isSecured || lookup('authorizer.class.name') !== '') && rawTextOf([preset], 'admin.listener') !== undefined) {
-    // Do not expose the HTTP ports: Kafka images have none, so this configuration does not secure them.
+    // Keep the admin and schema registry ports off the network. Kafka images have no such ports, so a configuration
+    // written for them does not secure these.
     image.setDefault('admin.listener', LOCAL_ADMIN)
     image.setDefault('schema.registry.listener', 'none')
     if (lookup('admin.listener') === LOCAL_ADMIN) {

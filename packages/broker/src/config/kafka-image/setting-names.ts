@@ -6,18 +6,27 @@ import { propertyValue } from '../read-properties.ts'
 import { isSettingName } from '../schema.ts'
 import type { ImageVariables } from './variables.ts'
 
-/** Settings that `KAFKA_*` cannot set because Kafka lacks them: KAFKA_LOG_LEVEL is meant for another program. */
+/**
+ * Settings that only StreamBus has. `KAFKA_*` variables cannot set them, because a variable such as KAFKA_LOG_LEVEL is
+ * meant for another program.
+ */
 const STREAMBUS_ONLY =
   /^(environment$|log\.(level|format)$|cluster\.(?!id$)|(admin|audit|console|metrics|schema|scram|tracing)\.)/
 const SECURITY_SETTING = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
-/** Not rejected as unknown: client settings from a shared `env_file`, and the variables that tls.ts reads. */
+/**
+ * Unknown security settings are errors, except these: client settings from an `env_file` that the broker shares with
+ * clients, and the variables that tls.ts reads.
+ */
 const SECURITY_CHECK_EXEMPTIONS = [
   /^sasl\.(user(name)?|password|mechanisms?|enabled?)$/,
   /^ssl\.(enabled?|secrets\.dir|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
   /^ssl\.(key|keystore|truststore)\.(filename|credentials)$/
 ]
 
-/** Needs the listener names in `listeners`, because a variable does not mark where its listener name ends. */
+/**
+ * Adds a setting to `image` for each `KAFKA_*` variable that names one. `listeners` has the listener names, which are
+ * needed to tell where the name ends in a `KAFKA_LISTENER_NAME_…` variable.
+ */
 export function readSettings(image: ImageVariables, listeners: readonly string[]): void {
   // In Bitnami's image, `KAFKA_X` overrides `KAFKA_CFG_X`.
   const cfgVariables = image.names.filter(name => name.startsWith('KAFKA_CFG_'))

@@ -49,7 +49,8 @@ function readBitnamiStores(image: ImageVariables): void {
   const type = image.textOrFile('KAFKA_TLS_TYPE')
   const isPem = type.text.toUpperCase() === 'PEM'
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
-  // `isBitnami` alone is not enough: Apache and Confluent configurations often have a stray KAFKA_CFG_ variable.
+  // A stray KAFKA_CFG_ variable often makes `isBitnami` true for an Apache or Confluent configuration, so also check
+  // for the keystore variable of those images.
   if (keystore === undefined && (!image.isBitnami || image.text('KAFKA_SSL_KEYSTORE_FILENAME') !== '')) return
   image.usedVariables.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')

@@ -6,7 +6,7 @@ export interface VariableEntry extends Entry {
   readonly variables: readonly string[]
 }
 
-/** The images' variables without the `KAFKA_` prefix. */
+/** Matches the Kafka images' environment variables whose names do not start with `KAFKA_`. */
 const UNPREFIXED_VARIABLES =
   /^(CLUSTER_ID|ALLOW_PLAINTEXT_LISTENER|EXTRA_ARGS|JMX_PORT|BROKER_ID_COMMAND|CONFLUENT_\w+)$/
 

@@ -1,4 +1,5 @@
-// Definitions of the settings for slow, stuck and full disks, the scrubber, and for the clock that retention uses.
+// Definitions of the settings for slow, stuck and full disks, for background checksum verification (scrubbing), and for
+// wall-clock jumps that affect retention.
 import { dynamicSettings, int, long } from '../setting.ts'
 
 const GIB = 1024 * 1024 * 1024

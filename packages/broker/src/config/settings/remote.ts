@@ -4,7 +4,7 @@ import { boolean, int, LONG_MAX, long, string } from '../setting.ts'
 const dynamic = 'cluster'
 const S3_URL = /s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?!.*%40)(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?/
 const FILE_URL = /file:\/\/[^/?#@]*\/[^?#]+/
-/** The parts of a rejected URL that may be secrets. */
+/** Match the parts of an invalid URL that may be secrets, which its error message must not quote. */
 const USER_INFO = /(?<=\/\/)[^/].*(?:@|%40)|^[^/]*@/s
 const UNKNOWN_PARAMETERS = /([?&](?!region=|endpoint=)|(?<=\?.*)\?).+/s
 

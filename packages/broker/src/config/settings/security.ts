@@ -179,7 +179,10 @@ const LOGIN_MODULES = ['PlainLoginModule', 'ScramLoginModule', 'OAuthBearerLogin
 const UNSUPPORTED_OPTION =
   /^unsecuredValidator\w+$|^ssl\.(?!truststore\.(location|password|type|certificates)$)[a-z.]+$/
 
-/** Validates a JAAS value for the `mechanism` in its prefix. Returns null, or an error that never quotes the value. */
+/**
+ * Validates sasl.jaas.config for `mechanism`, which comes from the prefix of the setting's name. Returns null, or an
+ * error that never quotes the value.
+ */
 export function jaasProblem(text: string, mechanism: string | null): string | null {
   if (text.trim() === '') return null
   const entry = parseJaas(text)

@@ -1,5 +1,6 @@
-// Decides which new broker creates the cluster. Each one follows the seed lists of its seeds, votes for one broker by a
-// rule that depends only on those lists, and creates the cluster only if every broker it reaches votes for it.
+// Decides which new broker creates the cluster. Each new broker contacts its seeds (configured broker addresses), then
+// their seeds, and so on. It votes for one broker by a rule that depends only on those seed lists, and creates the
+// cluster only if every broker that it reaches votes for it.
 import type { HandshakeResponse } from '@streambus/raft/network'
 
 /** The handshake request to which a new broker responds with its Ballot. Members and older releases respond with ''. */
@@ -82,7 +83,8 @@ export function countVotes(
   const [candidate] = seedLists.flatMap(seeds => seeds.slice(0, 1)).toSorted() as [string]
   const vote = (handshakes.get(candidate) as HandshakeResponse).id
   if (vote !== localBroker.id) return { vote, obstacle: `${candidate} has not created the cluster yet` }
-  // An older release sends no vote and counts as agreeing, because it waits for the first entry of its seed list.
+  // A broker of an older release sends no vote. It counts as agreeing, because it waits for its first seed to create
+  // the cluster.
   const votesDifferently = (response: HandshakeResponse): boolean =>
     response.id !== localBroker.id && (ballotOf(response) ?? { vote }).vote !== vote
   const [opposingAddress] = responses.find(([, response]) => votesDifferently(response)) ?? []

@@ -35,7 +35,10 @@ export interface OwnCluster {
   readonly others: readonly number[]
   /** Partitions that had no replica on this broker. */
   readonly missing: readonly string[]
-  /** A directory id for the `missing` partitions. They are offline until `log.dirs.lost` lists it, and then empty. */
+  /**
+   * A placeholder directory id for the `missing` partitions. They stay offline until the operator adds this id to
+   * `log.dirs.lost`, and then come online empty.
+   */
   readonly missingId: string
 }
 
@@ -144,7 +147,7 @@ function lastPositionOf({ entries, snapshot, vote }: OpenedStorage['stored']): R
   return { index, term: Math.max(term, vote.term) }
 }
 
-/** Writes the log of a new cluster up to its first leader entry, which commits the entries before it. */
+/** Writes a new cluster's Raft log, ending with the first leader's no-op entry, which commits the earlier entries. */
 async function writeMetadata(
   { disk, clock }: CopiedMetadataOptions,
   directory: string,
@@ -172,7 +175,7 @@ function withNewDirectoryIds(
   return directories === undefined ? {} : { directories: directories.map(id => ids.get(id) ?? id) }
 }
 
-/** Makes this broker the partition's only replica. Later records of the other replicas are not in the copy. */
+/** Makes this broker the partition's only replica. Records that only the other replicas had are not restored. */
 function asSoleReplica(
   partition: PartitionImage,
   copy: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
@@ -189,7 +192,8 @@ function asSoleReplica(
     replicas: [nodeId],
     isr: [nodeId],
     directories: [ids.get(directory) ?? directory],
-    // The leader may still have to compare its log with the remote log after the unclean election.
+    // Keep the epoch of the last unclean election: the leader may still have to check that its log has not diverged
+    // from the remote log.
     ...(uncleanEpoch !== undefined && { uncleanEpoch })
   }
 }

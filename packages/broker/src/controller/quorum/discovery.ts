@@ -30,7 +30,8 @@ export async function awaitInboundPeer(options: DiscoveryOptions): Promise<Calle
     clock,
     sockets,
     isNew: () => true,
-    // This broker may create a cluster, so it must not count as a vote for another new broker.
+    // Respond as undecided, because this broker may create its own cluster. An empty response would count as a vote for
+    // the requesting broker.
     greeting: request => (request === BOOTSTRAP_REQUEST ? encodeBallot({ seeds: [], vote: null }) : ''),
     misdialed: caller => void ((nodeId === null || expectedNodeId(caller) === nodeId) && callers.push(caller)),
     receive() {},

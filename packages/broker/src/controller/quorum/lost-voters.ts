@@ -45,7 +45,7 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
   const otherVoters = voters.filter(({ id }) => id !== own.id)
-  // If the log names no other voter, it was truncated to before they joined, and using it would lose the topics.
+  // A log that has lost entries and names no other voter ends before they joined. Using it would lose topics.
   if (otherVoters.length === 0 && stored.recoverTo !== null && options.lost.size > 0) {
     storage.closeUnclean()
     throw new Error(
@@ -54,14 +54,15 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
     )
   }
   if (otherVoters.length === 0 || !otherVoters.every(({ id }) => isLost(lostDirectoryIds, id))) return stored
-  // The file is written first, because the new membership no longer names these voters. After a crash in between, the
-  // next start completes the removal from the file.
+  // Write the lost-voters file before the membership entry, which no longer names these voters. After a crash in
+  // between, the restarted broker completes the removal from the file.
   const removedIds = new Set([...recordedIds, ...otherVoters.map(({ id }) => directoryIdOf(id))])
   replaceWhole(disk, `${directory}/${LOST_VOTERS_FILE}`, Buffer.from([...removedIds].join('\n')))
-  // A recovering member may not vote until a leader restores its log. No leader is left, so end the recovery here.
+  // A member that has lost log entries may not vote until a leader resends them. No leader is left to do so, so lift
+  // that restriction here.
   if (stored.recoverTo !== null) storage.recovered()
   const lastEntry = entries.at(-1) ?? snapshot
-  // No other member has used this term.
+  // Use a term above any that this broker has seen.
   const term = Math.max(vote.term, lastEntry.term) + 1
   const entry = {
     kind: 'membership',

@@ -11,7 +11,10 @@ const META_PROPERTIES_FILE = 'meta.properties'
  */
 export const META_PROPERTIES_COPY = `${META_PROPERTIES_FILE}.copy`
 const VERSION = '1'
-/** The version of a directory with a journal. It stops older releases, which would lose the journal's records. */
+/**
+ * The meta.properties version of a log directory that has a write-ahead journal. Older releases, which would lose the
+ * journal's records, refuse to start with this version.
+ */
 const JOURNAL_VERSION = '2'
 
 /** The contents of Kafka's `meta.properties`. */
@@ -21,7 +24,9 @@ export interface MetaProperties {
   readonly directoryId: string
   /** The seed addresses of the cluster that the directory was created to join. */
   readonly joins?: string
-  /** Ids that the directory had before its broker lost its Raft vote. The metadata may still name them. */
+  /**
+   * The directory's earlier ids. It gets a new id if its Raft vote file is lost; the metadata may still use old ones.
+   */
   readonly formerIds?: readonly string[]
 }
 
@@ -33,7 +38,7 @@ export function markerOf(brokerEpoch: number): number {
   return 2 ** 40 + brokerEpoch
 }
 
-/** Whether a StreamBus or Kafka broker has claimed the directory. */
+/** Whether the directory has a meta.properties, which marks it as owned by a StreamBus or Kafka broker. */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return [META_PROPERTIES_FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))
 }
@@ -170,7 +175,10 @@ function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaPrope
   return isCorrupt
 }
 
-/** Durably sets the flag before a journal is created, or clears it after its removal. Returns whether it changed. */
+/**
+ * Durably records in the `version` of meta.properties whether the directory has a write-ahead journal. Call it before
+ * creating the journal and after removing it. Returns whether the file changed.
+ */
 export function setJournalFlag(disk: Disk, directory: string, exists: boolean): boolean {
   const path = `${directory}/${META_PROPERTIES_FILE}`
   const text = readWhole(disk, path).toString('utf8')
@@ -180,9 +188,9 @@ export function setJournalFlag(disk: Disk, directory: string, exists: boolean): 
 }
 
 /**
- * Claims new directories for this node and verifies that it owns the others. Returns the cluster id (configured, else
- * stored, else `newId()`), the directory ids by path, and the new directories. Errors name the directory, its owner and
- * a remedy.
+ * Writes meta.properties in new directories, and verifies that this node owns the others. Returns the cluster id
+ * (configured, else stored, else `newId()`), the directory ids by path, and the new directories. Errors name the
+ * directory, its owner and a remedy.
  */
 export function claimDirectories(options: {
   readonly disk: Disk
@@ -220,7 +228,7 @@ export function claimDirectories(options: {
     }
   }
   checkUniqueDirectoryIds(directoryEntries)
-  // Files are written only after all checks, so that a rejected start claims no directory.
+  // Write meta.properties only after all checks, so that a failed check leaves the new directories unowned.
   const joinFields = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
   const restored: string[] = []

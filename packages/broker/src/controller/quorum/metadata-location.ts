@@ -1,4 +1,4 @@
-// Finds or chooses the log directory that holds the metadata log, and repairs a lost Raft vote in it.
+// Finds or chooses the log directory of the metadata log, and recovers from the loss of the Raft vote file.
 
 import type { Disk } from '@streambus/base'
 import { becomeNewMember, hasVote, type LostVoteOptions, voteStatus } from '@streambus/raft/embedded'
@@ -36,7 +36,7 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
   return disk.exists(`${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
 }
 
-/** Whether the stored metadata records that this broker is alone or one of several members. Writes nothing. */
+/** Whether any of `paths` has a Raft vote file or a metadata log of data format 1. Writes nothing. */
 export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
   try {
     return paths.some(
@@ -49,9 +49,9 @@ export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
 }
 
 /**
- * Finds the metadata log in any entry of `log.dirs`; a new broker puts it in the first. Throws if partitions or an
- * identity exist without metadata: starting would quarantine all partitions as unknown, or forget the topics of an
- * unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
+ * Finds the metadata log in any entry of `log.dirs`; a new broker puts it in the first. Throws if partitions or
+ * meta.properties exist without metadata: starting would quarantine all partitions as unknown, or forget the topics of
+ * an unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
  */
 export function locateMetadata(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataLocation {
   const metadataDirs = directories.filter(directory => holdsMetadata(disk, directory))

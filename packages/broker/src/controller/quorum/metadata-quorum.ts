@@ -37,7 +37,7 @@ import { QuorumObserver, type QuorumObserverProbe, SnapshotTransferTracker } fro
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
 /** Must fit a broker's failover, which is one entry with 230 to 300 bytes for each of up to 100,000 partitions. */
 const ENTRY_BYTES_MAX = 48 * 1024 * 1024
-/** A release of protocol version 0 exits on an entry whose batch exceeds a segment of its metadata log. */
+/** The entry size limit at protocol version 0, whose brokers exit if an entry does not fit in one log segment. */
 const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
 const TICK_MS = 50
 const TRANSFER_TIMEOUT_MS = 1_000
@@ -67,7 +67,7 @@ export interface MetadataQuorumOptions {
   readonly directoryId: string
   readonly probe: LogProbe
   readonly quorumProbe?: QuorumProbe
-  /** Deletes the ballast file, which reserves space for a full disk. Returns false if there is no such file. */
+  /** Frees space on a full disk by deleting the ballast file, which exists for that purpose. False if there is none. */
   readonly makeRoom?: () => boolean
   /** Reports corruption that was repaired from a redundant copy. */
   readonly onDamage?: (description: string) => void
@@ -204,7 +204,7 @@ export class MetadataQuorum implements MetadataStream {
     const isSoleLeader = isSoleMember(driver.raft.membership, openedStorage.identity.id) && !driver.raft.isRecovering
     if (network === null || isSoleLeader) await startup.promise
     isStarted = true
-    // The legacy log can be removed only now, because it was the only copy of the metadata.
+    // Remove the format 1 log only now: until the migrated state was durable, it was the only copy of the metadata.
     home.removeLegacy()
   }
 
@@ -353,13 +353,15 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /**
-   * Throws if the metadata log is lost. Partitions next to an empty log show that, because their records are written
-   * first. A cluster member fetches the log again instead, and opens no partition until it has caught up.
+   * Throws if the metadata log is lost. Partition directories with an empty metadata log prove the loss, because a
+   * partition is recorded in that log before its directory is created. A cluster member fetches the log again instead,
+   * and opens no partition until it has caught up.
    */
   #throwIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
     const isRecovering = stored.recoverTo !== null
-    // A vote file without a log or voters belongs to a cluster member: a single broker would have created a quorum.
+    // With no entries and no voters, this broker must belong to a cluster: a single broker would have recorded itself
+    // as the only voter.
     const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
     if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
     try {

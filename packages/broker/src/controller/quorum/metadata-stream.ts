@@ -27,8 +27,8 @@ export interface LeaderChangeListener {
 
 export interface MetadataStream {
   /**
-   * Resolves when the records are committed as one batch and the follower has them. Rejects with ProposalRefused, for
-   * example on a broker that is not the leader.
+   * Resolves when the records are committed as one batch and the local MetadataFollower has received them. Rejects with
+   * ProposalRefused, for example on a broker that is not the quorum leader.
    */
   propose(records: readonly MetadataRecord[]): Promise<void>
 }

@@ -9,9 +9,12 @@ import { describeCaller, expectedNodeId } from './discovery.ts'
 import { isLost } from './lost-voters.ts'
 import type { QuorumListener } from './metadata-quorum.ts'
 
-/** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
+/**
+ * How long this process counts as a duplicate after a peer reports that another process has the same member id. Longer
+ * than the reconnect backoff.
+ */
 const DUPLICATE_REJECTION_MS = 2_000
-/** The maximum size of `callers`. A few addresses suffice, because they serve only as seeds. */
+/** The maximum size of `callers`. A few addresses suffice, because they are used only to rejoin the cluster. */
 const CALLERS_MAX = 16
 /** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
 const NEW_CLUSTER_MS = 24 * 3_600_000
@@ -28,7 +31,10 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
   readonly advertised?: string | undefined
   /** Responds to the handshake of a broker that is not a member yet. */
   readonly onHandshake: (request: string) => string
-  /** Directory ids of the voters declared lost. These voters are ignored and, once out of the quorum, rejected. */
+  /**
+   * The directory ids of the voters that `cluster.voters.lost` has declared lost. These voters are ignored and, once
+   * out of the quorum, rejected.
+   */
   readonly lostVoters: ReadonlySet<string>
   /** Called on split brain, when this broker runs apart from its original cluster. `problem` includes the remedy. */
   readonly onSecondCluster: (problem: string) => void
@@ -114,7 +120,7 @@ export class QuorumNetwork {
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
         const previousRejection = this.#duplicateRejections.get(id)
-        // Restart the period after a gap: this process may have been paused, and the duplicate may have exited since.
+        // Reset `sinceMs` if the last rejection is old: this process may have been paused while the duplicate exited.
         const isContinued =
           previousRejection !== undefined && lastMs - previousRejection.lastMs < DUPLICATE_REJECTION_MS
         this.#duplicateRejections.set(id, { sinceMs: isContinued ? previousRejection.sinceMs : lastMs, lastMs })
@@ -135,7 +141,8 @@ export class QuorumNetwork {
     if (this.#isMember && this.#members.length === 1) {
       const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
       const remedy = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
-      // Stop only a new cluster. An older or restored one may merely have reused an address of the other cluster.
+      // Stop this broker only if it created its cluster recently. A broker of an older or restored cluster may merely
+      // have reused an address of the other cluster.
       const isNewCluster = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
       const report = isNewCluster ? onSecondCluster : onForeignCaller
       report?.(`${evidence}: ${remedy}; to keep it separate, change cluster.listener`)

@@ -57,7 +57,7 @@ export interface RestorePlan {
   readonly droppedSettings: readonly string[]
   /** The remote logs. Each segment's `origin` names the store that holds it. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
-  /** Topics that are no longer tiered, because the request has no origin. */
+  /** Topics that are no longer tiered, because the restore request names no object store in `origin`. */
   readonly untieredTopics: readonly string[]
   /** The SCRAM users of the old cluster. */
   readonly users: ReadonlySet<string>
@@ -208,7 +208,7 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
   disk.syncDirectory(firstDirectory)
 }
 
-/** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */
+/** The new cluster's Raft log: the membership and restored records in term 0, then the first leader's no-op entry. */
 function entriesOf({ records }: RestorePlan, voterId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
   const membership = { voters: [{ id: voterId, address: '' }], learners: [] }

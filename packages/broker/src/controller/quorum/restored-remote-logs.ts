@@ -1,4 +1,4 @@
-// The remote logs of a restored cluster, whose segments stay in the store of the cluster that wrote them.
+// The remote logs of a restored cluster. Their segments stay in the object store of the cluster that wrote them.
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { type PartitionRemoteLog, RemoteTable } from '../../metadata/remote-table.ts'
@@ -9,7 +9,10 @@ export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
   return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
 }
 
-/** Adds the object store `origin` to each segment's sources. Segments not yet copied there keep their old source. */
+/**
+ * Prepends the object store `origin` to each segment's list of stores that may contain it. Stores that are already
+ * listed stay, because the segment may not have been copied from them to `origin`.
+ */
 export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string): PartitionRemoteLog[] {
   return logs.map(({ log, ...partition }) => {
     const segments = log.segments.map(segment => ({
@@ -20,7 +23,10 @@ export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string):
   })
 }
 
-/** The metadata records for these logs, which claim no object store. Omits segments below a log's start offset. */
+/**
+ * The metadata records that recreate these remote logs, without segments below a log's start offset. The records do not
+ * set the cluster's own object store.
+ */
 export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRecord[] {
   const table = new RemoteTable()
   for (const { topicId, index, log } of logs) {
@@ -31,7 +37,10 @@ export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRe
   return [...table.records()]
 }
 
-/** A restore without an object store drops such records, because local retention would wait forever for uploads. */
+/**
+ * Whether the record enables tiered storage. A restore without an object store drops such records, because local
+ * retention would wait forever for uploads.
+ */
 export function enablesTiering(record: MetadataRecord): boolean {
   return record.type === 'config' && TIERING_SWITCHES.includes(record.key) && /true/i.test(record.value ?? '')
 }

@@ -1,4 +1,4 @@
-// Keeps a broker from starting once it is known to form a second cluster beside the one that it belonged to.
+// Blocks the startup of a broker that created a new cluster while its original cluster still exists (split brain).
 
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
@@ -9,7 +9,10 @@ const MARKER_FILE = `${METADATA_DIRECTORY}/second-cluster`
 /** When this broker created its cluster on an empty disk, in milliseconds since the Unix epoch. */
 const CREATED_FILE = `${METADATA_DIRECTORY}/cluster-created`
 
-/** Writes `problem` to a marker file that blocks startup, because a service manager would restart the broker. */
+/**
+ * Writes `problem` to a marker file that blocks startup. Exiting is not enough, because a service manager would restart
+ * the broker.
+ */
 export function markAsSecondCluster(disk: Disk, logDirectory: string, problem: string): void {
   replaceWhole(disk, `${logDirectory}/${MARKER_FILE}`, Buffer.from(problem))
 }

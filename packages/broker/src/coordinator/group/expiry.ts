@@ -29,7 +29,7 @@ export class ExpiryScanner {
   /** When a scan first found each group without members and offsets. */
   readonly #emptySinceMs = new WeakMap<Group, number>()
   #remainingGroups: Iterator<Group> | null = null
-  /** A group whose expired offsets did not all fit in the last batch. */
+  /** A group with more expired offsets than fitted in the last batch of tombstones. */
   #unfinishedGroup: Group | null = null
 
   constructor(options: ExpiryOptions) {

@@ -1,4 +1,4 @@
-// The dependencies that all parts of one group shard share.
+// The dependencies shared by the classes of a group shard (the groups of one __consumer_offsets partition).
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { ShardTimers } from '../runtime/shard.ts'

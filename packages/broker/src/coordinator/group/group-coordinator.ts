@@ -65,7 +65,7 @@ export class GroupCoordinator {
     const { promise, resolve, reject } = Promise.withResolvers<SyncResponse>()
     this.#runtime
       .execute(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
-      // If the assignment could not be committed, the promise already has an error response.
+      // If committing the assignment failed, the promise was resolved with an error response, so `reject` does nothing.
       .catch(reject)
     return promise
   }

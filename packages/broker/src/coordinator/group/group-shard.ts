@@ -258,7 +258,10 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#orphanedOffsets.topicsDeleted(topics)
   }
 
-  /** Responds with false if more tombstones remain; the caller must then call again. The testkit sets `withMembers`. */
+  /**
+   * Deletes the group, one batch of tombstones per call. Responds with false if the caller must call again. The testkit
+   * sets `withMembers` to delete a group that still has members.
+   */
   deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
     const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
@@ -292,7 +295,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
     const group = ClassicGroup.fromRecord(groupId, value)
     this.#groups.set(groupId, group)
-    // After loading, only a downgrade to the classic protocol is replayed. Other records are applied directly.
+    // A loaded shard replays this record only for a downgrade to the classic protocol, so start the group's timers.
+    // Other changes to classic groups are applied without a replay.
     if (this.#isLoaded) this.#classicManager.loaded(group, group.stateSinceMs)
   }
 

@@ -106,7 +106,7 @@ export class Groups {
     return share === undefined || group === undefined ? null : share.snapshot(group)
   }
 
-  /** Deletes the share state of deleted topics. A shard that is loading does so when it is loaded. */
+  /** Deletes the share state of deleted topics in the active shards. Other shards do this when they finish loading. */
   #sweepShareState(): void {
     if (this.#sweptVersion === this.#topics.topicsVersion) return
     this.#sweptVersion = this.#topics.topicsVersion

@@ -1,4 +1,4 @@
-// Reads and resets the committed offsets of a group on its coordinator, for an administrator on any broker.
+// Reads and resets a group's committed offsets on its coordinator, for admin requests that any broker received.
 
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'

@@ -43,7 +43,7 @@ export class GroupTimelines {
   readonly #groupByEventId = new Map<number, string>()
   /** Each group's events, oldest first. */
   readonly #groups = new Map<string, TimelineEvent[]>()
-  /** The groups with unsaved changes. Null until a history store calls `markChanged`. */
+  /** The groups whose events HistoryArchive has yet to persist. Null until it first calls `markChanged`. */
   #changedGroups: Set<string> | null = null
   #nextId = 1
 
@@ -92,7 +92,7 @@ export class GroupTimelines {
     return this.#groups.keys()
   }
 
-  /** Puts stored events before those that were added since startup. */
+  /** Inserts the events persisted before a broker restart ahead of those added since. */
   restore(storedTimelines: ReadonlyMap<string, readonly TimelineEvent[]>): void {
     const flatten = (timelines: typeof storedTimelines) =>
       [...timelines]
@@ -116,7 +116,7 @@ export class GroupTimelines {
     return (this.#changedGroups?.size ?? 0) > 0
   }
 
-  /** Marks the groups as having unsaved changes. The first call enables change tracking. */
+  /** Marks the groups' events as not yet persisted. The first call enables change tracking. */
   markChanged(groups: Iterable<string>): void {
     this.#changedGroups ??= new Set()
     for (const group of groups) this.#changedGroups.add(group)
@@ -131,7 +131,8 @@ export class GroupTimelines {
 
   #trackChangedGroup(group: string): void {
     this.#changedGroups?.add(group)
-    // The set grows this large only if saving the history fails. The history store compares all groups when it reopens.
+    // The set grows this large only if persisting the events fails. Clearing it is safe, because HistoryArchive marks
+    // all groups as changed when it reopens its store.
     if ((this.#changedGroups?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changedGroups?.clear()
   }
 

@@ -1,4 +1,4 @@
-// Manages all shards of a coordinator, and finds the shard that is responsible for a key.
+// Manages a coordinator's shards (the state of one internal topic partition each), and maps keys to them.
 import { runSliced } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import type { EndMarker } from '@streambus/protocol/records'
@@ -135,7 +135,9 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return index < 0 ? undefined : this.#hostOf(index)
   }
 
-  /** Returns the partition's ShardHost. After a leadership change, creates the host and starts a time-sliced load. */
+  /**
+   * Returns the partition's ShardHost. After a leadership change, creates one and starts loading its shard in steps.
+   */
   #hostOf(index: number): ShardHost<S, R> | undefined {
     const existingHost = this.#hosts.get(index)
     const leadership = this.#isClosed ? 'NOT_COORDINATOR' : this.#options.leader(index)

@@ -35,7 +35,7 @@ export class InternalTopic {
 
   /** Creates the topic if needed. Resolves with NONE once it exists. */
   async ensure(): Promise<ErrorName> {
-    // The image has the topic before its partitions are open, so concurrent callers also wait for the creation.
+    // The topic appears in the metadata before its partitions are open, so also wait for a creation in progress.
     if (this.#creation === null && this.partitionCount > 0) return 'NONE'
     this.#creation ??= this.#create()
     try {

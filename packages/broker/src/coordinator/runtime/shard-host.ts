@@ -56,8 +56,8 @@ interface SkippableTimer<R> {
 type ShardState = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * Defers each response until the log is committed up to the state that it reflects. Records are appended synchronously
- * before they are replayed, so a failed append needs no rollback.
+ * Runs one shard. Each response waits until all records appended before it are committed. Records are appended
+ * synchronously before they are applied to the shard, so a failed append needs no rollback.
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership

@@ -24,7 +24,10 @@ export interface CoordinatorResult<R, T> {
 export interface TransactionalWrite {
   readonly producerId: number
   readonly producerEpoch: number
-  /** The verification guard: the offset of the producer's last marker. The append fails if a newer marker exists. */
+  /**
+   * The offset of the producer's last transaction marker when the transaction was verified. As with Kafka's
+   * verification guard, the append fails if a newer marker exists.
+   */
   readonly admission: number
 }
 
@@ -56,13 +59,13 @@ export interface Deadline {
 
 /** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
-  /** Sets or replaces the key's timer. Advancing broker time in a test has no effect, as session timeouts require. */
+  /** Sets or replaces the key's timer. It is unaffected when a test advances broker time, so sessions do not expire. */
   set(key: string, delayMs: number, operation: TimerOperation<R>): void
   /** Like `set`, for a deadline of stored state. The timer fires earlier if a test advances broker time. */
   setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void
   /** Like `set`, for a periodic scan for expired state. The scan also runs whenever a test advances broker time. */
   setSweep(key: string, delayMs: number, operation: TimerOperation<R>): void
-  /** The age of stored state for expiry, including any time by which a test has advanced broker time. */
+  /** The time since `sinceMs` for expiry checks, including any time by which a test has advanced broker time. */
   ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
   has(key: string): boolean

@@ -22,7 +22,7 @@ export function abortHandlers(
       await coordinator.init(transactionalId, { timeoutMs: transaction.timeoutMs, current: null })
       return true
     },
-    // Runs on the partition leader. Writes the abort marker of a hanging transaction, which no coordinator will.
+    // Runs on the partition leader. Writes the abort marker of a hanging transaction, because no coordinator knows it.
     async abortHanging({ topic, partition, producerId, firstOffset }) {
       const leader = partitions.leader(topic, partition)
       if (typeof leader === 'string') throw new CoordinatorError(leader, 'the leader of its partition is changing')

@@ -1,9 +1,13 @@
-// Delays commit markers while a backup reads end offsets, so that no transaction is committed in only some partitions.
+// Delays commit markers while a backup reads end offsets, so that the backup has no transaction that is committed in
+// only some of its partitions. Such a period of delay is called a hold.
 import type { Clock, Timer } from '@streambus/base'
 
 /** The longest time for which a backup can delay commit markers, even if the backup crashes. */
 export const HOLD_MS_MAX = 10_000
-/** The wait for in-flight markers is limited, so that an offline partition does not block other transactions. */
+/**
+ * How long a backup waits for the markers of earlier commits. New commits are delayed meanwhile, so without a limit one
+ * offline partition would block all of them.
+ */
 export const DRAIN_MS_MAX = 2_000
 
 /** A hold is a period in which new commit markers are delayed. At most one hold of each kind exists at a time. */
@@ -11,8 +15,9 @@ export interface HoldKind {
   readonly holdMsMax: number
   readonly drainMsMax: number
   /**
-   * Whether the hold succeeds after `drainMsMax` if earlier commits have at least started their markers, which the
-   * backup completes in its copy. Their producers cannot begin another transaction until the hold ends.
+   * If true, `begin` succeeds after `drainMsMax` provided that all earlier commits have started writing markers. The
+   * backup adds the missing markers to its copy of the logs. The producers of those commits cannot begin another
+   * transaction until the hold ends.
    */
   readonly allowsPendingMarkers?: boolean
 }
@@ -23,12 +28,12 @@ interface Hold {
   readonly id: string
   readonly kind: HoldKind
   readonly expiry: Timer
-  /** The sequence number of the first commit that was decided during the hold. */
+  /** The number of the first commit that this hold delays. Commits are numbered in the order of their `run` calls. */
   readonly firstDelayed: number
-  /** How many commits from before this hold have not written all their markers, including delayed commits. */
+  /** How many commits from before this hold have unwritten markers, including commits that an older hold delays. */
   undrainedCount: number
   readonly drained: (isDrained: boolean) => void
-  /** Set if the hold succeeded with markers still pending. Resolves when the hold ends. */
+  /** Set if `begin` succeeded while earlier commits were still writing markers. Resolves when the hold ends. */
   ended?: PromiseWithResolvers<void>
 }
 
@@ -51,7 +56,9 @@ export class CommitHold {
     this.#clock = clock
   }
 
-  /** Calls `write` to write all markers of one commit, either immediately or when the active holds have ended. */
+  /**
+   * Calls `write` to write all markers of one commit: immediately, or once the current backups stop delaying markers.
+   */
   run(transactionalId: string, write: () => Promise<void>): Promise<void> {
     const number = this.#nextCommitNumber++
     this.#unfinishedCount++

@@ -83,7 +83,7 @@ export class HangingSearch {
       this.#lastSearchMs = clock.monotonicMs()
       this.#search(candidates).catch(onBug)
     }
-    // Requiring that a transaction is still open excludes those that were merely completing during the search.
+    // Report only transactions that are still open. One that completed during the search was not hanging.
     return candidates.filter(each => this.#hangingKeys.has(transactionKeyOf(each)))
   }
 

@@ -60,7 +60,10 @@ export class MarkerWriter {
     return [...this.#pendingCommits].flatMap(([commit, isCurrent]) => (isCurrent() ? [commit] : []))
   }
 
-  /** Resolves when all markers are written, or the epoch has ended. Never rejects; after `close` it may not resolve. */
+  /**
+   * Resolves when all markers are written, or the coordinator epoch has ended. Never rejects; after `close` it may not
+   * resolve.
+   */
   async write(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const { clock, probe } = this.#options
     const { producerId, producerEpoch, state, version } = transaction
@@ -74,7 +77,8 @@ export class MarkerWriter {
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
     const pendingMarkers = targets.map(target => ({ ...target, producerId }))
     if (isCommit) for (const each of pendingMarkers) this.#pendingCommits.set(each, isCurrent)
-    // A loaded PrepareCommit or PrepareAbort may be uncommitted, and the next coordinator could then decide otherwise.
+    // A PrepareCommit or PrepareAbort record loaded from the log may not be committed yet. Write no marker until it is,
+    // because a failover could lose the record, and the next coordinator could decide the opposite.
     const isDecisionCommitted = (): boolean =>
       this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
     while (!isDecisionCommitted() && isCurrent()) await this.pause()
@@ -100,8 +104,8 @@ export class MarkerWriter {
       const result = await this.#attemptOnLeader(target, currentMarker)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
-        // No newer coordinator exists, so adopt the higher epoch. It comes from a client's WriteTxnMarkers request, or
-        // from before __transaction_state was recreated.
+        // The partition has a higher coordinator epoch, but this coordinator is still current, so retry with that
+        // epoch. It comes from a client's WriteTxnMarkers request, or from before __transaction_state was recreated.
         currentMarker = { ...marker, coordinatorEpoch: result }
         continue
       }
@@ -147,8 +151,8 @@ export class MarkerWriter {
   }
 
   /**
-   * Ends the producer's transaction in one partition, once. Resolves when that is committed, or when there is no such
-   * partition. Rejects with AppendError, CoordinatorError, DiskError.
+   * Appends the marker to one partition, without retries. Resolves when the marker is committed, or if the partition
+   * does not exist. Rejects with AppendError, CoordinatorError or DiskError.
    */
   async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)

@@ -6,7 +6,10 @@ export interface ProducerIdBlock {
   readonly count: number
 }
 
-/** The controller commits a whole block before any of its ids is used, and a restart skips the rest of the block. */
+/**
+ * Producer ids are reserved in blocks, which the controller commits before use. A restarted broker discards the rest of
+ * its block.
+ */
 export class ProducerIds {
   readonly #allocateBlock: () => Promise<ProducerIdBlock>
   #nextId = 0

@@ -120,8 +120,9 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Delays a response that may reveal a commit while a backup holds that commit's markers. Otherwise the client could
-   * act on it, for example by committing an offset, and the backup would have that offset without the transaction.
+   * Runs an operation, and withholds its response while a backup delays the transaction's commit markers. Otherwise the
+   * client could learn of the commit and then commit an offset, for example, and the backup would contain that offset
+   * without the transaction.
    */
   async #executeAndAwaitHold<T>(
     transactionalId: string,
@@ -133,7 +134,8 @@ export class TransactionCoordinator {
         transaction = shard.find(transactionalId)
         return run(shard, nowMs)
       })
-      // Start the markers if an earlier EndTxn timed out before doing so. A backup waits only for started markers.
+      // Start writing the markers if an earlier EndTxn timed out before doing so. Until then, a backup does not know of
+      // this commit and would not wait for its markers.
       if (transaction !== undefined) this.#runtime.shardOf(transactionalId)?.decided(transaction)
       return response
     } finally {
@@ -141,7 +143,10 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Waits while a backup delays the commit, up to HOLD_MS_MAX (below client timeouts). Rejects on shard unload. */
+  /**
+   * Waits while a backup delays the transaction's commit markers: at most HOLD_MS_MAX, which is shorter than client
+   * timeouts. Rejects if the shard is unloaded.
+   */
   async #awaitCommitHold(transactionalId: string): Promise<void> {
     const holdReleased = this.#options.hold.whenReleased(transactionalId)
     if (holdReleased === null) return

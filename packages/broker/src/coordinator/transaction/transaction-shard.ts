@@ -77,7 +77,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   /** The abort reasons of the transactions in PrepareAbort, by transactional id. */
   readonly #abortReasons = new Map<string, AbortReason>()
   readonly #completionCallbacks = new Map<string, (() => void)[]>()
-  /** The decisions that `onDecided` was called for. */
+  /** The PrepareCommit and PrepareAbort states that were already passed to `onDecided`. */
   readonly #reportedDecisions = new WeakSet<Transaction>()
   #isLoaded = false
 
@@ -142,7 +142,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       current !== null &&
       current.producerEpoch === resumedEpoch &&
       (current.producerId === producerId || current.producerId === previousProducerId)
-    // Checked before fencing: while a transaction completes, its producer may already use its next id and epoch.
+    // This precedes `checkProducer`, which would wrongly fence a producer that already uses its next id and epoch.
     if (isEnding(txn)) return respond('ending')
     if (current !== null && !isRetry) checkProducer(txn, current, 'PRODUCER_FENCED')
     if (txn.state === 'Ongoing') {
@@ -241,7 +241,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#prepare(transaction, nextProducerOf(transaction))
   }
 
-  /** Call once `transaction` is committed to the log. If it is the current Prepare state, starts its markers once. */
+  /**
+   * Call after the record of `transaction` is committed. If it is still the current state, and is PrepareCommit or
+   * PrepareAbort, starts writing its markers. Repeated calls have no effect.
+   */
   decided(transaction: Transaction): void {
     const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
     if (!isCurrent || !isEnding(transaction) || this.#reportedDecisions.has(transaction)) return
@@ -283,8 +286,9 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   #abort<T>(txn: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
     const { nowMs: updatedMs, reason, response } = abort
     this.#abortReasons.set(txn.transactionalId, reason)
-    // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
-    // by 1, so that the producer's own abort succeeds as a retry and it can continue.
+    // With KIP-890, an EndTxn whose epoch is one behind counts as a retry. Fencing bumps the epoch by 2, so that the
+    // old producer's EndTxn fails. A timeout bumps it by 1, so that the producer's own abort succeeds and it can
+    // continue.
     const epochIncrement = txn.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
       reason === 'client' ? txn.producerEpoch : Math.min(txn.producerEpoch + epochIncrement, LAST_EPOCH)
@@ -294,7 +298,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   #prepare<T>(transaction: Transaction, response: T): ShardResult<T> {
     const { timers } = this.#options
     const committed = (): void => this.decided(transaction)
-    // The record may be in the log although its commit timed out. The markers must start once it is committed.
+    // The record may be in the log although its commit timed out. If it is committed later, write the markers then.
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }

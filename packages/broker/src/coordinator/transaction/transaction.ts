@@ -32,8 +32,8 @@ export interface Transaction extends ProducerIdAndEpoch {
   readonly startedMs: number
   readonly updatedMs: number
   /**
-   * The epoch from which the producer requested its last bump, used to recognize an InitProducerId retry. It is −1 if a
-   * new instance caused the bump, and after a reload, because it is not stored.
+   * The epoch that the producer had when it last requested an epoch bump, used to recognize an InitProducerId retry. It
+   * is −1 if a new producer instance caused the bump. It is not stored, so it is also −1 after the shard is loaded.
    */
   readonly resumedEpoch: number
   /** The client's transaction protocol version; from 2 on, each transaction has its own epoch (KIP-890). */
@@ -85,7 +85,7 @@ export function isEndTxnRetry(transaction: Transaction, { producerId, producerEp
   if (version < 2 || state === 'Ongoing' || state === 'Empty') return false
   const isRotated = transaction.producerEpoch === 0 && producerId === previousProducerId
   if (isRotated) return isExhausted(producerEpoch)
-  // The last epoch without a next producer id means that the coordinator aborted the transaction.
+  // LAST_EPOCH without a next producer id means that the coordinator, not the producer, ended the transaction.
   if (transaction.producerEpoch === LAST_EPOCH && nextProducerId < 0) return false
   return producerId === transaction.producerId && producerEpoch + 1 === transaction.producerEpoch
 }

@@ -172,7 +172,7 @@ export class Transactions {
     return [...findHangingTransactions(leaders, this.all())]
   }
 
-  /** Expires state after a test has skipped time, and waits for the resulting markers. */
+  /** Runs the timeouts that are due after a test has advanced broker time, and waits for the resulting markers. */
   async catchUp(): Promise<void> {
     await this.runtime.catchUp()
     const completions = [...this.runtime.shards()].flatMap(shard =>

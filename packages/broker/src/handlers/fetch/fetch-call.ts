@@ -1,4 +1,4 @@
-// Runs a consumer's Fetch request: finds the replicas to read, and parks the request until it can respond.
+// Runs a consumer's Fetch request: finds the replicas to read, and waits for enough records or the timeout.
 import type { Timer } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 import type { ErrorName, FetchRequest, FetchResponse, Input } from '@streambus/protocol'
@@ -68,7 +68,10 @@ export class FetchCall implements ParkedFetch {
     })
   }
 
-  /** Defers the response to the end of the event loop turn: one fsync or replica fetch may commit many partitions. */
+  /**
+   * Defers the response to the end of the event loop turn, so that it includes all partitions whose high watermark the
+   * same fsync or follower fetch advances.
+   */
   changed(partition: FetchPartition): void {
     if (this.#hasMinBytes) return
     this.#countReadyBytes(partition)

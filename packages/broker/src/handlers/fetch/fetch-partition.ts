@@ -84,8 +84,8 @@ export function divergingEpochOf(replica: Replica, request: PartitionRequest): E
 }
 
 /**
- * If this replica has lost its first segment, those offsets stay in range while another replica may have them.
- * Otherwise the consumer would reset its offset and skip records.
+ * Uses `clientLogStart`, so that if this replica has lost its first segment, that segment's offsets stay in range while
+ * another replica may have them. Otherwise the consumer would reset its offset and skip records.
  */
 export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
   return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset

@@ -38,8 +38,8 @@ export interface TopicRequest extends FetchTopic {
 }
 
 /**
- * A partition is either pending or idle. Each request looks up and reads the pending ones. An idle one costs nothing
- * until its reader wakes it or the consumer changes its position.
+ * Each partition of the session is either pending or idle. A request looks up and reads only the pending ones. An idle
+ * partition becomes pending when its replica reports a change or the consumer changes its fetch position.
  */
 export class FetchSession implements FetchScope, PartitionListener {
   readonly sessionId: number
@@ -134,12 +134,13 @@ export class FetchSession implements FetchScope, PartitionListener {
   changed(partition: FetchPartition): void {
     this.#pendingPartitions.add(partition)
     this.#parkedFetch?.changed(partition)
-    // Detach until the next request, so that an abandoned session does not slow down every commit.
+    // Stop watching the replica until the next request, so that an abandoned session is not notified whenever the high
+    // watermark advances.
     if (this.#requestsInFlight === 0) partition.detach()
   }
 
   report(partition: CachedPartition, response: PartitionResponse): boolean {
-    // During a time-sliced read, the session may have been closed or the partition removed from it.
+    // A read can span event loop turns, so the session may have been closed or the partition removed meanwhile.
     if (this.#isClosed || !this.#pendingPartitions.has(partition)) return true
     partition.watch(this)
     const { highWatermark, lastStableOffset = -1, logStartOffset = -1 } = response

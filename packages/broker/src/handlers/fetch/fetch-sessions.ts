@@ -7,7 +7,7 @@ import { FetchSession, type TopicRequest } from './fetch-session.ts'
 
 /** The maximum number of partitions in all sessions together. */
 export const CACHED_PARTITIONS_MAX = 50_000
-/** Some clients open a session with every request and never close one. */
+/** Limits the sessions of clients that open a new one with every request and never close any. */
 export const SESSIONS_PER_CONNECTION_MAX = 4
 /** As in Kafka, a session can be evicted for another consumer only if it has been idle, or has existed, this long. */
 export const EVICTABLE_MS = 120_000

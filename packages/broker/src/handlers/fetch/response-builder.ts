@@ -1,4 +1,4 @@
-// Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
+// Builds the response to a consumer's Fetch request, over several event loop turns if it has many partitions.
 import { slicedResultOrSync } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { Leadership } from '../../replica/leadership.ts'
@@ -11,7 +11,10 @@ import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-parti
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
 import { PartitionReads } from './partition-reads.ts'
 
-/** The work between two checks of the time slice. A partition costs BUSY_COST if it has records or an error, else 1. */
+/**
+ * The units of work between two checks of whether to yield to the event loop. A partition counts as BUSY_COST units if
+ * it has records or an error, and otherwise as 1.
+ */
 const STEP_COST = 512
 const BUSY_COST = 16
 const LEADER_HINT_SINCE = 16
@@ -58,7 +61,7 @@ export class ResponseBuilder {
   build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { clock } = this.#services
     const response = slicedResultOrSync(clock, this.#steps(), TURN_MS)
-    // A time-sliced read may add unconfirmed responses later, so it always takes this path.
+    // A read that continues asynchronously may still add responses that need the leadership check.
     if (response instanceof Promise || this.#unconfirmedResponses.length > 0) return this.#confirmLeadership(response)
     return delayLeaderHint(response, clock)
   }
@@ -130,7 +133,10 @@ export class ResponseBuilder {
   }
 }
 
-/** The offset below which records are known to be deleted. A follower's list of remote segments may be stale. */
+/**
+ * The offset below which records are known to be deleted. It is 0 for a tiered partition without a known remote log,
+ * because a follower's list of remote segments may be stale.
+ */
 function deletedBelow({ remote, settings, log }: Replica): number {
   return remote?.startOffset ?? (settings.tiering === null ? log.logStartOffset : 0)
 }

@@ -1,4 +1,4 @@
-// Acquires the records of one ShareFetch request, and parks it until there are some.
+// Acquires records for one ShareFetch request, and delays the response while none are available.
 import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
@@ -13,7 +13,7 @@ const WAIT_MS_MAX = 300_000
 
 export interface PartitionFetchResult {
   readonly id: SharePartitionId
-  /** The acquired records, whose locks are committed, or an error. */
+  /** The acquired records, whose acquisition locks the coordinator has committed, or an error. */
   readonly result: Acquisition | ShareError
 }
 
@@ -85,7 +85,10 @@ export class ShareFetchCall implements ShareFetchWaiter {
     return null
   }
 
-  /** Reopens a failed share partition once. A second error waits for the long poll to end, to slow down retries. */
+  /**
+   * Reopens a failed share partition once. A second error is reported only when the long poll ends, to slow down the
+   * client's retries.
+   */
   #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
     this.#stopWaitingOn(queue)
     if (this.#reloadedPartitions.has(partition) && queue.leadership.endedBy === null)

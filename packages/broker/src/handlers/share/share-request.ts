@@ -41,8 +41,9 @@ export function topicError({ partitions }: ShareServices, topicId: string, conte
 }
 
 /**
- * Applies the request's acknowledgements, synchronously unless a partition is still loading, so that the same request
- * can acquire records in the same commit. A request that closes its session also releases its remaining locks.
+ * Applies the request's acknowledgements. This is synchronous unless a partition is still loading, so that one write to
+ * the coordinator stores both them and the records that the request acquires. A request that closes its session also
+ * releases the member's remaining acquisition locks.
  */
 export async function acknowledgeAll(
   services: ShareServices,
@@ -73,7 +74,8 @@ async function acknowledgePartition(
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
   const rejection = queue.acknowledge(session.memberHash, batches)
-  // Wait for the commit even to return an error: a stale leader may reject a lock that the new leader granted.
+  // Commit the share state even before returning a rejection, to confirm that this broker is still the leader. A stale
+  // leader would wrongly reject acknowledgements of records acquired from the new leader.
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 

@@ -43,7 +43,7 @@ export class ShareSessions {
     )
   }
 
-  /** Continues the session, or with CLOSE_EPOCH closes it. The caller then releases its locks. */
+  /** Continues the session, or closes it for CLOSE_EPOCH. After a close, the caller releases the acquisition locks. */
   next(request: SessionRequest, context: RequestContext): ShareSession | ShareError {
     const { shareSessionEpoch: epoch } = request
     const error = validateRequest(request, context)

@@ -1,4 +1,5 @@
-// Serves the console's preview and apply routes with the planners of the admin package. Loaded by the first request.
+// Serves the console routes that preview and apply admin changes, using the admin package's planners. This module is
+// loaded on the first such request.
 import { inProcessRegistry, inProcessSender } from '@streambus/admin'
 import { type AdminChange, ChangeRejected } from '@streambus/admin/changes'
 import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/admin/previews'

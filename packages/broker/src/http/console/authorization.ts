@@ -1,4 +1,5 @@
-// Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
+// Restricts the console's data sources to what the ACLs allow a caller. Requires the same ACL operations as the
+// equivalent Kafka APIs.
 import { CLUSTER_NAME, lower, type Operation, type ResourceType, type RuleSet } from '@streambus/admin/acl'
 import type { ConsoleSources } from '@streambus/console'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
@@ -55,7 +56,7 @@ export function restrictedSources(
       denial(operation, 'TOPIC', topic) ?? contentsDenial(options, access, operation, topic),
     schemas: () => restrictedDecoder(sources, access),
     clusterRefusal: () => denial('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
-    // Not counted as a denial, because the console's Access page polls this and still works without quotas.
+    // `wouldAllow` does not count a denial: the console's Access page polls the quotas, and also works without them.
     quotasRefusal: () =>
       access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
         ? null
@@ -82,7 +83,10 @@ export function restrictedSources(
   }
 }
 
-/** Denies access to an internal topic if a DENY ACL covers a resource stored in it, even if the role allows access. */
+/**
+ * Denies access to an internal topic if a DENY ACL covers a subject, group or transactional id stored in it, even if
+ * the caller's role allows access.
+ */
 function contentsDenial(
   { settings, running }: RestrictionOptions,
   access: HttpAccess,
@@ -101,7 +105,10 @@ function contentsDenial(
   return null
 }
 
-/** As in the registry, a schema id needs READ on one of its subjects. Other records are shown undecoded. */
+/**
+ * As in the schema registry, using a schema requires READ on one of its subjects. Without that permission, records of
+ * that schema are shown undecoded.
+ */
 async function restrictedDecoder(sources: ConsoleSources, access: HttpAccess): ReturnType<ConsoleSources['schemas']> {
   const decoder = await sources.schemas()
   const { literals, prefixes } = access.registryRights()

@@ -50,7 +50,7 @@ function coordinatorOf(topic: Coordinators['groups']['topic'], key: string): () 
   }
 }
 
-/** As on the Kafka port, groups and topics that the caller may not describe look absent. */
+/** As on the Kafka port, groups and topics that the caller may not describe are treated as nonexistent. */
 export async function committedOffsets(
   broker: CoordinatorParts | null,
   groupId: string,

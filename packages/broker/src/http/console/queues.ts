@@ -1,4 +1,4 @@
-// Gives the console the cluster's job queues, summed over their partitions.
+// Gives the console the statistics of the cluster's job queues (share groups), summed over their partitions.
 import type { ConsoleSources } from '@streambus/console'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import { type QueueDetails, type QueueView, queueSum } from '../../cluster-view/queues/queue-view.ts'

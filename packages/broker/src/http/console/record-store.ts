@@ -101,7 +101,10 @@ export class ConsoleLogs implements RecordStore {
     return (await writer.producerPositions({ topic, partitions, producerId })).map(valueOrErrorMessage)
   }
 
-  /** Requires only WRITE: a dead-letter redrive rereads the last record that it wrote, and does not show it. */
+  /**
+   * Requires only WRITE, because the records are not shown to the caller. A redrive (republishing dead-letter records)
+   * uses this to reread the last record that it wrote.
+   */
   readonly readBack: Method<'readBack'> = async (topic, partition, fromOffset) => {
     const { reader } = this.#authorize('WRITE', topic).data
     return valueOrErrorMessage(

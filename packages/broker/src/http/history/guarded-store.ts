@@ -4,7 +4,7 @@ import type { Log } from '../../observability/logs/log.ts'
 import { type HistoryBackend, HistoryCorrupt, HistoryStore, HistoryUnsupported } from './history-store.ts'
 
 export const RETRY_MS = 10 * 60_000
-/** LevelDB's own log file and its manifest grow until the database is reopened. */
+/** The interval at which the database is reopened, because LevelDB's own log file and manifest grow until then. */
 const REOPEN_MS = 24 * 3_600_000
 
 export interface GuardedStoreOptions {

@@ -19,7 +19,7 @@ import { hourOf, MINUTE_MS } from './hour-block.ts'
 
 /** The resolution of the sparklines in group lists. */
 const SPARKLINE_POINTS = 96
-/** A disk that hangs must not delay a shutdown. */
+/** The longest wait for the store to close, so that a hung disk cannot block a broker shutdown. */
 const CLOSE_MS_MAX = 2_000
 
 export interface ArchiveOptions extends Omit<GuardedStoreOptions, 'onOpen'> {
@@ -44,7 +44,9 @@ export class HistoryArchive implements Archive {
     options.timelines.markChanged(options.timelines.groups())
   }
 
-  /** Fills an empty `history` with the last 24 hours. A store that does not exist is created by the first write. */
+  /**
+   * Loads the last 24 hours from disk into an empty `history`. Does not create a missing store; the first write does.
+   */
   async restore(history: History): Promise<void> {
     const { backend, directory, clock } = this.#options
     if (!backend.exists(directory)) return
@@ -58,7 +60,7 @@ export class HistoryArchive implements Archive {
     })
   }
 
-  /** Also saves the changed timelines, and expires old data once an hour. */
+  /** Writes a cluster sample and the changed group timelines to the store. Deletes expired data once an hour. */
   async addCluster(timeMs: number, sample: Sample): Promise<void> {
     const { timelines, bytesMax, isStalled } = this.#options
     if (this.#pendingWrite !== null || isStalled()) return

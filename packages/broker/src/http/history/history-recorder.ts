@@ -1,4 +1,4 @@
-// Samples the cluster every 10 s and the lag of all groups every minute, into memory and into the archive.
+// Samples the cluster every 10 s and the lag of all groups every minute. Keeps the samples in memory and on disk.
 import type { Clock, Timer } from '@streambus/base'
 import {
   GROUPS_SAMPLE_MS,
@@ -44,7 +44,7 @@ export class HistoryRecorder {
     void this.#run(() => this.#begin())
   }
 
-  /** An unclean shutdown writes nothing, like a crash. */
+  /** Stops sampling. If `isClean` is false, nothing more is written to disk, as in a crash. */
   async stop(isClean: boolean): Promise<void> {
     this.#isStopped = true
     this.#timer?.cancel()

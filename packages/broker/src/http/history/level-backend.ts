@@ -51,7 +51,9 @@ function toHistoryDatabase(level: Database): HistoryDatabase {
   }
 }
 
-/** LevelDB reports a missing or empty file of the database as an I/O error. */
+/**
+ * Rethrows corruption as HistoryCorrupt. That includes a missing or empty file, which LevelDB reports as an I/O error.
+ */
 function rethrow(error: Error): never {
   const { code, message } = (error.cause ?? error) as NodeJS.ErrnoException
   const isCorrupt = code === 'LEVEL_CORRUPTION' || /Corruption|No such file|Invalid argument/.test(message)

@@ -25,7 +25,8 @@ export function* verifyTables(disk: Disk, directory: string): Generator<void, vo
     } finally {
       file.close()
     }
-    // Skip tables without a footer. LevelDB deletes those left by a crash, and rejects any other by itself.
+    // Skip tables without a footer. LevelDB deletes such a table if a crash left it unfinished, and otherwise rejects
+    // it.
     const isFinished = table.length >= FOOTER_BYTES && table.readBigUInt64LE(table.length - 8) === MAGIC
     try {
       if (isFinished) verifyTable(table)

@@ -80,9 +80,9 @@ export function healthLiveRoute(): Route {
 }
 
 /**
- * Reports `streambus_ready`, with the reason. For rolling restarts, `?synced=1` also waits until this broker's replicas
- * have been in the ISR once since startup. Leaderless partitions are ignored, or brokers that are started one by one
- * would wait for each other.
+ * Reports readiness as the `streambus_ready` metric does, with the reason. For rolling restarts, `?synced=1` also
+ * responds with 503 until this broker's replicas have been in the ISR once since startup. Leaderless partitions are
+ * ignored, or brokers that are started one by one would wait for each other.
  */
 export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/health/ready'): Route {
   let wasInSync = false

@@ -25,7 +25,7 @@ export interface DetailedSources extends Omit<DetailedOptions, 'seriesMax'> {
   readonly seriesMax?: number
 }
 
-/** Serves the requested families without the series limits of /metrics. The work is time-sliced. */
+/** Serves the requested metric families without the series limits of /metrics, over several event loop turns. */
 export function metricsDetailedRoute(sources: DetailedSources): Route {
   const { view, clock, isEnabled, seriesMax = DETAILED_SERIES_MAX } = sources
   let inFlightCount = 0

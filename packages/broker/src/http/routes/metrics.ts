@@ -36,7 +36,7 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-/** For scripts and operators without Prometheus. All values come from one collection; MB and GB are powers of 1024. */
+/** For scripts and operators without Prometheus. All values are sampled together; MB and GB are powers of 1024. */
 export function monitoringMetricsRoute(metrics: BrokerMetrics, view: BrokerView): Route {
   return {
     method: 'GET',

@@ -2,12 +2,12 @@
 import { readFile } from 'node:fs/promises'
 import { type AdminResponse, failure, type Route } from '../route.ts'
 
-/** The folder has the same relative position in a clone, the npm package and the image. */
+/** This relative path is the same in a git clone, the npm package and the container image. */
 const RUNBOOKS_DIRECTORY = new URL('../../../../../docs/runbooks/', import.meta.url)
 /** Allows only letters and digits, to prevent path traversal. Links between runbooks have the `.md` suffix. */
 const NAME_PATTERN = /^([A-Za-z0-9]{1,100})(?:\.md)?$/
 
-/** The routes are open: runbooks are the same in every installation, and on-call staff may have no login. */
+/** These routes need no login: runbooks are the same in every installation, and on-call staff may have no account. */
 export function runbookRoutes(): readonly Route[] {
   return [
     { method: 'GET', path: '/runbooks', summary: 'the index of alert runbooks', handle: () => runbook('README') },

@@ -14,12 +14,12 @@ import {
 import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
 import type { SchemaRules } from '../../config/topic.ts'
 
-/** Larger batches are validated in time slices. */
+/** Larger batches are validated asynchronously, over several event loop turns. */
 const SYNC_BYTES_MAX = 64 * 1024
-/** If synchronous validation of a batch takes longer than this, it restarts in time slices. */
+/** If synchronous validation of a batch takes longer than this, it is abandoned and repeated asynchronously. */
 const SYNC_MS_MAX = 20
 const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
-/** The length of a time slice. */
+/** How long asynchronous validation runs before it yields to the event loop. */
 const SLICE_MS = 5
 /** Limits the record errors in one response, which should not be larger than its request. */
 const ERRORS_MAX = 1000

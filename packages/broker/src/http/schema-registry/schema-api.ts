@@ -34,7 +34,7 @@ export interface SchemaApiOptions {
   readonly monotonicMs: () => number
   readonly clusterId: () => string
   readonly version: string
-  /** Handles the requests that may parse schemas off the event loop. */
+  /** A worker thread for requests that may parse schemas, so that they do not block the event loop. */
   readonly worker?: {
     handle(request: RegistryRequest): Promise<RegistryResponse>
     run(task: SchemaTask): Promise<readonly string[]>
@@ -86,7 +86,10 @@ export class SchemaApi {
     return response
   }
 
-  /** Counts the schemas. Null on failure, or if this broker is not the leader. An empty registry is not loaded. */
+  /**
+   * Counts the schemas. Null on failure, or if this broker is not the leader of `_schemas`. Does not load the registry
+   * if that topic is empty.
+   */
   async count(): Promise<SchemaCounts | null> {
     const { topic, notReady, probe } = this.#options
     if (notReady() !== null || !topic.isLocal) return null

@@ -60,8 +60,9 @@ export class SchemaRoute {
 const NOT_FOUND = 404
 
 /**
- * Keeps a new or stale leader of `_schemas` from returning 404 for a schema that another leader has registered. Only a
- * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
+ * Keeps a new or stale leader of `_schemas` from returning 404 for a schema that another leader has registered. Before
+ * a 404, it confirms with the controller that it has all records, and otherwise returns 503: deserializers treat 404 as
+ * final, but retry 503. Other responses need no such round trip.
  */
 export async function handleAsLeader(
   topic: Pick<SchemaTopic, 'awaitEnd' | 'isHighWatermarkCurrent' | 'isComplete'>,

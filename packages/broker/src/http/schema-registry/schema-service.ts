@@ -23,7 +23,7 @@ export interface SchemaServiceOptions extends TopicLocatorOptions, Omit<HttpAcce
   readonly hasSchemaThread?: boolean
   readonly prng: Prng
   readonly version: string
-  /** Where Kafka clients should connect instead, for the log: `host:port`. */
+  /** The `host:port` that the log suggests when a Kafka client connects to the registry's port by mistake. */
   readonly kafkaAddress: () => string
 }
 
@@ -119,7 +119,7 @@ export class SchemaService {
     if (address === null) return null
     const security = httpSecurity('SCHEMA_REGISTRY', this.#options)
     const api: MountedApi = { ...this.mounted, owns: () => true }
-    // Schemas may be confidential, so no route is served without TLS.
+    // If TLS is enabled, every route requires it, because schemas may be confidential.
     const tls = address.isTls ? await httpsOf('SCHEMA_REGISTRY', { ...this.#options, isOpen: () => false }) : null
     this.#server = new AdminServer({
       ...this.#options,

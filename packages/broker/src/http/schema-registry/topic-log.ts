@@ -1,4 +1,4 @@
-// The topic `_schemas` as the schema registry sees it: committed records in order, and appends that are committed.
+// The schema registry's access to `_schemas`: reads committed records in order, and waits for appends to commit.
 import { type Clock, DiskError } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import { forEachRecord, HEADER_BYTES, isControl, RecordBatchBuilder, walkBatches } from '@streambus/protocol/records'
@@ -192,7 +192,10 @@ export function checkCompacted({ isCompacted }: { readonly isCompacted: boolean 
   if (!isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
 }
 
-/** Identifies one history of the log. It includes the leader epoch, since an unclean election can replace records. */
+/**
+ * An id that changes whenever records already read may have been replaced: when the topic is recreated, and with each
+ * leader epoch, because the election may have been unclean.
+ */
 export function incarnationOf(topicId: string, leaderEpoch: number): string {
   return `${topicId}:${leaderEpoch}`
 }

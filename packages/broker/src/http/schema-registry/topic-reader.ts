@@ -1,4 +1,4 @@
-// The topic `_schemas` on any broker, for record validation and the console. Only its leader appends.
+// Reads `_schemas` on any broker, for record validation and the console. Only the topic's leader can append.
 import type { Clock } from '@streambus/base'
 import {
   type LogPosition,
@@ -11,7 +11,7 @@ import {
 import { asOutcome, DataAccessError, type PartitionReader } from '../../partition-access/partition-access.ts'
 import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
 
-/** How long other brokers cache the leader's end offset, and so may still accept a deleted schema. */
+/** How long a non-leader caches the end offset of `_schemas`. Meanwhile it may still accept a deleted schema. */
 const END_OFFSET_TTL_MS = 1_000
 /** The timeout is short, because produce requests wait for these reads. */
 const READ_TIMEOUT_MS = 5_000

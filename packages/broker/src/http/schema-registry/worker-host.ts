@@ -139,7 +139,7 @@ export class RegistryWorker {
     const { call } = message
     this.#handleLogCall(call).then(
       read => {
-        // Reading counts as progress: a replacement thread would reread the log from the start, and time out too.
+        // Reading the log resets the watchdog. Otherwise a long log would time out this thread and every replacement.
         const hasAdvanced = call.method === 'read' && read !== null && read.nextOffset > call.fromOffset
         if (hasAdvanced && this.#worker === worker) this.#resetWatchdog(this.#pendingRequests.size > 0)
         reply(read, null)

@@ -1,4 +1,4 @@
-// The context object that accompanies each request through the pipeline, its handler and the probes.
+// The context object that accompanies each request through the pipeline, its handler and the observability hooks.
 import type { RequestContext, WaitResult } from '../../handlers/handler.ts'
 import type { Access } from '../../security/access.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
@@ -18,7 +18,7 @@ export interface ContextOptions
   readonly clock: RequestClock
 }
 
-/** The state of one request. Handlers see it as a `RequestContext`, and probes as a `TrackedRequest`. */
+/** The state of one request. Handlers see it as a `RequestContext`, and observability hooks as a `TrackedRequest`. */
 export class PipelineContext implements RequestContext, TrackedRequest, SentListener {
   readonly apiKey: number
   readonly apiVersion: number

@@ -1,4 +1,4 @@
-// Interface between connections and the pipeline: one request and its slot in the response order.
+// Interface between connections and the pipeline: one request and its position in the response queue.
 import type { MessagePart } from '@streambus/protocol'
 import type { Session } from '../../security/session.ts'
 
@@ -28,7 +28,9 @@ export interface RequestIdentity {
   readonly clientId: string
 }
 
-/** A request's slot in its connection's response queue. The pipeline fills it, and the connection sends it. */
+/**
+ * A request's entry in its connection's response queue. The pipeline sets the response, and the connection sends it.
+ */
 export interface Exchange {
   /** Monotonic time of the read that completed the frame. */
   readonly arrivedMs: number

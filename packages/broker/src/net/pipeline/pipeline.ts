@@ -61,8 +61,8 @@ export class Pipeline {
   }
 
   /**
-   * `frame` is one request without its length field, valid only during the call. The latest clock reading is its start
-   * time: either its arrival, or the end of the work on the previous request.
+   * `frame` is one request without its length field, valid only during the call. The request's start time is the
+   * clock's cached time: when the frame arrived, or when work on the previous request ended.
    */
   execute(frame: Buffer, session: Session, exchange: Exchange): void {
     const receivedMs = this.#options.clock.latestMs
@@ -122,7 +122,7 @@ export class Pipeline {
     return this.#accessOf(session)
   }
 
-  /** Reads the request clock for a frame that did not come from a socket. */
+  /** Refreshes the cached time before a request that did not come from a socket. */
   refreshClock(): number {
     return this.#options.clock.refresh()
   }

@@ -24,7 +24,10 @@ export class RequestClock {
     return (this.#latestMs = this.#clock.monotonicMs())
   }
 
-  /** The time from `earlierMs` to the end of the latest request. */
+  /**
+   * The time elapsed since `earlierMs`. If latencies are measured, each request refreshes the cached time, so that is
+   * used. Otherwise the clock is read.
+   */
   since(earlierMs: number): number {
     return (this.#isTimed ? this.#latestMs : this.refresh()) - earlierMs
   }

@@ -27,7 +27,7 @@ export interface TrackedRequest {
   readonly waitResult: WaitResult | null
   /** When the response was encoded. */
   readonly readyMs: number
-  /** State that a probe attaches to the request; initially null. */
+  /** State that a RequestProbe implementation keeps between its calls for this request; initially null. */
   note: object | null
 }
 

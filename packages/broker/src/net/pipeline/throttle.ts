@@ -43,7 +43,7 @@ export function withThrottle(
   if (result instanceof NoResponse || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
   if (!(result instanceof EncodedResponse)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
   const [firstChunk] = result.chunks
-  // The body is already encoded, and all such responses begin with the throttle time.
+  // Overwrite the throttle time in place. It is the first field of every response that a handler encodes itself.
   if (fields[0]?.name === THROTTLE_FIELD && firstChunk !== undefined) firstChunk.writeInt32BE(throttleMs, 0)
   return encode(result)
 }

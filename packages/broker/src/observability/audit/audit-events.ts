@@ -30,7 +30,7 @@ const ALLOWED_LIMITS: RepetitionLimits = { distinctMax: 10_000, perGroupMax: 10_
 /** Request fields that hold resource names. Config values and passwords are in other fields. */
 const NAME_FIELDS =
   /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
-/** Maximum number of change texts per line. */
+/** The maximum number of change descriptions in one audit log line. */
 const TEXTS_MAX = 100
 const TEXT_LENGTH_MAX = 500
 /** Maximum number of objects inspected per request or response, which takes about a millisecond. */
@@ -178,7 +178,7 @@ export class AuditEvents implements AccessProbe {
     })
   }
 
-  /** Returns the probe for requests that change something. */
+  /** Returns the request pipeline hooks that audit administrative Kafka requests. */
   requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
     const context = { image, isShown: this.#options.isShown }
     const auditedApis = new Map(
@@ -211,7 +211,10 @@ export class AuditEvents implements AccessProbe {
     for (const aggregator of [this.#anonymousEvents, this.#authenticatedEvents, this.#allowedEvents]) aggregator.flush()
   }
 
-  /** Writes several lines for a long request, so that a client cannot hide one change among many. */
+  /**
+   * Audits a completed request. A long list of changes is split across lines instead of being cut off after the first
+   * line, so that a client cannot hide one change among many.
+   */
   #requestEnded(
     track: TrackedRequest,
     { api, describer, what, requested, isValidateOnly }: PendingChange,

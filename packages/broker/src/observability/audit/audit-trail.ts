@@ -14,7 +14,7 @@ export interface AuditTrailOptions extends Telemetry {
   readonly disk: Disk
 }
 
-/** Created before its file is opened, because the subsystems that report to it are created before startup. */
+/** Opens the audit log only in `start`, because the subsystems that report to it need this object before startup. */
 export class AuditTrail {
   readonly events: AuditEvents | null
   readonly #options: AuditTrailOptions
@@ -34,7 +34,7 @@ export class AuditTrail {
         : new AuditEvents({ write, clock, withAllowed, isShown: isLoggableSetting })
   }
 
-  /** Combines the request probe with the audit log's. */
+  /** Adds the audit log's request hooks to `probe`, if an audit log is configured. */
   withRequestAudit(probe: RequestProbe, ...auditArgs: Parameters<AuditEvents['requests']>): RequestProbe {
     return this.events === null ? probe : combineProbes(probe, this.events.requests(...auditArgs))
   }

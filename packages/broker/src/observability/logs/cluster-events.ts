@@ -5,7 +5,7 @@ import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
 import type { MetadataChangeLog } from '../../metadata/publisher.ts'
 import type { Log } from './log.ts'
 
-/** Partition changes are collected for this long. The window doubles while they continue. */
+/** Partition changes are aggregated for this long before they are logged. The window doubles while changes continue. */
 const WINDOW_MS_MIN = 1_000
 const WINDOW_MS_MAX = 16_000
 const EXAMPLES_MAX = 5
@@ -141,7 +141,7 @@ export class ClusterEventLog {
       this.#add(before.leader === -1 ? CAME_ONLINE : LEADER_CHANGED, name, after.leader)
     }
     for (const nodeId of before.isr) {
-      // A replica that a reassignment removes has not fallen behind.
+      // Do not log an ISR shrink for a replica that a reassignment removed, because it has not fallen behind.
       if (after.isr.includes(nodeId) || !after.replicas.includes(nodeId)) continue
       const shrinkEvent = this.#add(ISR_SHRUNK, name, nodeId)
       shrinkEvent.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true

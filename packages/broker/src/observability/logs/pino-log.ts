@@ -181,7 +181,7 @@ const HIDDEN_FIELDS: ReadonlySet<string> = new Set([
   'pid',
   'node_version'
 ])
-/** This event is omitted, because the process prints the cause of a failed start when it exits. */
+/** Text logs omit this event, because the process prints the cause of a failed startup when it exits. */
 const START_FAILURE_EVENT = 'broker_not_started'
 
 const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31, fatal: 31 }

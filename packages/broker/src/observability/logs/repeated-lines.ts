@@ -41,7 +41,8 @@ export class RepeatedLines {
 
   /**
    * Logs a lasting condition, such as a full disk, once a minute per key, with the number of suppressed lines. Keys may
-   * contain client input, because their number is limited. Returns whether the line was due.
+   * contain client input, because only a limited number of keys is remembered. Returns false if the level is disabled
+   * or the key was logged within the last minute.
    */
   remind(key: string, line: RepeatedLine): boolean {
     if (!line.log.isEnabled(line.level)) return false

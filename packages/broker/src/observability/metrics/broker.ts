@@ -54,7 +54,7 @@ function collectCluster(cells: Cells, view: BrokerView): void {
   cells.activeController.set(isLeader)
   cells.raftTerm.set(term)
   cells.raftCommitIndex.set(commitIndex)
-  // The cluster id is unknown early in startup, and the series without it must be removed.
+  // Remove the series from early in startup, when the cluster id label was still unknown.
   cells.brokerInfo.clear()
   cells.brokerInfo.child(String(view.brokerId), clusterId, view.rack ?? '', view.roles).set(1)
 }

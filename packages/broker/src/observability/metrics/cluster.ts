@@ -103,7 +103,7 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   }
 }
 
-/** Wraps `probe` so that appends and fsyncs of the metadata log are also reported to the Raft metrics. */
+/** Wraps the metadata log's event callbacks, so that its appends and fsyncs also update the Raft metrics. */
 export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
   const [appendLatency, fsyncLatency] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
   return {

@@ -31,7 +31,10 @@ const CLOSE_REASONS: Record<NetworkErrorReason | NormalCloseReason, string> = {
   shutdown: 'shutdown'
 }
 
-/** Creates a listener's probe. The inter-broker listener has its own series, and is excluded from client totals. */
+/**
+ * Creates a listener's metrics callbacks. The inter-broker listener has its own series, and is excluded from the client
+ * totals.
+ */
 export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionProbe {
   const clientCells = isInterBroker ? null : cells
   const activeGauge = cells.connectionsActive.child(listener)

@@ -38,7 +38,10 @@ export interface DetailedOptions {
   readonly seriesMax: number
 }
 
-/** Computes the requested series in time slices, without the limits of /metrics. Null if they exceed `seriesMax`. */
+/**
+ * Computes the requested series over several event loop turns, without the limits of /metrics. Resolves with null if
+ * there are more than `seriesMax`.
+ */
 export async function detailedSeries(
   { view, clock, seriesMax }: DetailedOptions,
   query: DetailedQuery

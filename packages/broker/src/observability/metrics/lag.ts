@@ -104,7 +104,10 @@ export interface LagSeriesLimits {
   readonly seriesMax: number
 }
 
-/** Aggregates the entries beyond a series limit: lags are summed, and other values are the worst entry's. */
+/**
+ * Aggregates the groups, topics or partitions beyond a series limit: sums their lag in records, and takes the worst of
+ * each other value.
+ */
 class Overflow {
   count = 0
   /** The total lag, or null if the lag of any entry is unknown. */
@@ -142,8 +145,8 @@ class Overflow {
 }
 
 /**
- * The gauges of consumer groups. They are filled in time slices in a staging copy, which is then published. Entries
- * beyond a limit get the label `__other__`, so that the sum of a metric covers all groups.
+ * The gauges of consumer groups. New values are written to a staging copy over several event loop turns, and then
+ * published at once. Entries beyond a series limit get the label `__other__`, so that a sum covers all groups.
  */
 export class LagSeries {
   readonly #cells: Cells
@@ -254,7 +257,7 @@ export class LagSeries {
       yield
     }
     if (overflow.count === 0) return
-    // A sum of committed offsets would be meaningless.
+    // Only the lag gets an `__other__` series, because a sum of committed offsets would be meaningless.
     if (overflow.lag !== null)
       this.#stagedCells.consumerGroupPartitionLag
         .child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL)

@@ -1,4 +1,4 @@
-// Reports the work of tiered storage and the continuous backup to the metrics, the log and the broker's view.
+// Reports the events of tiered storage and the continuous backup to the metrics, the log and the admin API.
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { StoreError, StoreRequest } from '@streambus/tiered-storage'
 import type { StoreView } from '../../cluster-view/remote-view.ts'
@@ -9,7 +9,10 @@ import type { Telemetry } from '../telemetry.ts'
 import { backendOf } from './remote-gauges.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete'] as const
-/** Conditional writes and lookups of the owner file have these outcomes on a healthy store. */
+/**
+ * Outcomes that are not errors. A healthy object store returns `exists` for conditional writes, and `not-found` for
+ * lookups of the owner file, which identifies the cluster that uses the store.
+ */
 const EXPECTED_OUTCOMES: ReadonlySet<StoreRequest['outcome']> = new Set(['ok', 'not-found', 'exists'])
 
 /** The log events for the failure and the recovery of each task. A `cut` is a restore point of the backup. */
@@ -155,7 +158,7 @@ export class RemoteMonitor implements RemoteProbe {
   #logFailure(task: Task, error: Error, partition?: ProbedPartition): void {
     const { event, message } = TASK_LOG_EVENTS[task].failed
     const fields = { event, reason: errorKindOf(error), topic: partition?.topic, partition: partition?.index }
-    // A recovery is logged only after a logged failure, so a flapping store writes two lines a minute.
+    // A recovery is logged only after a logged failure, so a flapping object store causes only two log lines a minute.
     if (this.#logRateLimited(fields.reason ?? '', 'warn', `${message}: ${error.message}`, fields))
       this.#failingTasks.set(task, partitionNameOf(partition))
   }

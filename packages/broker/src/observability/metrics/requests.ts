@@ -26,7 +26,7 @@ export interface RequestBinding {
   readonly limits: () => RequestLimits
   /** Receives the wait times of delayed requests. */
   readonly waits: WaitProbe
-  /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
+  /** Called for a response with errors, before any other RequestProbe's `finished`. `serverError` is 0 without one. */
   readonly onError?: (request: TrackedRequest, firstError: number, serverError: number) => void
 }
 
@@ -59,7 +59,7 @@ const PARSE_ERRORS: Record<ParseErrorReason, string> = {
 }
 
 interface SliMetrics {
-  /** The core latency histogram of produce or fetch requests. */
+  /** The broker-wide histogram of produce latency or fetch latency. */
   readonly latency: Histogram
   readonly available: { readonly good: Counter; readonly bad: Counter }
   readonly fast: { readonly good: Counter; readonly bad: Counter }

@@ -67,7 +67,7 @@ function compileField({ name, type }: FieldSpec, isNested: boolean): WalkStep | 
   return elementStep && ((struct, visit) => walkArray(elementStep, struct[name], visit))
 }
 
-/** ShareFetch has a second code per partition, which is also 0 if nothing was acknowledged. */
+/** ShareFetch has a second error code per partition, for acknowledgements. 0 means success or that there were none. */
 function visitAcknowledgeError({ acknowledgeErrorCode: code }: Struct, visit: ErrorVisitor): void {
   if (typeof code === 'number' && code !== 0) visit(code, true)
 }

@@ -23,7 +23,7 @@ export function bindScramUsers(metrics: BrokerMetrics, count: () => number): voi
   metrics.beforeRender(() => metrics.cells.scramUsers.set(count()))
 }
 
-/** Creates the probe for one connection of a SASL listener. */
+/** Creates the callbacks that report the authentication of one connection of a SASL listener. */
 export function bindAuthentication(
   { cells }: BrokerMetrics,
   { log, repeated, audit }: Logging & { readonly audit: AuditEvents | null },
@@ -113,7 +113,7 @@ export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image
   }
 }
 
-/** Creates the probe for one TLS listener. */
+/** Creates the callbacks that report the TLS events of one listener. */
 export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
   const results = seriesByLabel(['success', 'failure'], result => cells.tlsHandshakes.child(listener, result))
   const duration = cells.tlsHandshakeDuration.child(listener)
@@ -156,7 +156,7 @@ export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'q
   }
 }
 
-/** Reports decisions to the metrics, the log and the audit log. */
+/** Reports authorization decisions to the metrics, the log and the audit log. */
 export function accessProbe({
   metrics,
   audit,

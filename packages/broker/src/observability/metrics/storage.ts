@@ -1,4 +1,5 @@
-// Reports log I/O, corruption, disk problems, compaction and retention clock steps to the metrics and the log.
+// Reports storage events to the metrics and the broker log: I/O, corruption, disk problems, compaction, and wall-clock
+// jumps that affect retention.
 import { type Clock, parentOf } from '@streambus/base'
 import type { BrokerMetrics, Cells } from '@streambus/metrics'
 import { type CompactionStats, LogCorrupt, type LogProbe, type Log as PartitionLog } from '@streambus/storage-log'
@@ -172,7 +173,7 @@ export function bindDisks(
     cells.logDirectorySpaceLow.child(path)
     for (const reason of ['stall', 'space', 'full']) cells.logDirectoryRefusing.child(path, reason)
   }
-  // The reason `full` covers two states: the disk reserve is in use, or writes fail.
+  // The reason label `full` covers two states: the space reserved for a full disk is in use, or writes fail.
   const diskFullStates = new Map<string, { isReserveInUse: boolean; isFailing: boolean }>()
   const updateFullGauge = (path: string, change: { isReserveInUse?: boolean; isFailing?: boolean }): void => {
     const state = { isReserveInUse: false, isFailing: false, ...diskFullStates.get(path), ...change }

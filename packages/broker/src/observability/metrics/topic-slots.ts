@@ -19,12 +19,12 @@ export class TopicSlots {
     this.#filter = filter
   }
 
-  /** Incremented when the filter changes. Callers must then claim their slots again. */
+  /** Incremented when the filter changes. Callers must then call `claim` again for their topics. */
   get generation(): number {
     return this.#generation
   }
 
-  /** Whether the topic has its own series. Assigns a free slot if the topic needs one. */
+  /** Whether the topic has its own series. Grants them if the topic passes the filter and the limit is not reached. */
   claim(topic: string): boolean {
     if (this.#topicsWithSlot.has(topic)) return true
     if (this.#topicsWithSlot.size >= this.#limit() || this.isExcluded(topic)) return false
@@ -45,7 +45,7 @@ export class TopicSlots {
     return this.#isInternal(topic) || this.#filter?.has(topic) === false || topic === OVERFLOW_LABEL
   }
 
-  /** Applies a changed filter. Returns the topics that have lost their slots. */
+  /** Applies a changed filter. Returns the topics that no longer get their own series. */
   reloadFilter(): readonly string[] {
     if (this.#filter?.reload() !== true) return []
     this.#generation++

@@ -45,7 +45,7 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   }
 }
 
-/** The metrics that the probes of all topics share. */
+/** The metrics that all topics share. */
 interface SharedMetrics {
   readonly cells: Cells
   /** The counters of produced batches by codec, and of invalid batches by reason. */
@@ -60,7 +60,9 @@ class TopicMetrics implements TopicProbe {
   readonly #name: string
   /** The topic's counters. Null until it has traffic, so that idle topics do not use up `metrics.topics.max`. */
   #cachedCounters: TopicCounters | null = null
-  /** The generation of TopicSlots in which `#cachedCounters` was looked up. */
+  /**
+   * `TopicSlots.generation` when `#cachedCounters` was set. It changes with the topic filter, invalidating the cache.
+   */
   #generation = 0
   #isDeleted = false
 

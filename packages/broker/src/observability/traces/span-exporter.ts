@@ -90,7 +90,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     },
     countSkipped: count => probe.leftOut(count),
     async close(graceMs) {
-      // Export failures have already been reported to the probe, batch by batch.
+      // Ignore the error, because each failed export has already been reported.
       const shutdown = provider.shutdown().catch(() => {})
       await waitAtMost(clock, graceMs, shutdown)
       queue.close(graceMs)
@@ -98,7 +98,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   }
 }
 
-/** Gives the SDK ids that were generated in advance, because logs and exemplars need them too. */
+/** An id generator for the SDK that returns trace and span ids chosen in advance, which logs and exemplars also use. */
 class PresetIds {
   #traceId = ''
   #spanId = ''

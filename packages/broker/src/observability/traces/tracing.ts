@@ -18,7 +18,10 @@ const SIGNAL = 'traces'
 const REASON_LENGTH_MAX = 500
 const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
 
-/** Opens the exporter, or null if tracing is disabled. Rejects with install instructions without OpenTelemetry. */
+/**
+ * Opens the span exporter, or resolves with null if tracing is disabled. If the OpenTelemetry packages are missing,
+ * rejects with installation instructions.
+ */
 export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
   const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
   // The series start at zero, so that Prometheus sees the first event as an increase.

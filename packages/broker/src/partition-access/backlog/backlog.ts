@@ -8,7 +8,7 @@ export interface BacklogQuery extends PartitionId {
   /** The group id, under which the leader caches the oldest unread record. */
   readonly group: string
   readonly committedOffset: number
-  /** Aborted records count too, as they do for a read_uncommitted share group. Not sent to other brokers. */
+  /** Whether aborted records count, as for a read_uncommitted share group. RPCs to other brokers omit this field. */
   readonly withAborted?: boolean
 }
 
@@ -21,7 +21,7 @@ export interface MeasureOptions {
 
 export interface Backlog {
   readonly logStartOffset: number
-  /** The log start offset about a day ago. Unread records below this offset do not count as recently lost. */
+  /** The log start offset about a day ago. Unread records below it were deleted too long ago to be reported as lost. */
   readonly dayAgoStartOffset: number
   /** The high watermark. */
   readonly endOffset: number
@@ -40,11 +40,14 @@ export interface Backlog {
   readonly isEstimate: boolean
 }
 
-/** A partition's offsets, for computing the lag at a commit. */
+/** A partition's offsets, for computing a group's lag when it commits an offset. */
 export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAgoStartOffset' | 'endOffset'> {
   /** The offset after which the log has only transaction markers, or 0 if it is unknown. */
   readonly dataEndOffset: number
-  /** The latest DeleteRecords. Kafka Streams sends one right after a commit, which must not count as a loss. */
+  /**
+   * The latest DeleteRecords request. Kafka Streams deletes records right after committing their offsets, and those
+   * records must not count as deleted before they were read.
+   */
   readonly lastDeletion: { readonly previousStartOffset: number; readonly agoMs: number } | null
 }
 
@@ -61,9 +64,9 @@ export interface PartitionOffsets {
 
 export interface PartitionLag {
   /**
-   * The offsets from the committed offset, or the log start if that is later, to the end. This includes compaction gaps
-   * and transaction markers. LocalBacklogs subtracts them: a client that commits "last record + 1" would otherwise stay
-   * behind a trailing marker forever.
+   * The number of offsets from the committed offset, or the log start if that is later, to the end. It includes
+   * compaction gaps and transaction markers. LocalBacklogs subtracts those, because a client that commits "last record
+   * + 1" would otherwise never reach zero lag if the log ends with a marker.
    */
   readonly records: number
   /** The offsets below the log start that were deleted before the group read them. Not part of `records`. */

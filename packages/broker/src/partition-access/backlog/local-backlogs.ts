@@ -21,7 +21,7 @@ import { RemoteAges } from './remote-ages.ts'
 import { type HeadroomInput, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
 import { UnreadAges, type UnreadQuery } from './unread-ages.ts'
 
-/** The length of a time slice on the event loop. A log read that has started is not interrupted. */
+/** How long a measurement runs before it yields to the event loop. A log read in progress is not interrupted. */
 const SLICE_MS = 5
 /** The time limit for counting one backlog's records. The next measurement resumes an unfinished count. */
 const COUNT_BUDGET_MS = 200
@@ -184,10 +184,11 @@ export class LocalBacklogs {
   ): 'nothing' | 'open-transaction' | 'records' {
     const searchResult = this.#unreadAges.foundFor(search)
     const { clientLogStart, highWatermark, lastStableOffset } = search.partition
-    // If the log start has moved during the measurement, the range still includes the deleted records.
+    // If the log start offset has advanced during the measurement, the search may have missed deleted records that the
+    // measured range still includes, so assume that there are unread records.
     if (searchResult === null || clientLogStart !== logStartOffset) return 'records'
     const { record, nextOffset, untilOffset } = searchResult
-    // A cached search does not cover the records that were appended since.
+    // A cached search result misses later appends, so the backlog is empty only if the search reached `endOffset`.
     if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
     const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
     return isOpen && record !== null ? 'open-transaction' : 'records'

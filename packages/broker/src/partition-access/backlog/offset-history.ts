@@ -8,8 +8,8 @@ export interface EndOffsets {
 
 /**
  * Samples of one partition's end offsets, shared by all groups. They give bounds on a record's append time, the growth
- * rate, and Burrow's "broker offsets". When the buffer is full, every second older sample is dropped, so that the
- * distant past loses resolution but is still covered.
+ * rate, and the recent high watermarks ("broker offsets" in the lag monitor Burrow). When the buffer is full, every
+ * second older sample is dropped, so that the distant past loses resolution but is still covered.
  */
 export class EndOffsetHistory {
   /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
@@ -28,7 +28,9 @@ export class EndOffsetHistory {
     return this.#count
   }
 
-  /** Call periodically with the wall time. Drops the samples that a backward clock step or a truncation invalidates. */
+  /**
+   * Call periodically with the wall time. Drops samples invalidated by a backward wall-clock jump or a log truncation.
+   */
   add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
     while (this.#count > 0 && this.#precedesLastSample(timeMs, logEndOffset, highWatermark)) this.#count--
     if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
@@ -116,7 +118,9 @@ export class StartOffsetHistory {
     this.#samples = [{ timeMs, logStartOffset }]
   }
 
-  /** Call periodically with the wall time. A backward clock step restarts the day. */
+  /**
+   * Call periodically with the wall time. If the clock jumps back, only the oldest offset is kept, with the new time.
+   */
   add(timeMs: number, logStartOffset: number): void {
     const [first, ...laterSamples] = this.#samples
     const last = laterSamples.at(-1) ?? first

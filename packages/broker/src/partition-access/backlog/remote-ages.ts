@@ -24,8 +24,8 @@ interface Search {
 }
 
 /**
- * Finds record ages in remote segments. If a group's offset is unchanged, one chunk of the segment is downloaded. If
- * the group is advancing, the age is estimated from the segment index.
+ * Finds record ages in remote segments. If a group's offset is unchanged since the last measurement, the chunk with
+ * that record is downloaded. If the group is advancing, the age is estimated from the segment index.
  */
 export class RemoteAges {
   #currentSearches = new WeakMap<Replica, Map<string, Search>>()

@@ -15,7 +15,7 @@ export interface HeadroomInput {
   readonly unreadOffset: number | null
   /** Measured growth of the log. */
   readonly bytesPerSecond: number
-  /** The current time according to the retention clock. */
+  /** The current time according to RetentionClock, which delays forward jumps of the wall clock. */
   readonly nowMs: number
 }
 
@@ -53,7 +53,7 @@ function segmentDueMs(segment: RetainedSegment, input: HeadroomInput, newerBytes
   return Math.min(dueByTimeMs, dueBySizeMs)
 }
 
-/** While there are writes, the active segment's newest record will date from the time at which it rolls. */
+/** When retention may delete the active segment. While there are writes, its age counts from when it will roll. */
 function activeDueMs(segment: RetainedSegment, input: HeadroomInput): number {
   const { config, nowMs, bytesPerSecond } = input
   const { retentionMs, retentionBytes, segmentMs, segmentBytes } = config

@@ -124,7 +124,7 @@ export class UnreadAges<Found extends UnreadSearchResult = UnreadSearchResult> {
     const { group, partition, nowMs, times } = query
     const { record } = unread
     const isSameRecord = oldEntry !== null && record !== null && oldEntry.unread.record?.offset === record.offset
-    // Keep the record's first bound on its append time, because the samples lose resolution as they age.
+    // Keep the append time bound that was first computed for this record, because `times` gets coarser with age.
     const beforeMs = isSameRecord ? oldEntry.beforeMs : record === null ? 0 : times.appendedBeforeMs(record.offset)
     const entry = { unread, beforeMs: Math.min(beforeMs, nowMs), round: this.#round }
     if (oldEntry === null && this.#entryCount >= this.#options.entriesMax) return entry

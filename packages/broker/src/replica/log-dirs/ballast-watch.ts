@@ -41,7 +41,7 @@ export class BallastWatch {
     })
   }
 
-  /** Called after startup, which may need all free space. */
+  /** Called only after broker startup, because startup may need the space that the reserve files would take. */
   start(): void {
     this.#isRunning = true
     this.check()

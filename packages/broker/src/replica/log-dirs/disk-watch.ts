@@ -67,8 +67,8 @@ export class DiskWatch {
   }
 
   /**
-   * Why no partitions may be created: the reserved disk space is in use in the directory of `path`, which holds the
-   * metadata, or in all log directories. Null if they may.
+   * The reason to reject new partitions, or null. They are rejected if all log directories are full, or if the one that
+   * contains `path`, the location of the metadata, is full.
    */
   diskFullReason(path: string): string | null {
     const fullDirs = [...this.#states.values()].filter(({ isFull }) => isFull)

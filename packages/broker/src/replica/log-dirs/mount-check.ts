@@ -25,7 +25,7 @@ export class MountCheck {
   readonly #options: MountCheckOptions
   /** The directory id of each readable path in `log.dirs`, or null if the directory is empty. */
   readonly #idsByPath = new Map<string, string | null>()
-  /** The ids that the directories had at the last start, by absolute path. */
+  /** The ids that the directories had at the previous broker startup, by absolute path. */
   readonly #previousIds = new Map<string, string>()
 
   constructor(options: MountCheckOptions) {
@@ -33,7 +33,8 @@ export class MountCheck {
     for (const path of options.paths) {
       try {
         const id = options.idIn(path)
-        // Throws for a path that is unreadable or not a directory, which would look empty too.
+        // `list` throws if the path is unreadable or not a directory, so that it is not mistaken for an empty
+        // directory.
         if (id === null && options.disk.exists(path)) options.disk.list(path)
         this.#idsByPath.set(path, id)
         const lines = readText(options.disk, `${path}/${SIBLINGS_FILE}`).matchAll(/^(\S+) (.+)$/gm)
@@ -64,8 +65,8 @@ export class MountCheck {
   }
 
   /**
-   * The former ids of the rejected directories whose disks are not mounted. An empty directory on a mounted disk of its
-   * own is not among them: that disk was replaced or wiped.
+   * The former ids of the directories that `problem` rejects and whose disks are not mounted. An empty directory on a
+   * mounted disk of its own is not among them: that disk was replaced or wiped.
    */
   unmountedIds(): ReadonlySet<string> {
     const unmountedPaths = this.#options.paths.filter(path => this.problem(path) !== null && !this.#hasOwnDisk(path))
@@ -98,7 +99,7 @@ export class MountCheck {
       try {
         if (readText(disk, file) !== text) replaceWhole(disk, file, Buffer.from(text))
       } catch (error) {
-        // A broker has to start on a full disk; the next start tries again.
+        // A broker must be able to start on a full disk. The next broker startup retries the write.
         if (!isDiskFull(error)) throw error
       }
     }

@@ -5,12 +5,12 @@ import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryState, MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
-/** On small disks, these fractions cap the configured byte limits. */
+/** On small disks, the configured free-space limits are capped at these fractions of the disk size. */
 const WARN_FRACTION_MAX = 0.15
 const REJECT_FRACTION_MAX = 0.05
 /** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
 const RECOVERY_FACTOR = 1.1
-/** Writes count as working again after this long without a failure, if this much space is free. */
+/** Writes count as working again after this long without a failure, if at least RECOVERED_BYTES_MIN are free. */
 const FAILURE_FREE_MS = 10_000
 const RECOVERED_BYTES_MIN = BALLAST_BYTES
 

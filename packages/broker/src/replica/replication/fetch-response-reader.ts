@@ -68,7 +68,10 @@ export class FetchResponseReader implements ReadInto, ResponseSource {
     else this.#consumedBuffer = buffer
   }
 
-  /** The frame's size, including its length prefix. While the prefix is incomplete, more than the bytes available. */
+  /**
+   * The frame's size, including its length prefix. If the prefix is incomplete, a size above the buffered bytes, so
+   * that the caller waits for more.
+   */
   #frameBytesAt(buffer: Buffer, position: number): number {
     if (this.#bufferedBytes - position < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
     const length = buffer.readInt32BE(position)

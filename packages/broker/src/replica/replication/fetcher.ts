@@ -219,7 +219,7 @@ export class Fetcher {
     const isFullFetch = this.#sessionId === 0
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
-      // No other request can be sent before this response, so the leader must not delay it.
+      // The next request needs the session id from the response to a full fetch, so the leader must not delay it.
       maxWaitMs: isFullFetch ? 0 : WAIT_MS_MAX,
       minBytes: 1,
       maxBytes: bytesMax(),
@@ -232,7 +232,10 @@ export class Fetcher {
     }
   }
 
-  /** The fetch size of a replica that is being added. It is reduced only if writes depend on this connection. */
+  /**
+   * The fetch size of a replica that a reassignment is adding. It is reduced only if an ISR member shares this
+   * connection, because large responses would then delay producers.
+   */
   #catchUpBytes(): number {
     const bytesMax = this.#options.partitionBytesMax()
     for (const { replica } of this.#followed.values()) {
@@ -252,7 +255,8 @@ export class Fetcher {
         const fetchState = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
         if (fetchState === undefined || fetchState.lastRequestNumber > requestNumber) continue
-        // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
+        // Dequeue the partition: a backoff timer from an earlier session may have queued it, but only this response
+        // decides when it is fetched again.
         this.#duePartitions.delete(fetchState)
         const byteCount = partition.records?.length ?? 0
         if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)

@@ -11,8 +11,8 @@ export type FollowedPartition = FetchRequest['topics'][number]['partitions'][num
 export type LeaderResponse = FetchResponse['responses'][number]['partitions'][number]
 
 /**
- * The next step: `fetch` from a new offset; `sync` first; `wait` for the leader to send more for the same request;
- * retry `later`; or `stop` until the leader changes.
+ * The follower's next action: `fetch` from a new offset; fsync first (`sync`); `wait` for the leader to send more for
+ * the same request; retry `later`; or `stop` until the leader changes.
  */
 export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
 
@@ -20,7 +20,9 @@ export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
 export interface FollowerEvents {
   /** The log was truncated to the point where it diverged from the leader's. */
   truncated(replica: Replica, fromOffset: number, toOffset: number): void
-  /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
+  /**
+   * The log was dropped and resyncs, because compaction made it impossible to fetch on from its end. Default: ignored.
+   */
   resynced?(replica: Replica, logEndOffset: number): void
   /** The records from `fromOffset` on, which an unclean election has discarded, were saved in `path`. */
   saved?(replica: Replica, fromOffset: number, path: string): void
@@ -48,7 +50,10 @@ export class FollowerFetchState {
   readonly isWithdrawn: boolean
   readonly #events: FollowerEvents
   readonly #onDurable: () => void
-  /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
+  /**
+   * The follower began with an empty log in this leader epoch, so the leader has kept every tombstone and marker that
+   * the follower needs.
+   */
   #isCopiedFromStart = false
   /** The offset at which a corrupt follower reports its empty log, if its own log start is out of range. */
   #withdrawnOffset: number | null = null
@@ -84,7 +89,10 @@ export class FollowerFetchState {
     if (!this.isDurable) replica.log.requestSync()
   }
 
-  /** Whether an empty log may have producer state of lost records. It could join the ISR with its first fetch. */
+  /**
+   * Whether an empty log may have producer state from records that an unclean election discarded. This matters before
+   * the first fetch, which could already put the replica into the ISR.
+   */
   get #hasStaleProducers(): boolean {
     const { log, uncleanEpoch } = this.replica
     if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
@@ -98,7 +106,9 @@ export class FollowerFetchState {
     return settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset
   }
 
-  /** The leader recognizes a repeated request only within one fetch session. */
+  /**
+   * Lets `#shouldRefetchGap` refetch again, because the leader detects a repeated offset only within a fetch session.
+   */
   onSessionLost(): void {
     this.#refetchedGapOffset = -1
   }
@@ -163,7 +173,7 @@ export class FollowerFetchState {
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
     replica.updateHighWatermark(response.highWatermark)
     replica.recordReplicatedOffset(response.compaction.purgeLimit)
-    // DeleteRecords waits for the next request, which reports the new log start.
+    // Fetch again if the log start has moved, because DeleteRecords waits until a fetch reports the new log start.
     return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
   }
 
@@ -181,15 +191,16 @@ export class FollowerFetchState {
   }
 
   /**
-   * Handles OFFSET_OUT_OF_RANGE. Resets the log if the leader has deleted all its records, or if it is empty and begins
-   * at an offset that the leader lacks or has reused. Neither reset discards a record that is still valid.
+   * Handles OFFSET_OUT_OF_RANGE. Resets the local log if it ends below the leader's log start, or if it is empty and
+   * begins at an offset that the leader lacks or has reused. Neither reset discards a record that is still valid.
    */
   #onOutOfRange({ logStartOffset: leaderStart, highWatermark }: LeaderResponse): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
     mark('a follower is out of range')
-    // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
+    // This log may be caught up, and empty only through retention. A reset would lower its end offset, so the replica
+    // first leaves the ELR.
     if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
       if (!this.replica.needsRepair) this.#events.resynced?.(this.replica, logEndOffset)
       this.replica.markForResync(logEndOffset + 1)
@@ -219,7 +230,8 @@ export class FollowerFetchState {
   }
 
   /**
-   * Whether the log ends before the last unclean election. A later log has already truncated what that election lost.
+   * Whether the log ends before the last unclean election. A log with newer records has already truncated the records
+   * that the election discarded.
    */
   get #predatesUncleanElection(): boolean {
     const { log, uncleanEpoch } = this.replica
@@ -227,8 +239,8 @@ export class FollowerFetchState {
   }
 
   /**
-   * Saves the records from `offset` on if an unclean election may have discarded them, one chunk per fetch response.
-   * Returns the next step, or null once the records may be truncated.
+   * Copies the records from `offset` on to a quarantine directory if an unclean election may have discarded them, one
+   * chunk per fetch response. Returns the follower's next action, or null once the records may be truncated.
    */
   #saveDiscarded(offset: number): FollowStep | null {
     const { replica } = this
@@ -251,7 +263,7 @@ export class FollowerFetchState {
 
   /**
    * False when this log may hold a value or an open transaction whose tombstone or marker the leader no longer has. An
-   * empty log holds neither, and inherits the leader's purged offset with its records.
+   * empty log holds neither, and adopts the leader's `purgedOffset`, because it will get the leader's records.
    */
   #canContinue(leaderPurgedOffset: number): boolean {
     const { log, purgedOffset } = this.replica
@@ -312,12 +324,14 @@ export class FollowerFetchState {
     )
     const target = Math.max(commonEndOffset, log.logStartOffset)
     const predatesUncleanElection = this.#predatesUncleanElection
-    // The logs may have diverged anywhere below the leader's log start. If this log lacks `epoch`, they may also have
-    // diverged below `target`, and a compacted log is reset before a further fetch could show where.
+    // Quarantine the whole log if the point of divergence is unknown. It may be anywhere below the leader's log start.
+    // If this log lacks `epoch`, it may also be below `target`, and a compacted log is reset before another fetch finds
+    // it.
     const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
     const pendingStep = this.#saveDiscarded(isUnknown ? log.logStartOffset : target)
     if (pendingStep !== null) return pendingStep
-    // Resync, because compaction may have replaced records that the leader still has with records now discarded.
+    // Resync, because local compaction may have removed records that the leader still has, in favor of newer records
+    // that the unclean election has discarded.
     if (
       predatesUncleanElection &&
       (settings.isCompacted || commonEndOffset < target || target <= response.logStartOffset)

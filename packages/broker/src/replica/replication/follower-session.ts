@@ -53,8 +53,8 @@ interface DelayedFetch {
 }
 
 /**
- * Partitions are examined only when they change. After a partition has sent records, it is omitted until the follower
- * requests the next offset, which confirms that it has fsynced them.
+ * Partitions are examined only when they change. After the leader has sent a partition's records, it omits that
+ * partition until the follower requests the next offset, which confirms that the follower has fsynced them.
  */
 export class FollowerSession implements FollowerContact {
   readonly id: number
@@ -328,7 +328,10 @@ class SessionPartition implements LogEndWatcher {
     if (ahead.length + 1 >= minInSync) inSync.markStuck(this.#session.brokerId)
   }
 
-  /** Prompts a new request from a follower that has not reported the new log start (older release, stalled disk). */
+  /**
+   * Prompts a new fetch from a follower that has not reported the new log start, because it runs an older release or
+   * its disk was stalled.
+   */
   #checkLogStart(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isRequested || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
@@ -412,8 +415,8 @@ class SessionPartition implements LogEndWatcher {
   }
 
   /**
-   * An empty log has no epoch that could show a divergence. After an unclean election, the offsets that it has deleted
-   * may hold new records, so it must restart at the leader's log start.
+   * A follower's empty log has no epoch that could show a divergence. After an unclean election, the leader may have
+   * new records at offsets that the follower has deleted, so the follower must restart at the leader's log start.
    */
   #maySkipReusedOffsets({ replica }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
     return lastFetchedEpoch < 0 && replica.uncleanEpoch >= 0 && fetchOffset > replica.sharedLogStart

@@ -11,7 +11,10 @@ export class FollowerSessions {
   readonly #byBroker = new Map<number, FollowerSession>()
   #nextId: number
 
-  /** `firstId` must differ after each start, or a follower could continue in a session that is not its own. */
+  /**
+   * `firstId`, the first session id, must change with each broker restart, or a follower's old id could match a new
+   * session.
+   */
   constructor(host: SessionHost, firstId: number) {
     this.#host = host
     this.#nextId = firstId
@@ -25,7 +28,7 @@ export class FollowerSessions {
     // A delayed request on a connection that the follower has abandoned may report records that it no longer has.
     if (brokerEpoch === existing?.brokerEpoch && connectionId < existing.connectionId) {
       mark('a fetch arrives on an abandoned connection')
-      // If the follower still uses this connection, it opens a newer one.
+      // Close the connection, so that a follower that does still use it reconnects.
       context.endConnection?.('the follower has a fetch session on a newer connection')
       return errorResponse('FETCH_SESSION_ID_NOT_FOUND')
     }

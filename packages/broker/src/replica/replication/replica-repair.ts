@@ -62,11 +62,13 @@ export class ReplicaRepair {
     this.#retryAtMs.set(key, nowMs + RETRY_MS)
     const isYielding = step === 'yield'
     const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
-    // Only a request sent after the leader has seen the empty log fences all ISR proposals that include this replica.
+    // The request fences all ISR proposals that include this replica only if the leader had already received the
+    // replica's report of an empty log when the request was sent.
     const wasWithdrawn = replica?.repairState === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {
-        // An older controller accepts a request for another leader without any change.
+        // Acceptance of a request for another leader proves nothing: a controller of an older release accepts and
+        // ignores it.
         if (kind !== 'accepted' || isYielding) return
         mark('a corrupt replica resigns')
         this.#retryAtMs.delete(key)

@@ -44,7 +44,7 @@ export interface ReplicationEvents extends FollowerEvents {
   unreadable(replica: Replica, error: Error): void
   /** The replica is corrupt. `hasOtherIsrMember`: it resyncs automatically from another replica. */
   corrupt(replica: Replica, hasOtherIsrMember: boolean): void
-  /** A leader has asked the controller for a successor. */
+  /** A leader has asked the controller to elect another replica. */
   yielded?(replica: Replica, reason: string): void
 }
 
@@ -54,7 +54,7 @@ export interface ReplicationOptions {
   readonly cluster: ReplicationCluster
   readonly probe: ReplicationProbe
   readonly events: ReplicationEvents
-  /** The first fetch session id, which must differ after each start. */
+  /** The first fetch session id, which must change with each broker restart. */
   readonly firstSessionId: number
   readonly limits: () => ReplicationLimits
 }

@@ -5,11 +5,11 @@ import type { ScrubProbe } from '../replication-probe.ts'
 
 /** The bytes that one step verifies, unless a single batch is larger. Each step runs in its own event loop turn. */
 const STEP_BYTES = 256 * 1024
-/** The maximum fraction of event loop time for scrubbing. On a slow disk, the pass becomes overdue instead. */
+/** The maximum fraction of event loop time for verifying replicas. On a slow disk, a pass finishes late instead. */
 const BUSY_FRACTION_MAX = 0.1
 /** How often the remaining work is measured again, because logs grow and shrink. */
 const ESTIMATE_INTERVAL_MS = 60_000
-/** A pass is planned to end a little early, because its estimate is not exact. */
+/** A pass over all replicas is paced to take this fraction of `passMs`, because the work is only estimated. */
 const PLANNED_FRACTION = 0.95
 
 export type ScrubbedReplica = Pick<Replica, 'isClosed' | 'isSoleReplica'> & {

@@ -3,7 +3,10 @@ import { type Clock, mark } from '@streambus/base'
 import type { IsrTracker } from '../isr-tracker.ts'
 import type { Leadership } from '../leadership.ts'
 
-/** How long a stuck leader waits before it resigns. The wait doubles while no other leader commits anything. */
+/**
+ * How long a stuck leader waits before it resigns. The wait doubles if the high watermark has not moved since this
+ * broker last resigned.
+ */
 const WAIT_MS = { first: 2_000, max: 60_000 }
 
 export interface StuckLeadersOptions {
@@ -37,7 +40,7 @@ export class StuckLeaders {
     const { highWatermark } = replica
     const isRepeated = lastResignation?.highWatermark === highWatermark
     const waitMs = isRepeated ? Math.min(2 * lastResignation.waitMs, WAIT_MS.max) : WAIT_MS.first
-    // A stalled disk needs no further wait, because it counts as stalled only after seconds.
+    // Skip the first wait if the disk is stalled, because detecting the stall has already taken seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
     this.#lastResignations.set(replica, { highWatermark, waitMs })

@@ -13,7 +13,7 @@ import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
 import type { AccessProbe } from './session-access.ts'
 
-/** The principal of every bearer token. Its type keeps it apart from all users. */
+/** The principal of every bearer token. The principal type `Token` cannot collide with any `User:` principal. */
 export const TOKEN_PRINCIPAL = 'Token:admin'
 
 const REGISTRY_OPERATIONS = [

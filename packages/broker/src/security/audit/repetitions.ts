@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@streambus/base'
 import type { AuditFields } from './chain.ts'
 
 const PERIOD_MS = 60_000
-/** Longer details are not kept for the summary line. They appear only in the first line. */
+/** If an event's `own` fields are longer than this as JSON, only its first line has them, not the summary line. */
 const DETAILS_LENGTH_MAX = 2_000
 
 export interface Occurrence {
@@ -14,7 +14,7 @@ export interface Occurrence {
   readonly own: AuditFields
   /** Fields unique to this occurrence, such as the request id. */
   readonly id: AuditFields
-  /** An existing user, whose first occurrence in each minute is logged regardless of the limits. */
+  /** The username, if that user exists. Each user's first occurrence in a minute is logged regardless of the limits. */
   readonly user?: string | null
 }
 

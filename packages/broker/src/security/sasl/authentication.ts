@@ -77,7 +77,7 @@ export class Authentication {
     return this.#user === null
   }
 
-  /** The next frame is a token without a header (a handshake of version 0). */
+  /** The next frame is a SASL token without a Kafka request header, as after SaslHandshake version 0. */
   get isRaw(): boolean {
     return this.#isRaw && this.#state === 'chosen'
   }

@@ -27,7 +27,7 @@ export class KeyCache {
   readonly keyFor: JWTVerifyGetKey = async (header, token) => {
     const { clock, refreshMs } = this.#options
     if (clock.monotonicMs() - this.#loadedMs >= refreshMs) {
-      // During an outage clients with known keys do not wait for the timeout of each retry.
+      // While the identity provider is down, refresh in the background, so that logins with cached keys do not wait.
       const isOutage = this.#failure !== null && this.#keys !== null
       const pendingRefresh = this.refresh()
       if (!isOutage) await pendingRefresh
@@ -68,7 +68,7 @@ export class KeyCache {
       this.#loadedMs = clock.monotonicMs()
       this.#failure = null
     } catch (error) {
-      // The message of JSON.parse quotes the document, which may be a private key named by mistake.
+      // Replace the error of JSON.parse: it quotes the document, which may be a private key file configured by mistake.
       this.#failure = error instanceof SyntaxError ? new Error('the document is not JSON') : (error as Error)
       onFailure(this.#failure)
     }

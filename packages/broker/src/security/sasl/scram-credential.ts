@@ -76,7 +76,7 @@ export async function hasPassword(
 ): Promise<boolean> {
   const { iterations } = credential
   const salt = Buffer.from(credential.salt, 'base64')
-  // Earlier releases of the CLI stored the credential of the NFKC form.
+  // Also try the NFKC-normalized password, from which earlier releases of the CLI derived the credential.
   for (const passwordVariant of new Set([password, password.normalize('NFKC')])) {
     const saltedPassword = await saltPassword(mechanism, { password: passwordVariant, salt, iterations })
     const { storedKey } = credentialOf(mechanism, { saltedPassword, salt, iterations })

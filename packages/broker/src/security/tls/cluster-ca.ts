@@ -1,4 +1,4 @@
-// Reads and validates the CA with which brokers sign their certificates for the cluster port.
+// Reads and validates the CA with which brokers sign their certificates for the inter-broker port.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import type { Disk } from '@streambus/base'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'

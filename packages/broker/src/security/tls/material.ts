@@ -161,7 +161,7 @@ function pemBlocks(text: string, matchesType: (type: string) => boolean): readon
   return [...text.matchAll(PEM_BLOCK)]
     .filter(([, type = '']) => matchesType(type))
     .map(([block, type = '', body = '']) => {
-      // The headers of an encrypted key in the old form have to stay as they are.
+      // Do not rewrap a legacy encrypted key, because its header lines (Proc-Type, DEK-Info) must stay intact.
       if (body.includes(':')) return `${block}\n`
       const lines = body.replaceAll(/\s+/g, '').match(/.{1,64}/g) ?? []
       return `-----BEGIN ${type}-----\n${lines.join('\n')}\n-----END ${type}-----\n`

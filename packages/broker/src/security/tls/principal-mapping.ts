@@ -18,7 +18,10 @@ export function mappingProblem(text: string): string | null {
   }
 }
 
-/** Builds a mapper that applies the first rule matching the whole subject, or returns null, which Kafka rejects. */
+/**
+ * Builds a mapper that applies the first rule matching the whole subject. If none matches, the mapper returns null;
+ * Kafka rejects such a client.
+ */
 export function principalMapper(text: string): (subject: string) => string | null {
   const rules = splitRules(text.trim() || DEFAULT_RULE).map(parseRule)
   return subject => {
@@ -73,7 +76,7 @@ function templateOf(replacement: string, { groupCount, groupNumbers }: JavaRegex
   })
 }
 
-/** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT_RULE` separates rules. */
+/** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT` separates rules. */
 function splitRules(text: string): readonly string[] {
   const rules = text.split(/,\s*(?=RULE:|DEFAULT\s*(?:,|$))/).map(rule => rule.trim())
   return rules.filter(rule => rule !== '')

@@ -29,7 +29,7 @@ export interface SecureFiles {
   readonly clientProperties: string
   readonly kcat: string
   readonly token: string
-  /** A marker file that enables the strict defaults. Setups created without it keep their original behaviour. */
+  /** A marker file that enables STRICT_SETTINGS (secure-settings.ts). Setups created without it keep their defaults. */
   readonly strict: string
 }
 
@@ -59,7 +59,7 @@ export interface SecureFilesOptions {
   /** Host names and addresses that clients use. */
   readonly hosts: readonly string[]
   readonly nowMs: number
-  /** Issue a new broker certificate even if one exists, keeping its names. */
+  /** Issue a new broker certificate even if one exists, keeping its host names. */
   readonly isRenewal: boolean
   /** The SASL mechanism for the client config files. Default: their current one, or SCRAM-SHA-512. */
   readonly mechanism?: string | undefined
@@ -87,13 +87,14 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   }
   if (!exists(files.broker) || isRenewal) {
     const authority = readCa(files)
-    // Keep the old names, which clients may still use.
+    // Keep the old certificate's host names, which clients may still use.
     const allHosts = [...new Set([...certificateHosts(files.broker), ...hosts])]
     const commonName = allHosts[0] ?? 'broker'
     const serverCert = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
     write(files.broker, serverCert.key + serverCert.certificate)
   }
-  // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
+  // An operator may delete the users file once the cluster has stored its users. Do not generate a new password then,
+  // because it would overwrite the only copy of the valid password.
   const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))
   if (!hasAdmin) await makeAdmin(files, write, options.mechanism ?? SCRAM_MECHANISMS[0])
   else updateClientConfigPaths(files, write, options.mechanism)
@@ -101,7 +102,7 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   return writtenFiles
 }
 
-/** The client config files contain absolute paths, which change after a restore. */
+/** Rewrites the absolute paths in the client config files, which are wrong if the data was restored elsewhere. */
 function updateClientConfigPaths(files: SecureFiles, write: WriteFile, requestedMechanism: string | undefined): void {
   const clientFiles = [files.password, files.clientProperties, files.kcat]
   if (!clientFiles.every(file => fs.existsSync(file))) return
@@ -131,7 +132,7 @@ async function makeAdmin(files: SecureFiles, write: WriteFile, mechanism: string
     return `${scramMechanism}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
   })
   const users = `# Each line is applied once.\n${(await Promise.all(lines)).join('')}`
-  // A new password in an existing setup does not change its defaults.
+  // Enable the strict defaults only in a new setup, which has no token file yet, and not on a password reset.
   if (!fs.existsSync(files.token)) write(files.strict, STRICT_TEXT)
   write(files.password, password)
   write(files.clientProperties, javaClientConfig(files, password, mechanism))

@@ -85,7 +85,7 @@ export function settingsFor(files: SecureFiles): Readonly<Record<string, string>
     'super.users': `User:${ADMIN}`,
     'admin.tokens.file': files.token,
     'admin.users': `${ADMIN}:admin`,
-    // The registry's own port is unauthenticated; the admin port serves the same API.
+    // Disable the schema registry's own port, which is unauthenticated. The admin port serves the same API.
     [REGISTRY_LISTENER]: 'none',
     ...(fs.existsSync(files.strict) && STRICT_SETTINGS)
   }

@@ -24,7 +24,7 @@ export function isCleanRestart(directories: readonly LogDirectory[], image: Meta
 
 /**
  * The broker epoch to store in the clean-shutdown marker, or −1 if an eligible leader replica may have lost records.
- * The shutdown checkpoints that replica's log, so the next start could no longer detect the loss.
+ * The shutdown checkpoints that replica's log, so the restarted broker could no longer detect the loss.
  */
 export function provenEpoch(partitions: Pick<ReplicaManager, 'all'>, image: MetadataImage, nodeId: number): number {
   for (const replica of partitions.all()) {

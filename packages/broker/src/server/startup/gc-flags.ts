@@ -20,7 +20,7 @@ export function tuneGc(nodeOptions: string): void {
 
 /**
  * Sets the GC flag for a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run
- * a major GC for every 10 MB of a download. The flag is only measured on that version.
+ * a major GC for every 10 MB of a download. The flag is set only on V8 13, where its effect was measured.
  */
 export function tuneGcForDownloads(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')

@@ -18,7 +18,7 @@ import { throwIfAborted } from './start-failure.ts'
 
 /** How long a broker with data waits for its seeds (the `cluster.join` addresses) to report their cluster id. */
 const HANDSHAKE_TIMEOUT_MS = 500
-/** The timeout for a sole voter. It can start alone, so a missed response could leave two clusters running. */
+/** The same timeout for the quorum's only voter. It can start alone, so a missed response could leave two clusters. */
 const ONLY_VOTER_HANDSHAKE_TIMEOUT_MS = 3_000
 
 export interface IdentityOptions {
@@ -127,7 +127,10 @@ async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<C
   return joinOrCreate(configWithSeed, { ...lookup, nodeId: localNodeId })
 }
 
-/** Whether the inter-broker listener is the loopback default, as with `npm start`, which should start at once. */
+/**
+ * Whether the inter-broker listener is the loopback default, as with `npm start`. On an empty disk, such a broker
+ * starts without waiting for a former cluster to connect.
+ */
 function isLocalDefault({ cluster: { listener }, sources }: Config): boolean {
   return listener?.isPreset === true && isLoopback(listener.host) && !sources.has('cluster.discovery.ms')
 }
@@ -153,7 +156,7 @@ function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: R
   })
 }
 
-/** Whether the directories have a metadata log, or the copy from which it is restored. */
+/** Whether the directories have a metadata log, or its second copy (`log.copy`), from which Raft restores it. */
 function hasMetadata(disk: Disk, directories: readonly string[]): boolean {
   const hasLog = directories.some(directory =>
     ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
@@ -161,7 +164,7 @@ function hasMetadata(disk: Disk, directories: readonly string[]): boolean {
   return hasLog || hasLegacyMetadata(disk, directories)
 }
 
-/** Raft keeps `log.copy` only while the quorum has one voter. */
+/** Raft keeps a second copy of the metadata log (`log.copy`) only while the quorum has one voter. */
 function isOnlyVoter(disk: Disk, directories: readonly string[]): boolean {
   const hasCopy = directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}/log.copy`))
   return hasCopy || hasLegacyMetadata(disk, directories)
@@ -179,8 +182,9 @@ interface SeedCheck {
 }
 
 /**
- * Rejects if a seed belongs to another cluster. A broker that joined its cluster only warns: the seed may have lost its
- * disk and created a second cluster, which stops only when a member dials it.
+ * Rejects if a seed belongs to another cluster. A broker that joined its cluster, rather than creating it, only warns:
+ * the seed may have lost its disk and created a second cluster, and stops only when a member of the original cluster
+ * connects to it.
  */
 async function checkSeedsMatchCluster(
   { clusterId, joins }: MetaProperties,

@@ -156,7 +156,7 @@ function checkNotDecommissioned(disk: Disk, paths: readonly string[]): void {
   throw new Error(`this broker was removed from its cluster (see ${markerFile}): ${remedy}`)
 }
 
-/** A log directory that is offline until the next start. */
+/** A log directory that is offline until the broker restarts. */
 export interface FailedDirectory {
   readonly path: string
   /** A message for the operator. */
@@ -164,9 +164,9 @@ export interface FailedDirectory {
 }
 
 /**
- * Locks and opens log directories into `opened`. The partitions of a read-only, broken or unmounted directory are
- * offline until the next start. Throws DiskError if another process has locked a directory, or if one has failed and
- * none of the others holds the metadata.
+ * Locks and opens log directories, and adds them to `opened`. The partitions of a read-only, broken or unmounted
+ * directory are offline until the broker restarts. Throws DiskError if another process has locked a directory, or if
+ * one has failed and none of the others holds the metadata.
  */
 function openDirectories(
   disk: Disk,
@@ -187,7 +187,8 @@ function openDirectories(
       const directory = LogDirectory.open(disk, path)
       opened.push(directory)
       directory.ballast.drop()
-      // An I/O error here would otherwise fail the whole start.
+      // Read meta.properties now, so that an I/O error takes only this directory offline instead of failing startup
+      // later.
       readMetaProperties(disk, path)
       if (paths.length > 1) checkWritable(disk, path)
     } catch (error) {

@@ -35,7 +35,10 @@ import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { ContextWith, StorageContext } from './context.ts'
 import type { MetadataParts } from './running.ts'
 
-/** An idle follower fetches only twice a second. A shorter session timeout still applies to fencing. */
+/**
+ * The minimum time without a fetch before a follower leaves the ISR, because an idle follower fetches only twice a
+ * second. A lower broker.session.timeout.ms still applies to broker fencing.
+ */
 const FOLLOWER_TIMEOUT_MS_MIN = 1_000
 /** Kafka's replica.fetch.response.max.bytes. A response, including its headers, fits in a reusable 8 MiB buffer. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024

@@ -1,4 +1,5 @@
-// The context that every wiring function receives: options, metrics, the measured disk, buffer pools and views.
+// The context passed to each function that creates a subsystem: options, metrics, the instrumented disk, buffer pools,
+// and read-only views of the broker and the cluster.
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
@@ -102,7 +103,7 @@ export interface BrokerContext extends BaseContext {
   readonly instruments: Instruments
 }
 
-/** The context once the log directories have been claimed. */
+/** The context once the log directories are locked and verified to belong to this broker. */
 export interface StorageContext extends BrokerContext {
   readonly claimed: ClaimedDirectories
   readonly directories: readonly LogDirectory[]

@@ -1,4 +1,5 @@
-// Creates the broker's local and cluster views, its health checks, its probes and the console's history archive.
+// Creates the read-only views of this broker and the cluster, the health checks, the probes (through which subsystems
+// report events), and the console's history archive.
 import { nodeDisk, nodeSystem } from '@streambus/base/node'
 import { SharedResult } from '@streambus/base/scheduling'
 import { observeHost, RuntimeMonitor } from '@streambus/metrics'

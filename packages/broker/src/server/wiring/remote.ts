@@ -17,7 +17,7 @@ interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'clust
   readonly clusterId: string
   /** Returns the transaction coordinator. Not called before `start` or the first RPC. */
   readonly transactions: () => Transactions
-  /** The current time according to the retention clock. */
+  /** The current time according to RetentionClock, which delays forward jumps of the wall clock. */
   readonly retentionNowMs: () => number
 }
 

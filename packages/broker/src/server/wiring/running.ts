@@ -69,7 +69,10 @@ export interface RemoteStorage {
   readonly uploader: Uploader
   /** The state of the object store, for BrokerView. */
   readonly source: RemoteSource
-  /** Call before the broker registers. Rejects with ConfigErrors; an unreachable store is only reported, later. */
+  /**
+   * Call before the broker registers. Rejects with ConfigErrors. An unreachable object store does not fail the check,
+   * and is reported later.
+   */
   check(): Promise<void>
   /** Call when the partitions are open. */
   start(): void

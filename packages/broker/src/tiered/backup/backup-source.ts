@@ -1,5 +1,6 @@
-// Serves the active controller's RPCs for a cut, which is a consistent point of the continuous backup: pauses
-// transaction commits, reads and pins the end offsets of partitions, and uploads their records in packs (objects).
+// Serves the RPCs with which the active controller takes a cut (a consistent restore point of the continuous backup).
+// They pause transaction commits, read the partitions' end offsets, protect the records from retention and compaction,
+// and upload them in packs (objects with batches of many partitions).
 import type { Clock } from '@streambus/base'
 import { slicedResult, waitAtMost } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
@@ -36,7 +37,9 @@ export interface PartitionEnd {
   /** The log start offset that clients see. It is below `startOffset` if there are remote segments. */
   readonly clientStartOffset: number
   readonly startOffset: number
-  /** The high watermark, or the log end if the high watermark may be below an acknowledged record or a commit. */
+  /**
+   * The high watermark, or the log end if an acknowledged record or a commit marker may lie above the high watermark.
+   */
   readonly endOffset: number
   /** The high watermark. */
   readonly committedOffset: number

@@ -1,7 +1,6 @@
-// Deletes expired cuts (restore points), then the unreferenced remote segments and packs (backup data objects).
-//
-// Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
-// active controller stays garbage, so the deletion is harmless however late it arrives.
+// Deletes expired cuts (restore points), then the unreferenced remote segments and packs (backup data objects). After
+// choosing what to delete, this broker has the quorum confirm that it is still the active controller. An object that
+// was unreferenced then stays unreferenced, so the deletion is harmless however late it reaches the object store.
 
 import type { Clock } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
@@ -22,11 +21,14 @@ import type { CutCatalog } from './cut-catalog.ts'
 import type { Cutter } from './cutter.ts'
 import { isInRuns } from './segment-runs.ts'
 
-/** How long a new controller that has stored no restore point yet waits for a late PUT by the previous controller. */
+/**
+ * How long a new controller delays deletions, unless it stores a restore point first. The previous controller's PUT of
+ * a restore point may still arrive in that time.
+ */
 export const GRACE_MS = 3 * 60_000
 const KEYS_PER_DELETE = 1_000
 const SLICE_MS = 5
-/** The delay until the next listing, per listed object. One list request returns 1,000 keys. */
+/** The delay until the next listing of the object store, per listed object. One list request returns 1,000 keys. */
 const LISTING_MS_PER_OBJECT = 30
 /** Restore points younger than this are all kept. Older ones are thinned to one per period of this length. */
 const CUT_THINNING_MS = 15 * 60_000
@@ -167,7 +169,7 @@ type Segment = PartitionId & SegmentName
 class UnlistedSegments {
   readonly #term: ControllerTerm
   readonly #listings: ListingSchedule
-  /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
+  /** The size of each segment object that the metadata lacks, by key. Includes uploads that may still be committed. */
   readonly sizes = new Map<string, number>()
   /** The remote logs as of the last refresh. Their segment objects are shared with the metadata image, not copied. */
   #logs: readonly (PartitionId & { readonly log: RemoteLog })[] = []
@@ -194,7 +196,8 @@ class UnlistedSegments {
 
   /**
    * Returns the segment if the metadata can never reference its object again, and otherwise null. `isOrphan` means that
-   * the metadata never referenced the object, because another upload was committed with the same sequence.
+   * the metadata never referenced the object, because a competing upload was committed with the same `sequence` (the
+   * remote log's change counter).
    */
   segmentIfUnreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
     const { image } = this.#term
@@ -209,7 +212,7 @@ class UnlistedSegments {
     return isUnreferenced ? { ...segment, isOrphan: committedSegment !== undefined } : null
   }
 
-  /** The segment in the metadata that has the same base offset and sequence. */
+  /** The segment in the metadata that has the same base offset and `sequence` (the remote log's change counter). */
   #committedSegmentFor({ topicId, index, baseOffset, sequence }: Segment): RemoteSegment | undefined {
     const segments = this.#term.image.remote.logOf(topicId, index)?.segments ?? []
     const segment = segments[segmentIndexAt(segments, baseOffset)]

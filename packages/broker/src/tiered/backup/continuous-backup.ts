@@ -106,7 +106,8 @@ export class ContinuousBackup {
     for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
       if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
       try {
-        // Verify the store's owner again: the prefix may have been emptied, and claimed by another cluster.
+        // Verify the object store's owner again: its key prefix may have been emptied and then claimed by another
+        // cluster.
         await stores.own()
         await collector.collect()
       } catch (error) {

@@ -28,7 +28,9 @@ export class CutCatalog {
   readonly packSizes = new Map<string, number>()
   readonly #term: ControllerTerm
   readonly #entries = new Map<string, Entry>()
-  /** For each data object, the first and last sequence of the restore points that use it, which are consecutive. */
+  /**
+   * For each data object, the numbers of the first and last restore point that use it. All those in between use it too.
+   */
   readonly #packSpans = new Map<string, { first: number; last: number }>()
   #lastSequence = 0
   #firstOwnKey: string | null = null
@@ -84,8 +86,9 @@ export class CutCatalog {
   }
 
   /**
-   * Lists the restore points in the store. Resolves with the keys of those that an earlier controller's late PUT has
-   * added before this term's newest: garbage collection never protected their objects. Rejects with StoreError.
+   * Lists the restore points in the store. Resolves with the keys of those that an earlier controller stored late, and
+   * that sort before this term's newest. They must be deleted, because garbage collection never protected their
+   * objects. Rejects with StoreError.
    */
   async refresh(): Promise<string[]> {
     const previousCuts = this.cuts

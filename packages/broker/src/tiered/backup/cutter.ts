@@ -92,7 +92,10 @@ export class Cutter {
     this.#lostPacks.add(key)
   }
 
-  /** Tries once to take a restore point. Resolves with its monotonic start time once it is stored and recorded. */
+  /**
+   * Tries once to take a restore point. Resolves with its monotonic start time once it is in the object store and
+   * recorded in the metadata.
+   */
   take(): Promise<number> {
     this.#isAttemptRunning = true
     return this.#runAttempt().finally(() => {

@@ -29,7 +29,10 @@ export interface PackUsage {
 export class PackRecycler {
   readonly #term: Pick<ControllerTerm, 'clock' | 'settings'>
   readonly #catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>
-  /** The current sweep. `chosen` has the objects already tried, so a failed rewrite uses the byte budget only once. */
+  /**
+   * The current periodic rewrite of old objects. `chosen` has the objects already tried, so that a failed rewrite
+   * counts against SWEEP_BYTES_PER_CUT only once.
+   */
   #sweep = { beganMs: Number.NEGATIVE_INFINITY, belowKey: '', chosen: new Set<string>() }
 
   constructor(term: Pick<ControllerTerm, 'clock' | 'settings'>, catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>) {

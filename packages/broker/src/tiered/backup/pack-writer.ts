@@ -35,7 +35,10 @@ export interface PackRange {
   readonly purgeLimit: number
 }
 
-/** One extent (uploaded part) of a range, or an error. Extents are contiguous from its start, but may not cover it. */
+/**
+ * One extent (uploaded part) of a range, or an error. A range's extents follow each other from its start without gaps,
+ * but may stop before its end.
+ */
 export interface PackedRange {
   /** The index of the range in the request. */
   readonly range: number
@@ -176,7 +179,10 @@ function readBatches(replica: Replica, fromOffset: number, { untilOffset, leader
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
 }
 
-/** Whether the gap at `offset` is real. If the batches around it overlap, one has a corrupt base offset instead. */
+/**
+ * Whether the log really has an offset gap at `offset`. If the batches around it overlap, one has a corrupt base
+ * offset.
+ */
 function isGap({ log }: Replica, offset: number): boolean {
   try {
     log.checkOrder(offset)

@@ -4,9 +4,12 @@ import type { PartitionEnd } from './backup-source.ts'
 
 /** Extents (uploaded byte ranges) of this size or more are never merged. */
 const MERGEABLE_BYTES_MAX = 4 * 1024 * 1024
-/** An extent is merged with the later ones once they are this many times larger, so sizes grow by a factor of 4. */
+/**
+ * An extent is merged with the extents after it once their total size is this multiple of its own. So a merge at least
+ * quadruples its size.
+ */
 const MERGE_RATIO = 3
-/** Extents are rewritten when they exceed twice the log's size by this much. */
+/** The log is uploaded again in full when its extents' total size exceeds twice the log's size by this much. */
 const REWRITE_SLACK_BYTES = 16 * 1024
 /** For this many restore points after a failed log read, uploaded extents are not read from the log again. */
 const UNREADABLE_CUTS = 100
@@ -105,7 +108,10 @@ export class PartitionBackup {
     )
   }
 
-  /** How far compaction may purge tombstones before the log from `fromOffset` is inconsistent with earlier extents. */
+  /**
+   * The offset up to which compaction may have removed tombstones for an upload from `fromOffset` to be valid. Beyond
+   * it, earlier extents could have a record whose tombstone the backup never gets.
+   */
   purgeLimitAt(fromOffset: number): number {
     return Math.max(fromOffset, this.#purgedOffset)
   }
@@ -204,7 +210,8 @@ export class PartitionBackup {
   }
 
   #moveBounds(log: LogState): void {
-    // A new leader's log may start earlier. If compacted, skip those records: the backup may lack their tombstones.
+    // A new leader's log may start before the backup does. In a compacted log, skip those earlier records, because the
+    // backup may lack their tombstones.
     const startOffset = log.isCompacted ? Math.max(log.startOffset, this.#startOffset) : log.startOffset
     const firstOffset = Math.min(this.#startOffset, this.#extents[0]?.baseOffset ?? Infinity)
     const newRanges = [

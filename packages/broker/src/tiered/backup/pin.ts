@@ -3,7 +3,10 @@
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaPin } from '../../replica/replica-state.ts'
 
-/** How long a pin protects records from cleanup. Repeated failed attempts do not delay retention any longer. */
+/**
+ * How long a backup attempt protects records from retention and compaction. Retries of a failed attempt do not extend
+ * the protection from retention.
+ */
 export const PIN_MS = 120_000
 
 export class BackupPin implements ReplicaPin {
@@ -16,7 +19,7 @@ export class BackupPin implements ReplicaPin {
   readonly #retainUntilMs: number
   readonly #keepTombstonesUntilMs: number
 
-  /** Pins the records from `keptOffset` to the current high watermark. */
+  /** Protects the records from `keptOffset` to the current high watermark from retention and compaction. */
   constructor(attemptId: string, replica: Replica, keptOffset: number) {
     const { pin: previous, clock } = replica
     this.#attemptId = attemptId
@@ -32,7 +35,10 @@ export class BackupPin implements ReplicaPin {
     this.#keepTombstonesUntilMs = isStuck ? previous.#keepTombstonesUntilMs : this.#expiryMs
   }
 
-  /** Whether this attempt's pin is still active, so that compaction has used no record beyond the pinned offsets. */
+  /**
+   * Whether this backup attempt still protects the log, so that compaction has not replaced a record with one beyond
+   * the backup's end offset.
+   */
   static isActive({ pin }: Replica, attemptId: string): boolean {
     return pin instanceof BackupPin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
   }

@@ -88,7 +88,7 @@ function cutRequests(
     withDeadline: async requests =>
       (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(timeoutError),
     async readEnds(partitions) {
-      // After the deadline, this request would overwrite the next attempt's pins (its protection from log cleanup).
+      // After the deadline, this request would overwrite the offsets that the next attempt protects from log cleanup.
       if (isReleased) throw timeoutError
       return pinEnds(options, partitions, pendingCommits)
     },
@@ -114,7 +114,7 @@ async function pauseCommits(
 ): Promise<readonly PendingCommit[]> {
   const { shards, pendingCommits } = await term.call(brokerId, 'holdForCut', attemptId)
   requireLoaded(expectedPartitions, shards)
-  // A former coordinator's pending commits may have been completed, and followed by other transactions.
+  // Reject a former coordinator's pending commits: the new one may have completed them and begun other transactions.
   if (shards.length > expectedPartitions.length)
     throw new Error(`broker ${brokerId} still has a transaction coordinator that has moved`)
   return pendingCommits

@@ -1,8 +1,9 @@
-// Stores the remote segments of a restore point as runs of consecutive sequence numbers, usually one per partition.
+// Stores the remote segments of a restore point as runs of consecutive `sequence` values, usually one run per
+// partition. A segment's `sequence` is the remote log's change counter at the time of its upload.
 import type { Cut, PartitionId } from '@streambus/tiered-storage'
 import type { RemoteTable } from '../../metadata/remote-table.ts'
 
-/** By topic id and partition index: the first and last sequence of each run. */
+/** By topic id and partition index: the `sequence` of the first and the last segment of each run. */
 export type SegmentRuns = ReadonlyMap<string, ReadonlyMap<number, readonly number[]>>
 
 /** The compact form for retained restore points. By topic id: (partition, first sequence, last sequence) triples. */

@@ -88,7 +88,10 @@ export function compareAvro(reader: AvroType, writer: AvroType): readonly Findin
   return findings.map(finding => ({ ...finding, path: finding.path || '/' }))
 }
 
-/** Estimates the cost of comparing a type's members, in work-limit steps. Symbols and aliases need only a lookup. */
+/**
+ * Estimates the cost of comparing a type's members, which counts towards the comparison's work limit. A field costs 1;
+ * an enum symbol or an alias costs 1/8, because it needs only a lookup.
+ */
 function sizeOf(type: AvroType): number {
   if (!isNamed(type)) return 0
   const fields = type.kind === 'record' ? type.fields.reduce((sum, { aliases }) => sum + 1 + aliases.length / 8, 0) : 0

@@ -87,7 +87,8 @@ class Decoder {
   #formatBytes(type: AvroType, bytes: Buffer): string {
     const logicalType = logicalTypeOf(type)
     const text = bytes.toString(this.#style === 'plain' ? 'hex' : 'latin1')
-    // Print a decimal's value if its raw bytes look like a number: the bytes "12" (125.94) would re-encode as 12.
+    // The `avro` style prints a decimal as raw bytes, unless they look like a number: the bytes "12" mean 125.94 at
+    // scale 2, but the encoder would read that string as the number 12.
     if (
       logicalType?.kind === 'decimal' &&
       bytes.length <= DECIMAL_BYTES_MAX &&

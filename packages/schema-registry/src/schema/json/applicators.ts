@@ -28,7 +28,8 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     return (value, run, evaluatedKeys) => {
       const parts = branches(value, run)
       const passes = (part: Check): boolean => evaluateBranch(part, value, run, evaluatedKeys) !== 'invalid'
-      // Every passing branch marks properties as evaluated, so none may be skipped when those are collected.
+      // The `unevaluated*` keywords need the keys that each passing branch has evaluated, so check all branches when
+      // `evaluatedKeys` is being collected.
       const isValid = evaluatedKeys === null ? parts.some(passes) : parts.filter(passes).length > 0
       return isValid ? null : fail('must match a schema in anyOf')
     }

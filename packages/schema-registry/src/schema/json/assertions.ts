@@ -19,7 +19,7 @@ const TYPE_PREDICATES: ReadonlyMap<Json, (value: Json) => boolean> = new Map<Jso
 export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
   type(argument, { schema }) {
     const names = isArray(argument) ? argument : [argument]
-    // OpenAPI's `nullable` is common in generated schemas.
+    // Also accept null if OpenAPI's `nullable` is set, because generated schemas often use that keyword.
     const tests = [...names, ...(schema['nullable'] === true ? ['null'] : [])].flatMap(
       name => TYPE_PREDICATES.get(name) ?? []
     )
@@ -106,7 +106,7 @@ function boundCheck(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | nul
   }
 }
 
-/** The exact order of two numbers that round to the same double. */
+/** Compares two numbers as exact decimals. Needed when both round to the same double. */
 function exactOrder(value: Json, limit: Json): number {
   const [left, right] = [toDecimal(value), toDecimal(limit)]
   return left === null || right === null ? 0 : compareDecimals(left, right)

@@ -35,7 +35,10 @@ export class Patterns {
   readonly #compiledPatterns = new Map<string, RE2JS | null>()
   #totalSize = 0
 
-  /** Returns null if RE2 cannot compile the pattern, or if an unvalidated schema exceeds TOTAL_SIZE_MAX. */
+  /**
+   * Returns null if RE2 cannot compile the pattern, or once the patterns together exceed TOTAL_SIZE_MAX. The latter
+   * happens only in a schema that skipped `checkPatterns`.
+   */
   get(source: string): RE2JS | null {
     if (!this.#compiledPatterns.has(source)) {
       this.#totalSize += sizeOf(source) ?? 0

@@ -44,7 +44,10 @@ export class ParsedProto implements ParsedSchema {
     return (this.#canonical ??= printProto(this.types.file))
   }
 
-  /** A schema sent as a descriptor keeps the map entry messages that affect its serializer's message indexes. */
+  /**
+   * If the client sent a descriptor, map entry messages that precede another nested message are kept, because the
+   * client's serializer identifies a message by its position.
+   */
   normalized(): string {
     return printProto(normalizeProto(this.types, this.#isDescriptor ? 'trailing' : 'all'))
   }

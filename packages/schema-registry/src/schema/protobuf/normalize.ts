@@ -9,7 +9,10 @@ import {
 } from './model.ts'
 import { type ProtoTypes, qualifiedName } from './types.ts'
 
-/** Messages and enums keep their order, on which message indexes depend. `entries` is the mode of `foldEntries`. */
+/**
+ * Messages and enums keep their order, because a record identifies its message type by position. `entries` selects
+ * which map entry messages become `map<…>` syntax (see `foldEntries`).
+ */
 export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): ProtoFile {
   const { file } = types
   const imports = new Map(file.imports.map(item => [item.path, item]))

@@ -93,7 +93,10 @@ export class OptionCodec {
     return writer.finish()
   }
 
-  /** Decodes options in field number order and merges split messages, so that equal options give equal entries. */
+  /**
+   * Decodes options in field number order, and merges multiple occurrences of a singular message field, so that
+   * different encodings of the same options give the same result.
+   */
   #read(members: Members, bytes: Uint8Array, depth: number): Entries {
     if (depth > DEPTH_MAX) throw new RangeError(`an option is nested more than ${DEPTH_MAX} levels deep`)
     const reader = new BinaryReader(bytes)

@@ -114,7 +114,7 @@ function readField(
     return readMessage(group, reader, { end: 0, group: field.number })
   }
   const fieldType = field.map === null ? scope.types.find(field.type, scope.fullName) : undefined
-  // The type is from an import that is not registered.
+  // Skip a value that cannot be validated because its type comes from an unregistered import.
   if (field.map === null && fieldType === undefined && !SCALARS.includes(field.type))
     return skipValue(reader, wireType, field.number)
   // In Protobuf Editions, `features.message_encoding = DELIMITED` encodes a message field as a group.

@@ -10,7 +10,7 @@ export interface Rule<Subject> {
   readonly text: (reader: string, writer: string) => string
 }
 
-/** A field whose number only one of the two messages has. */
+/** A field whose number exists in the reader's message or the writer's message, but not in both. */
 export interface UnpairedField {
   readonly side: keyof Pair<unknown>
   readonly field: Field
@@ -37,7 +37,10 @@ export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
   }
 ]
 
-/** For one of the reader's oneofs: how many plain fields and oneofs of the writer its members come from. */
+/**
+ * Where the writer declares the fields of a reader's oneof: how many are outside any oneof, and how many distinct
+ * oneofs contain the rest.
+ */
 export interface OneOfSources {
   readonly plainFields: number
   readonly oneOfs: number
@@ -69,7 +72,7 @@ const ENCODINGS: ReadonlyMap<string, string> = new Map(
   }).flatMap(([encoding, types]) => types.map(type => [type, encoding] as const))
 )
 
-/** The rules for two values with the same field number. At most one row applies. */
+/** The rules for a reader's and a writer's field with the same number. At most one rule applies. */
 export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
   {
     rule: 'FIELD_SCALAR_KIND_CHANGED',

@@ -27,7 +27,7 @@ export class Scope {
   readonly fullName: string
   /** The scope's message, or null if the scope is the whole file. */
   readonly message: ProtoMessage | null
-  /** One scope for each message of a schema, because the comparison recognizes a cycle by identity. */
+  /** Caches one Scope per message, because the comparison detects recursive types by object identity. */
   readonly #scopes: Map<ProtoMessage, Scope>
 
   constructor(

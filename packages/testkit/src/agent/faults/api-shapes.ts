@@ -66,7 +66,7 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
     topics: ['dirs', 'topics'],
     results: ['results']
   },
-  // Before version 3, only a log directory has an error code.
+  // Before version 3 there is no top-level error code, so add one log directory entry to carry the error.
   DescribeLogDirs: { lists: { results: () => [{}] } },
   CreatePartitions: byTopic('topics', 'results'),
   DeleteGroups: { lists: { results: 'groupsNames' } },

@@ -56,7 +56,10 @@ export function clusterFaultCommands(context: AgentContext) {
       const isReassigning = adding.length + removing.length > 0
       return { leader, partitionEpoch, replicas, isr, isReassigning, isLocalLeader }
     },
-    /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
+    /**
+     * Reorders the replicas and elects the first as leader, so that a later preferred leader election does not undo the
+     * move. Resolves with a description of the outcome.
+     */
     async electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string> {
       const { send } = admin()
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }]
@@ -74,7 +77,10 @@ export function clusterFaultCommands(context: AgentContext) {
 
 function coordinatorCommands({ parts }: AgentContext) {
   return {
-    /** Finds the key's internal topic partition. Creates the topic if needed, and returns null if that fails. */
+    /**
+     * Finds the internal topic partition that a group id or transactional id maps to. Creates the topic if needed, and
+     * returns null if that fails.
+     */
     async coordinatorPartition({ type, key }: CoordinatorKey) {
       const { topic, runtime } = parts().coordinators[type]
       await topic.ensure()
@@ -106,12 +112,15 @@ function coordinatorCommands({ parts }: AgentContext) {
         ] as const
         return { records, response: { epoch } }
       }),
-    /** Lets the coordinator compute new targets once all members are revoking their partitions, or if `isForced`. */
+    /**
+     * Bumps the group epoch to trigger a new target assignment, once all members are revoking their partitions or if
+     * `isForced`. Resolves with false if the caller must retry.
+     */
     finishRebalance: (groupId: string, epoch: number, isForced: boolean) =>
       parts().coordinators.groups.runtime.execute<boolean>(groupId, shard => {
         const group = shard.find(groupId)
         if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], response: true }
-        // A static member that has left, with a negative epoch, sends no heartbeats.
+        // Do not wait for a static member that has left (negative epoch), because it sends no heartbeats.
         const hasUnrevoked = [...group.members.values()].some(
           member => member.memberEpoch >= 0 && member.assigned.size > 0
         )

@@ -33,7 +33,7 @@ export class FaultAgent {
   }
   readonly commands = {
     setFaults: async (state: FaultState) => this.#apply(state),
-    /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
+    /** Sends the responses that this fault rule is delaying; with `andOlder`, also those of all older rules. */
     endDelays: async (ruleId: number, andOlder: boolean) =>
       andOlder ? this.#requests.endDelaysUpTo(ruleId) : this.#requests.endDelay(ruleId),
     requests: async (filter: RequestFilter) => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })

@@ -12,7 +12,7 @@ export interface Injection extends Omit<ErrorSpec, 'isPerTopic'> {
   readonly names: TopicNameResolver
 }
 
-/** Whether the error can apply. A topic error cannot if the request has no topic, such as an idle ShareFetch. */
+/** Whether the error can be injected. A topic-level error needs a request with topics, unlike an idle ShareFetch. */
 export function canInjectError(request: Struct, { api, version, error }: Omit<ErrorSpec, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0

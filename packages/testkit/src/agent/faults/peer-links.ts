@@ -9,7 +9,10 @@ export class PeerLinks {
   /** The inter-broker addresses of the unreachable brokers, by node id. */
   #unreachablePeers: ReadonlyMap<number, string> = new Map()
   readonly #outboundSockets = new Map<Socket, string>()
-  /** Follower connections by node id. The leader closes them, because followers replace their socket objects. */
+  /**
+   * Incoming follower connections by node id. The leader must close these, because a follower moves its connection to a
+   * new socket object, which its `#outboundSockets` does not track.
+   */
   readonly #followers = new Map<number, HookContext['exchange']>()
 
   setUnreachable(unreachablePeers: ReadonlyMap<number, string>): void {

@@ -142,7 +142,7 @@ export class RequestFaults {
     if (rules.some(({ kind }) => kind === 'disconnect')) {
       return errorResponse(request, { ...baseOptions, error: 'NETWORK_EXCEPTION', isPerTopic: false })
     }
-    // With acks=1 the handler would return before the write is committed.
+    // Upgrade acks=1 to acks=all, so that the write is committed before its response is dropped.
     const mustCommit = request['acks'] === 1 && rules.some(({ kind }) => kind === 'dropResponse')
     let serve: HandleRequest = async subrequest =>
       handler.handle(mustCommit ? { ...subrequest, acks: -1 } : subrequest, context)

@@ -10,7 +10,7 @@ export interface TopicPool {
 }
 
 interface PoolSplit {
-  /** The index of the pool that this one was split from by the subscription of `members`; 0 for the root. */
+  /** The index of the parent pool; 0 for the root. This pool has the parent's topics that `members` subscribe to. */
   readonly parent: number
   readonly members: readonly number[]
 }

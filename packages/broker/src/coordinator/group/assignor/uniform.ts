@@ -29,7 +29,10 @@ function assignHomogeneous(builder: AssignmentBuilder): void {
   assignRoundRobin(builder, quotas)
 }
 
-/** Computes each member's partition count. The remainder goes first to members above the minimum, to avoid moves. */
+/**
+ * Computes how many partitions each member gets. If they do not divide evenly, the extra partitions go first to members
+ * that already own more than the minimum, to avoid moves.
+ */
 function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
   const minQuota = Math.floor(slots / loads.length)
   let remainder = slots % loads.length
@@ -78,7 +81,10 @@ function assignRoundRobin(builder: AssignmentBuilder, quotas: Int32Array): void 
   }
 }
 
-/** Each pass balances every pool separately. Only unusually overlapping subscriptions need more than a few passes. */
+/**
+ * Each pass balances every pool (topics with the same subscribers) separately. Only unusually overlapping subscriptions
+ * need more than a few passes.
+ */
 const PASSES_MAX = 16
 
 /**
@@ -96,7 +102,10 @@ function assignHeterogeneous(builder: AssignmentBuilder): void {
   shiftAlongChains(builder)
 }
 
-/** Sorts pools by most partitions per subscriber, then by fewest subscribers. Later pools even out the imbalance. */
+/**
+ * Sorts topic pools by most partitions per subscriber, then by fewest subscribers. The less constrained pools are
+ * assigned last, so they can even out the members' loads.
+ */
 function mostConstrainedFirst({ pools }: AssignmentBuilder): SlotPool[] {
   const averageLoad = ({ first, end, subscribers }: SlotPool) => (end - first) / subscribers.length
   return pools.toSorted((a, b) => {

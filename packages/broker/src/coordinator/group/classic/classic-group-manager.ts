@@ -38,7 +38,10 @@ export interface MemberIdentity {
 export type JoinReply = (response: JoinResponse) => void
 export type SyncReply = (response: SyncResponse) => void
 
-/** From this JoinGroup version, a new member must first obtain an id, so a lost response leaks no member (KIP-394). */
+/**
+ * From this JoinGroup version, a new member first obtains an id and then joins with it, so a retry after a lost
+ * response does not add a second member (KIP-394).
+ */
 export const KNOWN_MEMBER_ID_VERSION = 4
 /** From this JoinGroup version, the response can make the leader skip the assignment (KIP-814). */
 const SKIP_ASSIGNMENT_VERSION = 9

@@ -240,8 +240,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * KIP-211: retention starts when the group becomes empty, or at a later commit. For a topic without subscribers it
-   * starts at the commit.
+   * Offset retention starts when the group becomes empty or when the offset is committed, whichever is later. For a
+   * topic without subscribers, it starts when the offset is committed (KIP-211).
    */
   retentionStartMs(commitMs: number): number | null {
     if (this.protocolType === null || this.protocolType === '') return commitMs

@@ -99,14 +99,15 @@ function groupEpoch(
   update: MemberUpdate & LazyMembers & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
   const { subscriptionChanged, isMatchChanged, isNew } = update
-  // Epoch 0 means "joining" in a heartbeat, so a group with members must move past it.
+  // Members adopt the group epoch, and member epoch 0 means "joining", so the group epoch must exceed 0.
   let needsEpochBump = subscriptionChanged || isMatchChanged || group.epoch === 0
   const { topicsVersion } = topics
   if (!needsEpochBump && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
   const hash = metadataHash(subscribedNames(update.members().values(), update.regexes), topics)
   const haveTopicsChanged = hash !== group.metadataHash
   needsEpochBump ||= haveTopicsChanged
-  // Cache the check only if nothing changed. An epoch bump may fail to be written, so the next heartbeat checks again.
+  // Mark `topicsVersion` as checked only without an epoch bump: if writing the bump fails, the next heartbeat must
+  // check the topics again.
   if (!needsEpochBump) group.checkedVersion = topicsVersion
   if (!needsEpochBump) return { epoch: group.epoch, reason: null, hash }
   const memberReason: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
@@ -115,8 +116,8 @@ function groupEpoch(
 }
 
 /**
- * Rate-limits target assignments by group size. Their cost grows with the group, and a thousand simultaneous joins
- * would otherwise compute one each. Classic protocol members cannot wait.
+ * The delay until the next target assignment may be computed. It grows with the group, as the computation's cost does;
+ * otherwise a thousand simultaneous joins would each compute one. Classic protocol members cannot wait.
  */
 function nextTargetDelayMs(
   { timing }: GroupContext,

@@ -58,7 +58,7 @@ export class ConsumerGroupManager {
     const response = {
       memberId,
       memberEpoch: member.memberEpoch,
-      // A member that waits for a target assignment sends its next heartbeat when one can be computed.
+      // If the target assignment is delayed, the member sends its next heartbeat as soon as the delay ends.
       heartbeatIntervalMs: waitMs > 0 ? Math.min(waitMs, heartbeatIntervalMs) : heartbeatIntervalMs,
       assignment: isFullHeartbeat(request) || !isSame(before.assigned, member.assigned) ? member.assigned : null
     }
@@ -124,8 +124,8 @@ export function checkGroupSize({ settings }: GroupContext, group: ConsumerGroup,
 }
 
 /**
- * Gives a static member's assignment to its new member id. The assignment epochs are reset, because the id may have
- * been used before and may still have commits in flight.
+ * Gives a static member's assignment to its new member id. The partitions' assignment epochs are reset, because that id
+ * may have been used before and may still have offset commits in flight.
  */
 export function replaceStaticMember(
   existingMember: ConsumerMember,

@@ -37,7 +37,7 @@ export class ConsumerGroup implements Group {
   readonly type = 'consumer'
   readonly isStored = true
   readonly groupId: string
-  /** The last `topicsVersion` at which the metadata hash was found current, or −1. Not persisted. */
+  /** The last `topicsVersion` at which `metadataHash` matched the subscribed topics, or −1. Not persisted. */
   checkedVersion = -1
   readonly #members = new Map<string, ConsumerMember>()
   readonly #memberIdByInstanceId = new Map<string, string>()

@@ -96,7 +96,8 @@ export class MemberTimeouts {
   }
 
   /**
-   * Reports the start or end of a rebalance to the probe. A non-null `reason` means that the group epoch was bumped.
+   * Reports the start or end of a rebalance to `probe`, the observability hooks. A non-null `reason` means that the
+   * group epoch was bumped.
    */
   reportRebalance(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
     const { find, probe } = this.#context
@@ -152,7 +153,8 @@ export class MemberTimeouts {
   }
 }
 
-// The prefix avoids collisions with classic groups. Member ids have no spaces, so this order is unambiguous.
+// The prefix avoids collisions with the timer keys of classic groups. The member id precedes the group id because it
+// has no spaces, which keeps the key unambiguous.
 function timerKey(kind: TimeoutKind, groupId: string, memberId: string): string {
   return `consumer ${kind} ${memberId} ${groupId}`
 }

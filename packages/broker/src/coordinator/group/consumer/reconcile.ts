@@ -52,8 +52,9 @@ interface AssignmentDiff {
 }
 
 /**
- * The member epoch after a revocation. The bump fences the member's earlier commits for partitions that others may now
- * own. It never exceeds the target epoch, so a member that unsubscribed before a new target keeps its epoch.
+ * The member epoch after a revocation. The bump fences the member's earlier offset commits for partitions that others
+ * may now own. The result never exceeds the target epoch, so a member that unsubscribes keeps its epoch until a new
+ * target assignment is computed.
  */
 function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: ReconciliationInput): number {
   return Math.min(memberEpoch + 1, targetEpoch)

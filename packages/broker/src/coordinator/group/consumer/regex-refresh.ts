@@ -147,7 +147,8 @@ export class RegexRefresh {
       const isSame = previousTopics?.length === topics.length && previousTopics.every((name, i) => name === topics[i])
       if (!isSame) changedRegexes.push([text, { topics, version, resolvedMs: nowMs }])
     }
-    // Record the refresh only if nothing changed. Changes may fail to be written, so the next heartbeat checks again.
+    // Mark the refresh as done only if nothing changed: if writing a change fails, the next heartbeat must refresh
+    // again.
     if (changedRegexes.length === 0) this.#lastRefresh.set(group, { version, atMs: nowMs })
     return changedRegexes
   }

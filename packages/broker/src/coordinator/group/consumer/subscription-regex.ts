@@ -49,7 +49,7 @@ export class LazyPatterns {
 
 /** The number of topic names matched per event loop turn. A match takes microseconds, or 0.5 ms at worst. */
 const MATCHES_PER_TURN = 200
-/** The cost of compiling a pattern, counted in matches. */
+/** Compiling a pattern counts as this many matches towards MATCHES_PER_TURN. */
 const COMPILE_COST = 50
 
 export interface MatchingOptions {

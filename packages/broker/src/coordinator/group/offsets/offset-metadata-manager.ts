@@ -34,7 +34,7 @@ export interface OffsetOptions extends GroupContext {
   readonly pending: PendingOffsets
 }
 
-/** The caller must first validate the request against the group. */
+/** Does not validate the member or the group state. Callers must first use the group's `check…` methods. */
 export class OffsetMetadataManager {
   readonly #options: OffsetOptions
 

@@ -49,7 +49,7 @@ export class OrphanedOffsets {
     return this.#writeTombstones()
   }
 
-  /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
+  /** Writes one batch of tombstones for the remaining orphaned offsets. A timer repeats this until none remain. */
   #writeTombstones(): GroupResult {
     const pendingRecords = new Set<OrphanedOffset['committed']>(
       this.#orphans.length === 0 ? [] : this.#pendingOffsets.pendingRecords()

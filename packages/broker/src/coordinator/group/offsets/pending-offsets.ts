@@ -3,14 +3,16 @@ import type { OffsetRecord } from '@streambus/protocol/group-records'
 
 interface PendingOffset {
   readonly record: OffsetRecord
-  /** The commit's position in the log. The later commit wins, regardless of which transaction ends first. */
+  /**
+   * Increases in log order. Of two offset commits for a partition, the later wins, whichever transaction ends first.
+   */
   readonly order: number
 }
 
 /** Offsets of transactions that have not ended, by producer and then by group, topic and partition. */
 export class PendingOffsets {
   readonly #offsetsByProducer = new Map<number, Map<string, PendingOffset>>()
-  /** For each key, the log order of the last change that took effect while transactions were open. */
+  /** By group, topic and partition: the `order` of the last commit or deletion applied while transactions were open. */
   readonly #appliedOrderByKey = new Map<string, number>()
   #order = 0
 

@@ -1,4 +1,4 @@
-// Initializes, resets and deletes the state of share partitions, and serves their leaders' loads and writes.
+// Initializes, resets and deletes share partition state, and handles partition leaders' requests to load or write it.
 
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
@@ -37,8 +37,9 @@ export class ShareStateManager {
   }
 
   /**
-   * Returns the state to a partition leader, and makes that leader its owner. Obsolete pages of in-flight records would
-   * then be valid again, so they are deleted first. In that case the response is null, and the caller must retry.
+   * Returns the share state to a partition leader, and makes that leader its owner. Stored pages of in-flight records
+   * are valid whenever the state has an owner, so pages left from before a reset or deletion are deleted first. In that
+   * case the response is null, and the caller must retry.
    */
   load(request: ShareLoad): GroupResult<ShareLoadResponse | null> {
     const { ownerId, fromSlot } = request
@@ -58,9 +59,11 @@ export class ShareStateManager {
 
   write(write: ShareWrite): GroupResult {
     const state = this.#options.store.get(write)
-    // A partition leader has only one write in flight, so a sequence gap means that its state has diverged.
+    // A partition leader numbers its writes and sends one at a time, so a gap means that its state differs from the
+    // coordinator's.
     if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fencedError()
-    // A retried write still appends a record, because its commit proves to the partition leader that it is not fenced.
+    // A retried write still appends a record. Committing that record proves that this broker is still the coordinator,
+    // and thus that the partition leader is not fenced.
     if (write.sequence <= state.sequence) return { records: [progressRecord(state)], response: undefined }
     return {
       records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)],
@@ -69,8 +72,8 @@ export class ShareStateManager {
   }
 
   /**
-   * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
-   * the topic start at 0, or their first records would be skipped (KAFKA-20742).
+   * Initializes the partitions of `topic` for which the group has no state. Partitions created after the group
+   * subscribed start at offset 0, so that their first records are not skipped (KAFKA-20742).
    */
   initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
     const { groupId } = group
@@ -112,7 +115,7 @@ export class ShareStateManager {
     return batch
   }
 
-  /** Deletes the state of deleted topics and the obsolete pages, one batch per turn of the event loop. */
+  /** Deletes the state of deleted topics and obsolete pages of in-flight records, one batch per event loop turn. */
   sweepSoon(): void {
     this.#options.timers.set(SWEEP_TIMER_KEY, 0, () => {
       const { records } = firstBatch(this.#obsoleteTombstones())

@@ -15,8 +15,9 @@ type StatesByPartition = Map<number, SharePartitionState>
 const EMPTY_MAP: ReadonlyMap<never, never> = new Map<never, never>()
 
 /**
- * Stores in-flight records in pages of up to 64. Pages are valid only while a partition leader owns the state. One
- * record can thus reset or delete a share partition atomically, even if the pages' tombstones need many batches.
+ * Stores a share partition's in-flight records in pages of up to 64. Pages are valid only while a partition leader owns
+ * the state. A single log record that removes the owner thus resets or deletes the share partition atomically, even if
+ * the pages' tombstones need many batches.
  */
 export class ShareStateStore {
   /** The share partition states by group id, topic id and partition. */

@@ -161,7 +161,10 @@ function isAssigned({ assigned }: ShareMember, topics: readonly TopicImage[]): b
   return topics.every(({ id, partitions }) => assigned.get(id)?.length === partitions.length)
 }
 
-/** Backs off, because an auto-created topic appears quickly, but a misspelled name must not cause a heartbeat flood. */
+/**
+ * The heartbeat interval while a subscribed topic is missing. It starts short, because an auto-created topic appears
+ * quickly, and then grows, so that a misspelled name does not cause a flood of heartbeats.
+ */
 function missingTopicIntervalMs(waitedMs: number): number {
   const { min, max } = MISSING_TOPIC_INTERVAL_MS
   return Math.min(max, Math.max(min, Math.floor(waitedMs / 4)))

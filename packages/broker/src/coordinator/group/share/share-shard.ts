@@ -1,4 +1,4 @@
-// The share groups of one shard: routes their records and requests to the membership or to the share state.
+// The share groups of one shard. Routes their records and requests to the classes that manage members and share state.
 
 import type { ShareRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'

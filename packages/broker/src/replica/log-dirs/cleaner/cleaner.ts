@@ -50,7 +50,7 @@ export interface LogCleanerOptions {
   readonly isStalled: (directory: LogDirectory) => boolean
   /** Whether the disk is too full for producers. All dirty logs are then compacted, using at most `spareBytes`. */
   readonly isOutOfSpace: (directory: LogDirectory) => boolean
-  /** The disk space that a round may use now. */
+  /** The disk space that a compaction round may use now. */
   readonly spareBytes: (directory: LogDirectory) => number
   readonly runner: CompactionRunner
   /** The current wall-clock time for computing the age of records and tombstones. */
@@ -76,7 +76,8 @@ export class LogCleaner {
   /** Replicas whose compaction ran out of disk space. Their rounds are limited to `spareBytes` until one completes. */
   readonly #lowSpaceReplicas = new WeakSet<CleanableReplica>()
   /**
-   * Logs that are skipped until the next backoff: their last round failed, or needs a marker that is not durable yet.
+   * Logs that are skipped until the cleaner has backed off: their last compaction round failed, or needs a transaction
+   * marker that is not durable yet.
    */
   readonly #skippedReplicas = new Set<CleanableReplica>()
   /** The earliest tombstone delete horizon after each partition's last compaction, or −1 if there is none. */
@@ -140,7 +141,7 @@ export class LogCleaner {
     this.#skippedReplicas.delete(partition)
     const horizonMs = this.#deleteHorizons.get(partition)
     const time = { nowMs: ageNowMs(), skips: clock.skips, deleteRetentionMs: partition.log.config.deleteRetentionMs }
-    // A round needs a dirty segment, so to remove tombstones the whole log counts as dirty.
+    // Compaction runs only if a segment is dirty, so treat the whole log as dirty if tombstones may have expired.
     let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
     while (!this.#isStopped && !partition.isClosed && !this.#skippedReplicas.has(partition) && !isStalled(logDir)) {
       const round = this.#planRound(partition, logDir, isAllDirty)
@@ -160,7 +161,8 @@ export class LogCleaner {
         if (this.#skippedReplicas.has(partition)) continue
         const round = this.#planRound(partition, logDir)
         const isDue = round !== null && (round.plan.isDue || (isOutOfSpace && round.plan.dirtyBytes > 0))
-        // The part of the log that failed is gone, or the topic is no longer compacted.
+        // Forget an earlier failure if no compaction is due: the failing segments are gone, or the topic is no longer
+        // compacted.
         if (!isDue && !this.#uncleanableLogs.isWaiting(partition)) this.#uncleanableLogs.delete(partition)
         if (round === null) continue
         maxDirtyRatio = Math.max(maxDirtyRatio, round.plan.dirtyRatio)
@@ -231,7 +233,8 @@ export class LogCleaner {
       if (result.outcome !== 'done' || !isComplete || isTruncated() || partition.isClosed || this.#isStopped)
         return false
       if (result.stats.segmentsSkipped > 0) {
-        // The space that this round has freed lets the next round compact more segments.
+        // Segments were skipped for lack of disk space. If this round freed some space, the next can compact more of
+        // them.
         if (log.sizeBytes < sizeBefore) probe.compacted(partition, result.stats, sizeBefore - log.sizeBytes)
         else this.#markUncleanable(partition, noSpaceError(logDir, spareBytes ?? 0), true)
         return true
@@ -317,7 +320,7 @@ export interface CleanerProbe {
   scanned(stats: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
 }
 
-/** The wait doubles with each failure, because a round may read the whole log before it fails again. */
+/** The retry backoff doubles with each failure, because compaction may read the whole log before it fails again. */
 const RETRY_MS_MIN = 60_000
 const RETRY_MS_MAX = 3_600_000
 

@@ -124,7 +124,7 @@ export class LogChecks {
     return totalBytesOf(plannedChecks) < WORKER_BYTES_MIN ? [] : yield* this.#aboveRecoveryPoints(plannedChecks)
   }
 
-  /** Subtracts what lies below each log's recovery point, which is usually most of a large log. */
+  /** Limits each planned check to the bytes above the log's recovery point, usually a small part of a large log. */
   *#aboveRecoveryPoints(plannedChecks: readonly PlannedCheck[]): Generator<void, PlannedCheck[]> {
     const remainingChecks: PlannedCheck[] = []
     for (const log of plannedChecks) {

@@ -20,7 +20,7 @@ function send(message: CheckMessage): void {
   port.postMessage(message)
 }
 
-/** The main thread owns the checkpoints. They must be lowered before the log is modified. */
+/** Asks the main thread, which owns the checkpoints, to lower the recovery point before the log is modified. */
 function lowerRecoveryPoint(path: string, offset: number): void {
   Atomics.store(checkpointResult, 0, 0)
   send({ kind: 'lower', offset })

@@ -18,11 +18,14 @@ export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: B
 /** Loads all subschemas, so that an invalid one is rejected regardless of its position. */
 function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
   budget.spend(node.parts.length)
-  // Skip a self-reference, because the solver assumes that a recursive pair is compatible.
+  // Skip a self-reference: the solver assumes that a recursive pair is compatible, so it would always match.
   return node.parts.map(part => part()).filter(part => part !== node)
 }
 
-/** Compares two combined schemas. Each subschema of the shorter needs a distinct compatible one in the other. */
+/**
+ * Compares two `allOf`, `anyOf` or `oneOf` schemas. Each subschema in the shorter list must be paired with its own
+ * compatible subschema in the other list.
+ */
 export function* compareCombinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
   if (!canReplace(reader, writer)) {
     yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.combinator}`, `has ${writer.combinator}`)

@@ -145,7 +145,10 @@ function contentModel({ additional, unevaluated }: Container): ContentModel {
   return additional === 'open' ? (unevaluated ?? 'open') : additional
 }
 
-/** The first pattern that matches `name` applies. An object with `patternProperties` never counts as open. */
+/**
+ * The content model for the undeclared property `name`; the first matching pattern takes precedence. An open object
+ * counts as closed if it has `patternProperties` and none matches.
+ */
 function contentModelFor(object: JsonObjectNode, name: string, budget: Budget): ContentModel {
   const matchingPattern = object.patterns.find(({ source }) => budget.matches(source, name))
   const model = matchingPattern?.schema ?? contentModel(object)

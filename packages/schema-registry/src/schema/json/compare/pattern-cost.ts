@@ -1,4 +1,4 @@
-// Estimates the worst-case cost of a match from the compiled RE2 program.
+// Estimates the worst-case cost of matching a regular expression, from its compiled RE2 program.
 import type { RE2JS } from 're2js'
 
 /** The compiled program, for which re2js declares no type. An instruction with `runes` consumes one character. */

@@ -9,7 +9,7 @@ const QUERY_STEPS = 2
 /** The cost of comparing a pair of subschemas again. First comparisons count towards the pair limit instead. */
 const RERUN_STEPS = 25
 
-/** Asks whether a pair is compatible. If `path` is set, the findings of the pair are reported below that path. */
+/** Asks whether a pair is compatible. If `path` is set, its incompatibilities are reported with that path prefix. */
 interface Query extends Pair<JsonNode> {
   readonly path?: string
 }
@@ -23,7 +23,10 @@ interface Outcome {
   readonly findings: Finding[]
   /** True if only a yes or no is needed, so that the rule can stop at the first incompatibility. */
   readonly isVerdictOnly: boolean
-  /** `assumed`: running, and a recursive query assumed it compatible. `stale`: it may rely on a wrong assumption. */
+  /**
+   * `assumed`: the comparison is still running, and a recursive query assumed that the pair is compatible. `stale`: the
+   * result may depend on such an assumption that proved wrong, so it must be computed again.
+   */
   state: 'running' | 'assumed' | 'done' | 'stale'
 }
 
@@ -31,7 +34,7 @@ interface Frame {
   readonly query: Query
   readonly rule: Rule
   readonly outcome: Outcome
-  /** The number of pairs that had been found compatible when this pair started. */
+  /** The length of `#compatibleOutcomes` when the comparison of this pair started. */
   readonly compatibleBefore: number
 }
 
@@ -62,7 +65,7 @@ export class Solver {
     return lastFindings
   }
 
-  /** Returns the findings of a finished pair. For a new pair it pushes a frame, and `#finish` returns the findings. */
+  /** Returns a pair's cached findings, or pushes a frame to compare the pair; `#finish` then returns the findings. */
   #start(query: Query): readonly Finding[] {
     this.#budget.spend(QUERY_STEPS)
     const isVerdictOnly = query.path === undefined || this.#stack.at(-1)?.outcome.isVerdictOnly === true
