@@ -6,7 +6,7 @@ export interface RemoteSegment {
   readonly baseOffset: number
   /** The offset after the segment's last record. */
   readonly endOffset: number
-  /** The object's key is built from `baseOffset`, `sequence` and `nonce`. */
+  /** The remote log's change counter when the upload began. With `baseOffset` and `nonce`, it forms the object key. */
   readonly sequence: number
   readonly nonce: number
   /** The size of the batches. The index follows them in the object. */
@@ -15,7 +15,7 @@ export interface RemoteSegment {
   /** The largest record timestamp or, if no record has one, the time of the last append. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
-  /** After a restore, the source URLs of the object until this cluster has copied it. */
+  /** After a restore, the URLs of the source object stores, until the segment is copied to this cluster's store. */
   readonly origin?: string
 }
 
@@ -24,7 +24,7 @@ export interface RemoteBounds {
   readonly startOffset: number
   /** The offset after the last segment. Equals `startOffset` if there are no segments. */
   readonly endOffset: number
-  /** Increases whenever `endOffset` changes, which invalidates every upload that began earlier. */
+  /** A counter that increases whenever `endOffset` changes. Uploads that began at a lower value are rejected. */
   readonly sequence: number
   /** The leader epoch that last advanced `endOffset`. The leader of a later unclean election may have diverged. */
   readonly leaderEpoch: number

@@ -9,6 +9,8 @@ import {
   type DeleteTopicsResponse,
   deleteTopicsApi,
   metadataApi,
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
   ZERO_UUID
 } from '@streambus/protocol'
 import type { ConfigChange } from './configs.ts'
@@ -50,8 +52,8 @@ export async function liveBrokerCount(sender: Sender): Promise<number> {
 }
 
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
-  '__consumer_offsets',
-  '__transaction_state',
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
   '__share_group_state',
   '__cluster_metadata'
 ])

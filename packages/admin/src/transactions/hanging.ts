@@ -6,6 +6,7 @@ import {
   Errors,
   errorByCode,
   type MetadataResponse,
+  TRANSACTIONS_TOPIC,
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
@@ -20,8 +21,7 @@ import {
   listTransactions,
   type OfflinePartition,
   offlinePartitionsIn,
-  offlineText,
-  STATE_TOPIC
+  offlineText
 } from './transactions.ts'
 
 const PARTITIONS_PER_REQUEST = 500
@@ -131,8 +131,9 @@ async function requireDescribeAccess(cluster: ClusterClient): Promise<void> {
   const detail = 'the Describe ACL is required to distinguish open transactions from hanging ones'
   const hidden = transactionStates.find(({ errorCode }) => errorCode === idDenied.code)
   if (hidden !== undefined) throw new BrokerError(idDenied, `transactional id ${hidden.transactionalId}`, detail)
-  const { topics } = await cluster.retry(() => cluster.metadata([STATE_TOPIC]))
-  if (topics[0]?.errorCode === topicDenied.code) throw new BrokerError(topicDenied, `topic ${STATE_TOPIC}`, detail)
+  const { topics } = await cluster.retry(() => cluster.metadata([TRANSACTIONS_TOPIC]))
+  if (topics[0]?.errorCode === topicDenied.code)
+    throw new BrokerError(topicDenied, `topic ${TRANSACTIONS_TOPIC}`, detail)
 }
 
 function openTransactions(

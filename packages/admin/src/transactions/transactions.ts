@@ -6,12 +6,11 @@ import {
   Errors,
   errorByCode,
   listTransactionsApi,
-  type MetadataResponse
+  type MetadataResponse,
+  TRANSACTIONS_TOPIC
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { printable } from '../format.ts'
-
-export const STATE_TOPIC = '__transaction_state'
 
 export interface ListedTransaction {
   readonly transactionalId: string
@@ -60,7 +59,7 @@ export async function listTransactions(
 ): Promise<TransactionList> {
   const request = { stateFilters: [...states], producerIdFilters: [...producerIds] }
   return cluster.retry(async () => {
-    const { topics } = await cluster.metadata([STATE_TOPIC])
+    const { topics } = await cluster.metadata([TRANSACTIONS_TOPIC])
     // Request the brokers separately: a Metadata response with topics may still list a recently fenced broker.
     const { brokers } = await cluster.metadata([])
     const entries: ListedTransaction[] = []

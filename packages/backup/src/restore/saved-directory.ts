@@ -1,4 +1,4 @@
-// Reads a cluster backup from its directory, and checks its files on the way.
+// Reads a cluster backup from its directory, and verifies the checksums of its files.
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { type Disk, readWhole } from '@streambus/base'

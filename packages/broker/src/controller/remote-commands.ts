@@ -18,8 +18,8 @@ type Controller = Pick<Commands, 'image' | 'execute'>
 
 export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
   | /**
-     * Adds a segment uploaded to `storeId`. Its `sequence` must equal the remote log's change counter (initially 0).
-     */
+   * Adds a segment uploaded to `storeId`. Its `sequence` must equal the remote log's change counter (initially 0).
+   */
   { readonly kind: 'append'; readonly storeId: string; readonly segment: RemoteSegment }
   /** Deletes the records below `offset`, which may exceed the remote log's end offset. */
   | { readonly kind: 'trim'; readonly offset: number }

@@ -10,7 +10,7 @@ export interface RemoteLogRecord extends RemoteBounds {
   readonly topicId: string
   readonly index: number
   readonly added: readonly RemoteSegment[]
-  /** Restored segments that begin below this offset are now in this cluster's object store, so `origin` is removed. */
+  /** After a restore, segments below this offset are now in this cluster's object store, and lose their `origin`. */
   readonly copiedOffset?: number
 }
 

@@ -1,13 +1,13 @@
 // Streams a large response in chunks, and reads each chunk only after the previous one is written.
 import type net from 'node:net'
 import type { MessagePart } from '@streambus/protocol'
+import type { ConnectionScheduler } from './connection-scheduler.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import type { ConnectionScheduler } from './turns.ts'
 
 export interface ChunkWriterOptions {
   readonly socket: net.Socket
   readonly parts: readonly MessagePart[]
-  readonly turns: ConnectionScheduler
+  readonly scheduler: ConnectionScheduler
   readonly clock: RequestClock
   /** Called after each chunk, with the duration of its write. */
   readonly onChunkWritten: (tookMs: number) => void
@@ -73,7 +73,7 @@ export class ChunkWriter {
 
   #onWritten(completedPart: MessagePart | null, error?: Error | null): void {
     this.#isWriting = false
-    const { parts, turns, clock, onChunkWritten, onEnd } = this.#options
+    const { parts, scheduler, clock, onChunkWritten, onEnd } = this.#options
     if (error) this.#isClosed = true
     if (this.#isClosed) return onEnd(error ?? null)
     if (completedPart !== null && !Buffer.isBuffer(completedPart)) completedPart.release()
@@ -84,9 +84,9 @@ export class ChunkWriter {
     if (this.#partIndex === parts.length) {
       this.#isClosed = true
       onEnd(null)
-    } else if (nowMs - this.#sliceBeganMs < turns.sliceMs) this.resume()
+    } else if (nowMs - this.#sliceBeganMs < scheduler.sliceMs) this.resume()
     else
-      turns.next(() => {
+      scheduler.next(() => {
         this.#sliceBeganMs = clock.refresh()
         this.resume()
       })

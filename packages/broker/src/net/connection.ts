@@ -4,13 +4,13 @@ import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/b
 import type { Session } from '../security/session.ts'
 import { type Acceptor, adopt } from './acceptor.ts'
 import type { ConnectionProbe } from './connection-probe.ts'
+import type { ConnectionScheduler } from './connection-scheduler.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { Outbox, type OutboxOwner } from './outbox.ts'
 import type { ExecuteRequest, NetworkErrorReason, NormalCloseReason, RequestIdentity } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import type { ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { ConnectionScheduler } from './turns.ts'
 
 /** The `detail` of a connection that the client closed. */
 export const CLOSED_BY_PEER = 'closed by the peer'
@@ -33,7 +33,7 @@ export interface SharedConnectionOptions {
   readonly budget: MemoryBudget
   readonly responseMemory: ResponseMemoryLimit
   /** Divides event loop time among the connections of all listeners in the process. */
-  readonly turns: ConnectionScheduler
+  readonly scheduler: ConnectionScheduler
 }
 
 export interface ConnectionOptions extends SharedConnectionOptions {
@@ -89,7 +89,7 @@ export class Connection implements OutboxOwner {
       socket: this.#socket,
       owner: this,
       budget: options.responseMemory,
-      turns: options.turns,
+      scheduler: options.scheduler,
       clock: options.clock,
       bytesOut: count => options.probe.bytesOut(count)
     })
@@ -259,15 +259,15 @@ export class Connection implements OutboxOwner {
     const exchange = this.#outbox.enqueue(this.#lastActivityMs)
     this.#options.execute(frame, this.#options.session, exchange)
     if (this.#isClosed) return false
-    const { clock, turns } = this.#options
-    if (clock.since(this.#sliceBeganMs) > turns.sliceMs) this.#waitForTurn()
+    const { clock, scheduler } = this.#options
+    if (clock.since(this.#sliceBeganMs) > scheduler.sliceMs) this.#waitForTurn()
     return !this.#mustPause()
   }
 
   #waitForTurn(): void {
     if (this.#isWaitingForTurn) return
     this.#isWaitingForTurn = true
-    this.#options.turns.next(() => {
+    this.#options.scheduler.next(() => {
       this.#isWaitingForTurn = false
       this.#sliceBeganMs = this.#options.clock.refresh()
       this.#resumeReading()

@@ -246,7 +246,7 @@ export class Listener {
         pool: this.#options.pool,
         budget: this.#options.budget,
         responseMemory: this.#options.responseMemory,
-        turns: this.#options.turns,
+        scheduler: this.#options.scheduler,
         frameBytesMax: limits.frameBytesMax,
         inFlightMax: limits.inFlightMax,
         clock: this.#options.requestClock,

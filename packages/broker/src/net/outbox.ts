@@ -3,10 +3,10 @@ import type net from 'node:net'
 import { AssertionError } from '@streambus/base'
 import type { MessagePart } from '@streambus/protocol'
 import { ChunkWriter } from './chunk-writer.ts'
+import type { ConnectionScheduler } from './connection-scheduler.ts'
 import type { Exchange, NetworkErrorReason, RequestIdentity, SentListener } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { ConnectionScheduler } from './turns.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
 const BACKPRESSURE_BYTES = 256 * 1024
@@ -32,7 +32,7 @@ export interface OutboxOptions {
   readonly socket: net.Socket
   readonly owner: OutboxOwner
   readonly budget: ResponseMemoryLimit
-  readonly turns: ConnectionScheduler
+  readonly scheduler: ConnectionScheduler
   readonly clock: RequestClock
   /** Reports the bytes of responses that were completely written. */
   readonly bytesOut: (count: number) => void
@@ -289,10 +289,10 @@ export class Outbox implements Evictable {
   }
 
   #beginStream(response: PendingResponse, flushedMs: number): void {
-    const { socket, turns, clock } = this.#options
+    const { socket, scheduler, clock } = this.#options
     this.#chunkWriter = new ChunkWriter({
       socket,
-      turns,
+      scheduler,
       clock,
       parts: response.parts ?? [],
       onChunkWritten: tookMs => this.#onWriteCompleted(tookMs),

@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { type Acceptor, adopt } from '../../src/net/acceptor.ts'
+import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
 import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { ConnectionScheduler } from '../../src/net/turns.ts'
 import { Authentication } from '../../src/security/sasl/authentication.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
@@ -190,8 +190,8 @@ test.for([
 test('a connection yields the event loop after 4 ms', async () => {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
-  const turns = new ConnectionScheduler()
-  const next = vi.spyOn(turns, 'next')
+  const scheduler = new ConnectionScheduler()
+  const next = vi.spyOn(scheduler, 'next')
   const yieldsBefore: number[] = []
   const execute: ExecuteRequest = (bytes, _peer, exchange) => {
     yieldsBefore.push(next.mock.calls.length)
@@ -199,7 +199,7 @@ test('a connection yields the event loop after 4 ms', async () => {
     clock.read()
     exchange.respond([frame('response')])
   }
-  const { socket, received } = await connect((await listen(execute, {}, clock, { turns })).port)
+  const { socket, received } = await connect((await listen(execute, {}, clock, { scheduler })).port)
   socket.write(Buffer.concat(['4', '0.01', '0'].map(frame)))
   await received(3)
   expect(yieldsBefore).toEqual([0, 0, 1])

@@ -6,12 +6,12 @@ import { nodeClock } from '@streambus/base/node'
 import { Framer } from '@streambus/protocol'
 import { afterEach } from 'vitest'
 import type { ConnectionProbe } from '../../src/net/connection-probe.ts'
+import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { ConnectionScheduler } from '../../src/net/turns.ts'
 
 const LIMITS: ListenerLimits = {
   connectionsMax: 100,
@@ -76,7 +76,7 @@ export async function listen(
     pool: new BufferPool(1 << 22),
     budget: new MemoryBudget(1 << 26),
     responseMemory,
-    turns: new ConnectionScheduler(),
+    scheduler: new ConnectionScheduler(),
     log: {
       opened() {},
       closed: (_peer, { detail }) => void (detail === 'closed by the peer' || reasons.push(detail)),

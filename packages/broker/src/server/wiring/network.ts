@@ -9,6 +9,7 @@ import { HandlerRegistry } from '../../handlers/registry.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { handoffAcceptor } from '../../net/acceptor.ts'
+import { ConnectionScheduler } from '../../net/connection-scheduler.ts'
 import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
 import { Listener } from '../../net/listener.ts'
 import { MemoryBudget } from '../../net/memory-budget.ts'
@@ -16,7 +17,6 @@ import type { ExecuteRequest } from '../../net/pipeline/exchange.ts'
 import { Pipeline } from '../../net/pipeline/pipeline.ts'
 import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
 import { tlsChangeProblem } from '../../net/tls-change-check.ts'
-import { ConnectionScheduler } from '../../net/turns.ts'
 import { bindConnectionLines } from '../../observability/logs/clients.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
@@ -70,7 +70,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
   const { values } = config
   const budget = new MemoryBudget(values['queued.max.request.bytes'])
   const responseMemory = new ResponseMemoryLimit(values['output.bytes.max'])
-  const turns = new ConnectionScheduler(clock)
+  const scheduler = new ConnectionScheduler(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
   const clientListeners = config.listeners.map(listener => ({
@@ -107,7 +107,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
       pool,
       budget,
       responseMemory,
-      turns,
+      scheduler,
       acceptor,
       authenticate,
       log: audit?.withConnectionAudit(connectionLog) ?? connectionLog
