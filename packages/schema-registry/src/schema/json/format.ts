@@ -12,7 +12,7 @@ import {
 } from '../parsed-schema.ts'
 import { PayloadProblem } from '../payload-reader.ts'
 import { compareSchemas } from './compare/index.ts'
-import { Loader } from './load.ts'
+import { loadRoot } from './load.ts'
 import { type Draft, draftOf, META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
 import { checkPatterns } from './pattern.ts'
@@ -65,7 +65,7 @@ export class ParsedJsonSchema implements ParsedSchema {
   }
 
   get root(): JsonNode {
-    return (this.#root ??= new Loader(this.#references).load(this.#references.root))
+    return (this.#root ??= loadRoot(this.#references))
   }
 
   normalized(): string {

@@ -18,7 +18,7 @@ const SCHEMA_MAP_KEYWORDS = new Set([
 ])
 const REFERENCE_KEYWORDS = ['$ref', '$dynamicRef', '$recursiveRef']
 /** The longest chain of `$ref` and `allOf` that apply to the same value. */
-const CHAIN_MAX = 100
+export const CHAIN_MAX = 100
 
 export interface ScopedSchema {
   readonly schema: Json
