@@ -140,3 +140,12 @@ test('JSON Schema: a combination gets the name of the topic, and its parts get o
   expect(ofJson({ oneOf: [{ type: 'null' }, part('a')] })).toContain('\nexport type Orders = null | OrdersPart\n')
   expect(ofJson({ $ref: '#/definitions/o', definitions: { o: part('a') } })).toMatch(/^export interface Orders /)
 })
+
+test.each([
+  [{ type: 'integer', format: 'int64' }, 'number'],
+  [{ type: ['number', 'null'], format: 'double' }, 'number | null'],
+  [{ type: 'string', minimum: 1, minItems: 1 }, 'string']
+])('JSON Schema: keywords of other types do not narrow %j', (schema, type) => {
+  const text = typeScriptOf({ schemaType: 'JSON', schema: JSON.stringify(schema), references: NONE }, 'id')
+  expect(text).toBe(`export type Id = ${type}\n`)
+})

@@ -1,10 +1,12 @@
 // A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
+import { excludesType } from '../schema/json/constraints.ts'
 import type { CombinedNode, ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../schema/json/node.ts'
 import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, parenthesize, propertyName, union } from './declarations.ts'
 
 export function jsonTypeScript(node: JsonNode, preferredName: string, declarations: Declarations): string {
   const typeOfPart = (part: JsonNode): string => jsonTypeScript(part, preferredName, declarations)
+  if ('keywords' in node && excludesType(node.keywords, node.kind)) return 'unknown'
   switch (node.kind) {
     case 'anything':
     case 'not':

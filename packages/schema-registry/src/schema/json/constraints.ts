@@ -89,6 +89,11 @@ function hasConstraint(schema: JsonObject, draft: Draft, constraint: Constraint)
   }
 }
 
+/** Whether `type` rules out this type of value, so that the schema's keywords for such values have no effect. */
+export function excludesType(schema: JsonObject, name: string): boolean {
+  return Object.hasOwn(schema, 'type') && !declaresType(schema, name)
+}
+
 function declaresType({ type }: JsonObject, name: string): boolean {
   const types = isArray(type) ? type : [type]
   return types.includes(name) || (name === 'number' && types.includes('integer'))
