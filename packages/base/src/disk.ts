@@ -15,8 +15,8 @@ export interface DiskFile {
   /** Fills `target` from `position`; the count of bytes read is smaller only at the end of the file. */
   read(target: Uint8Array, position: number): number
   /**
-   * fdatasync. Covers every write that returned before the call. `done` gets the error, or null. Never called
-   * re-entrantly.
+   * fdatasync. Covers every write that returned before the call. `done` gets the error, or null, and is never called
+   * before `sync` returns.
    */
   sync(done: (error: DiskError | null) => void): void
   /** A blocking fdatasync, only for startup, shutdown and segment rolls. */

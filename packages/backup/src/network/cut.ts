@@ -83,7 +83,7 @@ async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promis
     async readEnds(partitions, step) {
       if (step !== 'data') return copier.catchUp(partitions)
       uncompactedTargets = await copier.targets(partitions.filter(({ topic }) => !topic.isCompacted))
-      // Copy compacted topics now: once commits resume, compaction could drop records that the backup needs.
+      // Copy compacted topics now: once transactions commit again, compaction could drop records that the backup needs.
       return [...(await copier.catchUp(partitions.filter(({ topic }) => topic.isCompacted))), ...uncompactedTargets]
     },
     readMetadata: () => source.metadata(true).then(metadata => ({ metadata, partitions: partitionsOf(metadata) })),

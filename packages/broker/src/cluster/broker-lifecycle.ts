@@ -15,7 +15,7 @@ const JOIN_TIMEOUT_MS = 5_000
  */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500
 const RETRY_BACKOFF_MS = 250
-const LINK_POLL_MS = 2
+const PEER_CONNECTION_POLL_MS = 2
 /** How often a broker without a quorum leader checks that it is still a member. */
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
@@ -148,7 +148,7 @@ export class BrokerLifecycle {
     const { clock, network } = this.#options
     const deadlineMs = clock.monotonicMs() + RETRY_BACKOFF_MS
     const isConnected = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
-    do await sleep(clock, LINK_POLL_MS)
+    do await sleep(clock, PEER_CONNECTION_POLL_MS)
     while (!isConnected() && clock.monotonicMs() < deadlineMs)
   }
 

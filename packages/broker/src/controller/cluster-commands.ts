@@ -83,10 +83,10 @@ export class ClusterCommands {
 
   /** Registers a broker at its startup, and creates the cluster if it is the first one. */
   register(registration: Registration & { readonly clusterId: string }): Promise<void> {
-    const { image, rules } = this.#options
+    const { image, rules: electionRules } = this.#options
     const { clusterId, ...broker } = registration
     return this.#run('register', () => {
-      const records = registerBroker(image, broker, rules)
+      const records = registerBroker(image, broker, electionRules)
       if (image.clusterId === '') {
         // A new cluster starts at the highest inter-broker protocol version that its first broker supports.
         const { maxVersion: version = 0 } = broker

@@ -240,7 +240,7 @@ export class Outbox implements Evictable {
     }
   }
 
-  /** Writes a response. `onWritten` runs once it and all earlier ones are written, and needs a non-empty response. */
+  /** Writes a response. `onWritten` runs once it and all earlier ones are written, unless the response is empty. */
   #write(response: PendingResponse, onWritten: ((error?: Error | null) => void) | null): void {
     const { socket } = this.#options
     const parts = response.parts as readonly Buffer[]

@@ -6,9 +6,9 @@ import type { Log } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorResult, CoordinatorShard } from './shard.ts'
-import { type HostOptions, ShardHost } from './shard-host.ts'
+import { ShardHost, type ShardHostOptions } from './shard-host.ts'
 
-export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<HostOptions<S, R>, 'leadership'> {
+export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<ShardHostOptions<S, R>, 'leadership'> {
   /** The internal topic, one shard for each partition. */
   readonly topic: string
   /** The internal topic's partition count; 0 if it does not exist. */

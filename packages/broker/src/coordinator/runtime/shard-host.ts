@@ -33,7 +33,7 @@ export interface ShardProbe {
   bug(error: unknown): void
 }
 
-export interface HostOptions<S extends CoordinatorShard<R>, R> {
+export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   /** The leadership of the partition that stores the shard's records. */
   readonly leadership: Leadership
   readonly clock: Clock
@@ -61,7 +61,7 @@ type ShardState = 'loading' | 'active' | 'failed' | 'closed'
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
-  readonly #options: HostOptions<S, R>
+  readonly #options: ShardHostOptions<S, R>
   readonly #timers: Timers
   readonly #skippableTimers = new Map<string, SkippableTimer<R>>()
   readonly #deferredResponses: DeferredResponses
@@ -73,7 +73,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   /** The log end offset after the last append. */
   #endOffset = 0
 
-  constructor(options: HostOptions<S, R>) {
+  constructor(options: ShardHostOptions<S, R>) {
     this.leadership = options.leadership
     this.#options = options
     this.#timers = new Timers(options.clock)

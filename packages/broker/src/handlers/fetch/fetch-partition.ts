@@ -29,7 +29,7 @@ const UNRESOLVED_READER = 'NOT_LEADER_OR_FOLLOWER'
 export class FetchPartition implements FetchWatcher {
   readonly topic: FetchTopic
   request: PartitionRequest
-  /** The replica to read from, or the error if this broker has none. Replace it with `readFrom`. */
+  /** The replica to read from, or the error if this broker has none. Set it only through `readFrom()`. */
   reader: ReplicaReader | ErrorName = UNRESOLVED_READER
   /** The broker that the consumer should fetch from instead, or −1 (KIP-392). */
   preferredReadReplica = -1

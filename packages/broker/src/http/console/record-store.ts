@@ -13,7 +13,7 @@ import { type CoordinatorParts, NOT_RUNNING } from './coordinator-requests.ts'
 /** Limits the wait for a producer id, because allocating a new block of ids needs the metadata quorum. */
 const PRODUCER_ID_TIMEOUT_MS = 5_000
 
-/** Errors that are caused by the records of a batch, so that other records may succeed. */
+/** Errors that are caused by the records of a batch. A batch with other records may still succeed. */
 const RECORD_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_RECORD',
   'MESSAGE_TOO_LARGE',
