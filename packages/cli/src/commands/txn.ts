@@ -11,10 +11,12 @@ import {
   listTransactions,
   type OpenTransaction,
   offlineNotice,
+  readAcls,
   requireOngoing,
   TRANSACTION_STATES,
   type TransactionDescription,
-  unknownTransaction
+  unknownTransaction,
+  viaAnyBroker
 } from '@streambus/admin'
 import { formatDuration, formatTimestamp, printable } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -202,6 +204,8 @@ async function abortNamed(call: Call<TxnAbortOptions>, cluster: ClusterClient): 
 async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
   const { io, options } = call
   const { hanging, offline } = await searchHanging(call, cluster)
+  // Throws if the caller cannot list the ACLs: the search then could not check whether one hides a live transaction.
+  if (hanging.length > 0) await readAcls(viaAnyBroker(cluster))
   if (hanging.length > 0 && !options.yes) {
     printTable(io.stderr, hanging, HANGING_COLUMNS)
     const subject = hanging.length === 1 ? 'this transaction' : `these ${hanging.length} transactions`

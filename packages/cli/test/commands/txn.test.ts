@@ -99,3 +99,12 @@ test('a hanging transaction is reported only if the caller can see offline coord
   await securedCli('acl', 'add', 'ann', 'describe', '--topic', '__transaction_state')
   expect((await securedCli('txn', 'find-hanging')).stderr).toContain('TOPIC_AUTHORIZATION_FAILED')
 })
+
+test('no transaction is aborted as hanging if the caller cannot list the ACLs that may hide it', async () => {
+  const securedCli = await cliWithAuthorizer()
+  await securedCli('acl', 'add', 'ann', 'describe', '--transactional-id', 'billing')
+  await securedCli('acl', 'add', 'ANONYMOUS', 'all', '--cluster')
+  await securedCli('acl', 'add', 'ANONYMOUS', 'describe', '--cluster', '--deny')
+  const denied = { exitCode: 1, stderr: expect.stringContaining('CLUSTER_AUTHORIZATION_FAILED') }
+  expect(await securedCli('txn', 'abort', '--hanging', '--yes')).toMatchObject(denied)
+})
