@@ -113,15 +113,15 @@ async function sendAll(connection: Connection): Promise<void> {
   })
 }
 
-test('each audit entry names what was changed or requested', async () => {
+async function auditedChanges(send: typeof sendAll, config = {}): Promise<string[]> {
   const disk = new MemoryDisk()
   const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
   const settings = { 'audit.log.path': '/audit.log', 'authorizer.class.name': authorizer }
-  const broker = await startBroker({ disk, config: { ...settings, 'super.users': 'User:ANONYMOUS' } })
+  const broker = await startBroker({ disk, config: { ...settings, ...config, 'super.users': 'User:ANONYMOUS' } })
   const [address] = parseBootstrap(broker.bootstrap)
   const connection = await Connection.open({ address: address as NonNullable<typeof address>, clientId: 'test' })
   try {
-    await sendAll(connection)
+    await send(connection)
   } finally {
     await connection.close()
     await broker.stop()
@@ -129,5 +129,17 @@ test('each audit entry names what was changed or requested', async () => {
   const lines = readWhole(disk, '/audit.log').toString().trim().split('\n')
   const events = lines.map(line => JSON.parse(line) as { event: string; api: string; changes: string[] })
   const changes = events.filter(({ event }) => event === 'change')
-  expect(changes.map(({ api, changes: details }) => `${api}: ${details.join('; ')}`)).toEqual(EXPECTED_ENTRIES)
+  return changes.map(({ api, changes: details }) => `${api}: ${details.join('; ')}`)
+}
+
+test('each audit entry names what was changed or requested', async () => {
+  expect(await auditedChanges(sendAll)).toEqual(EXPECTED_ENTRIES)
 }, 120_000)
+
+test('an auto-creation that the controller does not confirm is audited with its error', async () => {
+  const request = { topics: [{ name: 'new', topicId: protocol.ZERO_UUID }], allowAutoTopicCreation: true }
+  const send = async (connection: Connection) => void (await connection.send(protocol.metadataApi, request))
+  expect(await auditedChanges(send, { 'default.replication.factor': 3 })).toEqual([
+    'Metadata: topic new: auto-created: rejected, INVALID_REPLICATION_FACTOR'
+  ])
+})

@@ -84,7 +84,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
         replicaId,
         timeoutMs,
         needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
-        uncommittedLeaders: uncommittedLeaders,
+        uncommittedLeaders,
         unconfirmed: [],
         downloads: []
       }

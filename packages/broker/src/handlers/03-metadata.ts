@@ -35,8 +35,14 @@ interface MetadataCall {
 }
 
 type MetadataServices = Services<
-  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic' | 'onTopicAutoCreated'
+  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic' | 'onAutoCreation'
 >
+
+/** An invalid name or the rate limit stops an auto-creation before the controller runs it. */
+const NOT_ATTEMPTED_ERRORS = new Set<number>([
+  Errors.INVALID_TOPIC_EXCEPTION.code,
+  Errors.UNKNOWN_TOPIC_OR_PARTITION.code
+])
 
 interface MetadataSources extends MetadataServices {
   readonly advertised: AdvertisedBrokers
@@ -92,7 +98,8 @@ async function createAndDescribe(
   const isOffsetsTopicMissing = missing.delete(OFFSETS_TOPIC)
   const creationErrors = new Map(await controller.ensureTopics([...missing]))
   for (const name of missing) {
-    if (!creationErrors.has(name)) services.onTopicAutoCreated?.(name, call.context)
+    const errorCode = creationErrors.get(name) ?? Errors.NONE.code
+    if (!NOT_ATTEMPTED_ERRORS.has(errorCode)) services.onAutoCreation?.(name, errorCode, call.context)
   }
   if (isOffsetsTopicMissing) {
     const errorName = await offsetsTopic.ensure()

@@ -47,7 +47,7 @@ export interface HandlerServices {
   /** Resolves with true once `image` has everything that was committed before the call. */
   readonly isUpToDate?: () => Promise<boolean>
   readonly addCurrentLeaders?: AddCurrentLeaders
-  readonly onTopicAutoCreated?: (topic: string, context: RequestContext) => void
+  readonly onAutoCreation?: (topic: string, errorCode: number, context: RequestContext) => void
 
   readonly partitions: ReplicaManager
   readonly reader: Pick<PartitionReader, 'offsets'>

@@ -169,11 +169,13 @@ export class AuditEvents implements AccessProbe {
     this.#allowedEvents.record('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
   }
 
-  /** Audits a topic that a Metadata request created. Concurrent requests for the same topic each get an event. */
-  topicAutoCreated(topic: string, { principal, host, connectionId }: Session, clientId: string): void {
-    this.#writerFor(principal !== ANONYMOUS)('change', 'done', {
+  /** Audits a Metadata request's attempt to create a topic. After an error such as a timeout, the topic may exist. */
+  autoCreation(topic: string, errorCode: number, { principal, host, connectionId }: Session, clientId: string): void {
+    const isSuccess = errorCode === 0
+    const errors = isSuccess ? [] : [errorByCode(errorCode).name]
+    this.#writerFor(isSuccess && principal !== ANONYMOUS)('change', isSuccess ? 'done' : 'refused', {
       common: { api: 'Metadata', principal: clientText(principal), host, client_id: clientText(clientId) },
-      own: { what: [topic], changes: [`topic ${topic}: auto-created`], errors: [] },
+      own: { what: [topic], changes: [withErrorName(`topic ${topic}: auto-created`, errorCode)], errors },
       id: { connection_id: connectionId }
     })
   }

@@ -178,7 +178,8 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     nearest: nearestReplica(image.brokers, nodeId),
     settled: () => peers.leadersSettled(),
     isUpToDate: () => peers.isUpToDate(),
-    onTopicAutoCreated: (topic, { session, clientId }) => context.audit?.topicAutoCreated(topic, session, clientId),
+    onAutoCreation: (topic, errorCode, call) =>
+      context.audit?.autoCreation(topic, errorCode, call.session, call.clientId),
     followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
