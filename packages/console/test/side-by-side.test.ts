@@ -24,8 +24,8 @@ function longest([first, ...old]: readonly string[], fresh: readonly string[]): 
 
 test('an added line has no counterpart', () => {
   expect(sideBySide(['{', '}'], ['{', 'a', '}'])).toEqual([
-    { old: '{', fresh: '{' },
-    { old: null, fresh: 'a' },
-    { old: '}', fresh: '}' }
+    { oldLine: '{', newLine: '{' },
+    { oldLine: null, newLine: 'a' },
+    { oldLine: '}', newLine: '}' }
   ])
 })

@@ -49,10 +49,7 @@ export class Log {
    * counts: it can be true although the log lost its tail in an earlier crash.
    */
   readonly isEndVerified: boolean
-  /**
-   * Whether an operator may have restored segments from a backup: `open` found a record of lost offsets, or a segment
-   * that differs from the file that compaction wrote.
-   */
+  /** Whether segments may come from a backup: `open` found lost offsets, or a compacted segment that was replaced. */
   readonly mayHaveRestoredSegments: boolean
   readonly #clock: Clock
   readonly #probe: LogProbe
