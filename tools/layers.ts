@@ -132,6 +132,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/consumer-protocol',
     'protocol/records',
     'schema-registry/codec',
+    'schema-registry/schema-id',
     'schema-registry/typescript',
     'storage-log',
     'storage-log/verify',
@@ -156,7 +157,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'schema-registry',
     'schema-registry/codec',
-    'schema-registry/log'
+    'schema-registry/log',
+    'schema-registry/schema-id'
   ],
   bench: [
     'base',

@@ -3,22 +3,15 @@ import { isUtf8 } from 'node:buffer'
 import { CorruptBatchError, walkRecords } from '@streambus/client'
 import type { RecordView } from '@streambus/protocol/records'
 import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
+import { readSchemaId, type SchemaId, schemaIdPrefix, schemaPath } from '@streambus/schema-registry/schema-id'
 import { InputError } from '../errors.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
-/** The magic byte selects a schema id or a GUID. */
-const MAGIC_ID = 0
-const MAGIC_GUID = 1
-const ID_BYTES = 5
-const GUID_BYTES = 17
 /** Maximum number of distinct warnings per run. */
 const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
 export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
-
-/** A numeric id, or a GUID. */
-type SchemaId = number | string
 
 /** Prints each warning once. */
 export function warningPrinter(stderr: { line(text: string): void }): (text: string) => void {
@@ -68,8 +61,7 @@ export class SchemaRecordDecoder {
   }
 
   async #codecOf(id: SchemaId): Promise<RecordCodec | null> {
-    const path = typeof id === 'number' ? `/schemas/ids/${id}?subject=` : `/schemas/guids/${id}`
-    const registeredSchema = await this.#registry.find<RegisteredSchema>(path)
+    const registeredSchema = await this.#registry.find<RegisteredSchema>(`${schemaPath(id)}?subject=`)
     if (registeredSchema === null) return null
     const { schemaType = 'AVRO', schema } = registeredSchema
     const references = await this.#registry.referenced(registeredSchema)
@@ -110,8 +102,7 @@ export async function fieldEncoder(
     throw new InputError(`a message type applies only to Protobuf, but schema ${id} is ${schemaType}`)
   }
   const codec = recordCodec({ schemaType, schema, references: await registry.referenced(latestSchema) }, options)
-  const prefix = Buffer.alloc(ID_BYTES)
-  prefix.writeInt32BE(id, 1)
+  const prefix = schemaIdPrefix(id)
   return json => {
     if (!isUtf8(json) || json.includes(0)) throw new InputError(`a ${field} is not UTF-8; save the input as UTF-8`)
     try {
@@ -128,15 +119,9 @@ function encodedField(record: PrintableRecord, field: 'key' | 'value'): { id: Sc
   const bytes = record[field]
   if (bytes === null) return null
   const header = record.headers.findLast(({ key }) => key === `__${field}_schema_id`)?.value
+  const inHeader = header && readSchemaId(header)
   // In a header, Protobuf's message indexes follow the id. The codec expects them at the start of the payload.
-  if (header?.[0] === MAGIC_GUID && header.length >= GUID_BYTES) {
-    const guid = header.toString('hex', 1, GUID_BYTES).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-    return { id: guid, payload: Buffer.concat([header.subarray(GUID_BYTES), bytes]) }
-  }
-  const prefixed = header && startsWithId(header) ? Buffer.concat([header, bytes]) : bytes
-  return startsWithId(prefixed) ? { id: prefixed.readInt32BE(1), payload: prefixed.subarray(ID_BYTES) } : null
-}
-
-function startsWithId(bytes: Buffer): boolean {
-  return bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES
+  if (inHeader) return { id: inHeader.id, payload: Buffer.concat([inHeader.rest, bytes]) }
+  const prefix = readSchemaId(bytes)
+  return typeof prefix?.id === 'number' ? { id: prefix.id, payload: prefix.rest } : null
 }

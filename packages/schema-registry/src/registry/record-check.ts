@@ -1,15 +1,11 @@
 // Validates a record's key or value: its schema id belongs to the subject, and its payload matches the schema.
 import { TooCostly } from '../schema/payload-reader.ts'
+import { readSchemaId } from '../schema-id.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { type PayloadTask, payloadProblemOf } from './tasks.ts'
 
-/** The magic byte, in the data or in a header, indicates whether a schema id or a GUID follows. */
-const MAGIC_ID = 0
-const MAGIC_GUID = 1
-const ID_BYTES = 5
-const GUID_BYTES = 17
 /** The largest payload that is validated on the event loop. */
 const EVENT_LOOP_BYTES_MAX = 64 * 1024
 
@@ -75,8 +71,10 @@ export class RecordCheck {
 
   /** Returns the payload to validate, an error message for an invalid id, or null if only the id is checked. */
   #resolveSchema({ subject, bytes, header, checksPayload }: CheckedField): PayloadWithSchema | string | null {
-    const id = this.#readSchemaId(header ?? bytes, subject)
-    if (typeof id === 'string') return id
+    const prefix = readSchemaId(header ?? bytes)
+    if (prefix === null) return 'the data does not start with a magic byte and a schema id'
+    const id = typeof prefix.id === 'number' ? prefix.id : this.#state.idOfGuid(contextOf(subject), prefix.id)
+    if (typeof id !== 'number') return `schema ${prefix.id} not found`
     const versionsWithId = this.#state.byId(contextOf(subject), id)
     const version = versionsWithId.find(candidate => candidate.subject === subject && !candidate.isDeleted)
     if (version === undefined) {
@@ -85,18 +83,8 @@ export class RecordCheck {
         : `schema ${id} is not a live version of subject ${subject}`
     }
     if (!checksPayload) return null
-    const payloadAt = header !== null ? 0 : bytes[0] === MAGIC_ID ? ID_BYTES : GUID_BYTES
-    return { version, payload: bytes.subarray(payloadAt) }
-  }
-
-  /** The schema id, or an error message. */
-  #readSchemaId(bytes: Uint8Array, subject: string): number | string {
-    const { buffer, byteOffset } = bytes
-    if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES) return new DataView(buffer, byteOffset).getInt32(1)
-    if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES)
-      return 'the data does not start with a magic byte and a schema id'
-    const hex = Buffer.from(buffer, byteOffset + 1, GUID_BYTES - 1).toString('hex')
-    const guid = hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-    return this.#state.idOfGuid(contextOf(subject), guid) ?? `schema ${guid} not found`
+    if (header === null) return { version, payload: prefix.rest }
+    // The header also has Protobuf's message indexes, which the validator expects before the message.
+    return { version, payload: version.schemaType === 'PROTOBUF' ? Buffer.concat([prefix.rest, bytes]) : bytes }
   }
 }

@@ -1,15 +1,10 @@
 // Encodes and decodes keys and values in Confluent's wire format, with the schemas of the broker's registry.
 import { types } from 'node:util'
 import type { RecordCodec, RegisteredSchema } from '@streambus/schema-registry/codec'
+import { readSchemaId, type SchemaId, schemaIdPrefix, schemaPath } from '@streambus/schema-registry/schema-id'
 import type { AgentCommands } from '../agent/agent.ts'
 
 type Registry = Pick<AgentCommands, 'getSchema'>
-
-/** The magic byte selects a schema id or a GUID. */
-const MAGIC_ID = 0
-const MAGIC_GUID = 1
-const ID_BYTES = 5
-const GUID_BYTES = 17
 
 /** The encoder for the latest version of a subject; null if there is none. */
 export async function schemaEncoder(registry: Registry, subject: string): Promise<((value: unknown) => Buffer) | null> {
@@ -17,8 +12,7 @@ export async function schemaEncoder(registry: Registry, subject: string): Promis
   const registeredSchema = (await registry.getSchema(path)) as RegisteredSchema | null
   if (registeredSchema === null) return null
   const codec = await codecOf(registry, registeredSchema)
-  const prefix = Buffer.alloc(ID_BYTES)
-  prefix.writeInt32BE(registeredSchema.id, 1)
+  const prefix = schemaIdPrefix(registeredSchema.id)
   return value => {
     try {
       return Buffer.concat([prefix, codec.encode(toJson(value, registeredSchema.schemaType ?? 'AVRO'))])
@@ -31,33 +25,27 @@ export async function schemaEncoder(registry: Registry, subject: string): Promis
 
 /** Decodes keys and values, and caches their schemas for one `records` or `waitForRecords` call. */
 export class SchemaDecoder {
-  readonly #codecs = new Map<string, RecordCodec | null>()
+  readonly #codecs = new Map<SchemaId, RecordCodec | null>()
 
   /** Returns undefined if no registered schema matches. Newer serializers put the schema id in `header`. */
   async decode(registry: Registry, bytes: Buffer, header: Buffer | null): Promise<unknown> {
-    const id = schemaIdIn(header ?? bytes)
-    if (id === null) return undefined
-    if (!this.#codecs.has(id.path)) {
-      const registeredSchema = (await registry.getSchema(id.path, 'subject=')) as RegisteredSchema | null
-      this.#codecs.set(id.path, registeredSchema === null ? null : await codecOf(registry, registeredSchema))
+    const prefix = readSchemaId(header ?? bytes)
+    if (prefix === null) return undefined
+    const { id, rest } = prefix
+    if (typeof id === 'number' && id <= 0) return undefined
+    if (!this.#codecs.has(id)) {
+      const registeredSchema = (await registry.getSchema(schemaPath(id), 'subject=')) as RegisteredSchema | null
+      this.#codecs.set(id, registeredSchema === null ? null : await codecOf(registry, registeredSchema))
     }
     // If the schema id is in a record header, Protobuf's message indexes follow it there.
-    const payload = header === null ? bytes.subarray(id.length) : Buffer.concat([header.subarray(id.length), bytes])
+    const payload = header === null ? rest : Buffer.concat([rest, bytes])
     try {
-      const json = this.#codecs.get(id.path)?.decode(payload)
+      const json = this.#codecs.get(id)?.decode(payload)
       return json === undefined ? undefined : fromJson(json)
     } catch {
       return undefined
     }
   }
-}
-
-function schemaIdIn(bytes: Buffer): { readonly path: string; readonly length: number } | null {
-  if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES && bytes.readInt32BE(1) > 0)
-    return { path: `/schemas/ids/${bytes.readInt32BE(1)}`, length: ID_BYTES }
-  if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES) return null
-  const guid = bytes.toString('hex', 1, GUID_BYTES).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-  return { path: `/schemas/guids/${guid}`, length: GUID_BYTES }
 }
 
 async function codecOf(registry: Registry, registeredSchema: RegisteredSchema): Promise<RecordCodec> {

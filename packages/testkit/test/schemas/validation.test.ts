@@ -109,3 +109,15 @@ test('payloads fit their schema, and the error names record, field and reason', 
   const { schemaIdFailures } = broker.broker.metrics.cells
   expect(schemaIdFailures.child('payload').value).toBe(2)
 })
+
+test("Protobuf's message indexes follow a schema id that is in a header", async () => {
+  await createTopic('proto', { 'streambus.value.schema.validation': 'payload' })
+  const schema = { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message A { int32 a = 1; }' }
+  const { body } = await sendRequest(`${broker.schemaRegistryUrl}/subjects/proto-value/versions`, 'POST', schema)
+  const headers = [{ key: '__value_schema_id', value: withId(body['id'] as number, 0) }]
+  expect(await produce('proto', [{ value: Buffer.from([8, 1]), headers }])).toEqual(ACCEPTED)
+  expect(await produce('proto', [{ value: Buffer.from([8]), headers }])).toEqual([
+    'INVALID_RECORD',
+    { 0: expect.stringContaining('end of data') }
+  ])
+})

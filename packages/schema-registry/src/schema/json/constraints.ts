@@ -80,7 +80,10 @@ function hasConstraint(schema: JsonObject, draft: Draft, constraint: Constraint)
       return draft >= 7 && ['if', 'then', 'else'].some(has)
     case 'const':
       return draft >= 6 && has('const')
-    default: {
+    case 'number':
+    case 'string':
+    case 'array':
+    case 'object': {
       // Since draft 2019-09, `format` is only an annotation.
       const hasFormat = constraint === 'string' && draft <= 7 && has('format')
       // The keywords of a declared type belong to the `type` constraint.

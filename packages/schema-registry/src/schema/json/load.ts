@@ -73,7 +73,10 @@ function constraintNode(constraint: Constraint, source: Source): JsonNode {
       return { kind: 'values', isConst: false, values: listOf(argument) }
     case 'const':
       return { kind: 'values', isConst: true, values: [argument] }
-    default:
+    case 'number':
+    case 'string':
+    case 'array':
+    case 'object':
       return typeNode(constraint, source)
   }
 }

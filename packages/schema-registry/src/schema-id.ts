@@ -1,0 +1,31 @@
+// Reads the schema id that serializers write before a key or value, or into a record header.
+
+/** The first byte indicates whether a numeric id or a GUID follows. */
+const MAGIC_ID = 0
+const MAGIC_GUID = 1
+const ID_BYTES = 5
+const GUID_BYTES = 17
+
+/** A numeric id, or a GUID. */
+export type SchemaId = number | string
+
+/** Returns the id and the bytes after it, or null if there is no id. Protobuf's message indexes follow the id. */
+export function readSchemaId<Bytes extends Uint8Array>(bytes: Bytes): { id: SchemaId; rest: Bytes } | null {
+  const { buffer, byteOffset, length } = bytes
+  if (bytes[0] === MAGIC_ID && length >= ID_BYTES)
+    return { id: new DataView(buffer, byteOffset).getInt32(1), rest: bytes.subarray(ID_BYTES) as Bytes }
+  if (bytes[0] !== MAGIC_GUID || length < GUID_BYTES) return null
+  const hex = Buffer.from(buffer, byteOffset + 1, GUID_BYTES - 1).toString('hex')
+  return { id: hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), rest: bytes.subarray(GUID_BYTES) as Bytes }
+}
+
+export function schemaIdPrefix(id: number): Buffer {
+  const prefix = Buffer.alloc(ID_BYTES, MAGIC_ID)
+  prefix.writeInt32BE(id, 1)
+  return prefix
+}
+
+/** The schema's path in the registry's REST API. */
+export function schemaPath(id: SchemaId): string {
+  return `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}`
+}
