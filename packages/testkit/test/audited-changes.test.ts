@@ -113,11 +113,11 @@ async function sendAll(connection: Connection): Promise<void> {
   })
 }
 
-async function auditedChanges(send: typeof sendAll, config = {}): Promise<string[]> {
+async function auditedChanges(send: typeof sendAll, overrides = {}): Promise<string[]> {
   const disk = new MemoryDisk()
   const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
   const settings = { 'audit.log.path': '/audit.log', 'authorizer.class.name': authorizer }
-  const broker = await startBroker({ disk, config: { ...settings, ...config, 'super.users': 'User:ANONYMOUS' } })
+  const broker = await startBroker({ disk, config: { ...settings, ...overrides, 'super.users': 'User:ANONYMOUS' } })
   const [address] = parseBootstrap(broker.bootstrap)
   const connection = await Connection.open({ address: address as NonNullable<typeof address>, clientId: 'test' })
   try {
