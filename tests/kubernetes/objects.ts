@@ -9,7 +9,10 @@ export interface Container {
     readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } }
   }[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
-  readonly readinessProbe: { readonly httpGet: { readonly path: string; readonly port: string } }
+  readonly readinessProbe: {
+    readonly httpGet: { readonly path: string; readonly port: string }
+    readonly failureThreshold: number
+  }
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }
 

@@ -15,6 +15,8 @@ export class ProcessRuntime implements Runtime {
   readonly #plane: ControlPlane
   /** By pod uid: the current process, and the containers that are still to start. */
   readonly #pods = new Map<string, { child: ChildProcess | null; readonly pending: Container[] }>()
+  /** By pod uid: how many more consecutive probes must fail before a ready pod becomes unready. */
+  readonly #failuresLeft = new Map<string, number>()
 
   constructor(plane: ControlPlane) {
     this.#plane = plane
@@ -39,7 +41,11 @@ export class ProcessRuntime implements Runtime {
     const url = `http://${addressOf(pod)}:${port}${readinessProbe.httpGet.path}`
     const response = await fetch(url, { signal: AbortSignal.timeout(10_000) }).catch(() => null)
     await response?.body?.cancel()
-    return response?.ok ? 'ready' : 'running'
+    // As for a real kubelet, one failed probe is not enough: it may coincide with a controller election.
+    const { uid } = pod.metadata
+    const failuresLeft = response?.ok ? readinessProbe.failureThreshold : (this.#failuresLeft.get(uid) ?? 0) - 1
+    this.#failuresLeft.set(uid, failuresLeft)
+    return failuresLeft > 0 ? 'ready' : 'running'
   }
 
   async stop(pod: Pod): Promise<boolean> {
