@@ -39,7 +39,7 @@ export function createAgent(options: BrokerOptions, host: AgentHost, state: Agen
       ...timeCommands(context, time),
       ...groupCommands(context),
       ...recordCommands(context),
-      ...resetCommands(context, options.logControl)
+      ...resetCommands(context)
     }
   }
 }

@@ -1,7 +1,7 @@
 // Agent commands that capture the cluster's initial state and restore it. Each command can be retried.
 import { isDeepStrictEqual } from 'node:util'
 import { nodePrng } from '@streambus/base/node'
-import { INTERNAL_TOPICS, type LogControl, type MetadataRecord, randomUuid } from '@streambus/broker'
+import { INTERNAL_TOPICS, type MetadataRecord, randomUuid } from '@streambus/broker'
 import { type NewRecord, SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { AgentContext } from './context.ts'
 import { appendRecords, readRecords } from './record-commands.ts'
@@ -21,9 +21,8 @@ export interface ShardCount {
 
 const LEADER_TIMEOUT_MS = 200
 
-export function resetCommands(context: AgentContext, logControl: LogControl) {
+export function resetCommands(context: AgentContext) {
   const { parts } = context
-  const initialLogLevel = logControl.rootLevel
   return {
     /** Captures the state that `reset()` restores. Waits up to `timeoutMs` for the leader of `_schemas`. */
     baseline: async (timeoutMs: number): Promise<Baseline> => ({
@@ -54,11 +53,6 @@ export function resetCommands(context: AgentContext, logControl: LogControl) {
         })
       await Promise.all(deletions)
       return { cleared: shards.length, total: topic.partitionCount }
-    },
-    /** Restores this broker's root log level, and removes the levels of individual loggers. */
-    async restoreLogLevels(): Promise<void> {
-      logControl.setLevel(initialLogLevel)
-      for (const logger of logControl.loggerLevels.keys()) logControl.setLoggerLevel(logger, null)
     },
     /** Restores the topics, schemas, dynamic settings, ACLs, users and quotas of the whole cluster. */
     restore: (baseline: Baseline) => restore(context, baseline)

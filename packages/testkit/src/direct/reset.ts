@@ -51,7 +51,6 @@ async function attemptReset(rig: Rig, baseline: Baseline): Promise<void> {
   // Delete groups last, because a running consumer could otherwise commit an offset from before the topics' reset.
   checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))
   await catchUp()
-  await Promise.all(agents.map(agent => agent.restoreLogLevels()))
 }
 
 function checkCleared(coordinator: string, counts: readonly ShardCount[]): void {

@@ -216,13 +216,3 @@ describe('reset', () => {
     }
   }, 60_000)
 })
-
-it('reset() restores the log levels', async () => {
-  const broker = await started({ config: { ...config, 'log.level': 'fatal' } })
-  const url = `${broker.adminUrl}/api/v1/log-level`
-  const headers = { 'Content-Type': 'application/json' }
-  for (const change of [{ level: 'error' }, { logger: 'groups', level: 'warn' }])
-    expect((await fetch(url, { method: 'PUT', headers, body: JSON.stringify(change) })).status).toBe(200)
-  await broker.reset()
-  expect(await (await fetch(url)).json()).toEqual(expect.objectContaining({ level: 'fatal', loggers: {} }))
-})
