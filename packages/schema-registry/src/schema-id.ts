@@ -9,14 +9,14 @@ const GUID_BYTES = 17
 /** A numeric id, or a GUID. */
 export type SchemaId = number | string
 
-/** Returns the id and the bytes after it, or null if there is no id. Protobuf's message indexes follow the id. */
-export function readSchemaId<Bytes extends Uint8Array>(bytes: Bytes): { id: SchemaId; rest: Bytes } | null {
+/** Returns the id and its encoded length, or null if there is no id. Protobuf's message indexes follow the id. */
+export function readSchemaId(bytes: Uint8Array): { readonly id: SchemaId; readonly length: number } | null {
   const { buffer, byteOffset, length } = bytes
   if (bytes[0] === MAGIC_ID && length >= ID_BYTES)
-    return { id: new DataView(buffer, byteOffset).getInt32(1), rest: bytes.subarray(ID_BYTES) as Bytes }
+    return { id: new DataView(buffer, byteOffset).getInt32(1), length: ID_BYTES }
   if (bytes[0] !== MAGIC_GUID || length < GUID_BYTES) return null
   const hex = Buffer.from(buffer, byteOffset + 1, GUID_BYTES - 1).toString('hex')
-  return { id: hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), rest: bytes.subarray(GUID_BYTES) as Bytes }
+  return { id: hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'), length: GUID_BYTES }
 }
 
 export function schemaIdPrefix(id: number): Buffer {

@@ -121,7 +121,7 @@ function encodedField(record: PrintableRecord, field: 'key' | 'value'): { id: Sc
   const header = record.headers.findLast(({ key }) => key === `__${field}_schema_id`)?.value
   const inHeader = header && readSchemaId(header)
   // In a header, Protobuf's message indexes follow the id. The codec expects them at the start of the payload.
-  if (inHeader) return { id: inHeader.id, payload: Buffer.concat([inHeader.rest, bytes]) }
+  if (inHeader) return { id: inHeader.id, payload: Buffer.concat([header.subarray(inHeader.length), bytes]) }
   const prefix = readSchemaId(bytes)
-  return typeof prefix?.id === 'number' ? { id: prefix.id, payload: prefix.rest } : null
+  return typeof prefix?.id === 'number' ? { id: prefix.id, payload: bytes.subarray(prefix.length) } : null
 }

@@ -83,8 +83,9 @@ export class RecordCheck {
         : `schema ${id} is not a live version of subject ${subject}`
     }
     if (!checksPayload) return null
-    if (header === null) return { version, payload: prefix.rest }
+    if (header === null) return { version, payload: bytes.subarray(prefix.length) }
+    if (version.schemaType !== 'PROTOBUF') return { version, payload: bytes }
     // The header also has Protobuf's message indexes, which the validator expects before the message.
-    return { version, payload: version.schemaType === 'PROTOBUF' ? Buffer.concat([prefix.rest, bytes]) : bytes }
+    return { version, payload: Buffer.concat([header.subarray(prefix.length), bytes]) }
   }
 }

@@ -31,14 +31,14 @@ export class SchemaDecoder {
   async decode(registry: Registry, bytes: Buffer, header: Buffer | null): Promise<unknown> {
     const prefix = readSchemaId(header ?? bytes)
     if (prefix === null) return undefined
-    const { id, rest } = prefix
+    const { id, length } = prefix
     if (typeof id === 'number' && id <= 0) return undefined
     if (!this.#codecs.has(id)) {
       const registeredSchema = (await registry.getSchema(schemaPath(id), 'subject=')) as RegisteredSchema | null
       this.#codecs.set(id, registeredSchema === null ? null : await codecOf(registry, registeredSchema))
     }
     // If the schema id is in a record header, Protobuf's message indexes follow it there.
-    const payload = header === null ? rest : Buffer.concat([rest, bytes])
+    const payload = header === null ? bytes.subarray(length) : Buffer.concat([header.subarray(length), bytes])
     try {
       const json = this.#codecs.get(id)?.decode(payload)
       return json === undefined ? undefined : fromJson(json)
