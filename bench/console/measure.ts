@@ -111,7 +111,7 @@ async function timePage(
   record(figures, { name: 'until its data is seen', system: name, unit: 'ms' }, performance.now() - startMs)
   // The CPU time of the browser and the broker, which is more reliable than elapsed time on a busy machine.
   const cpuUsedMs = (descendantCpuSeconds(process.pid) - before) * 1000
-  record(figures, { name: 'processor time until then', system: name, unit: 'ms' }, cpuUsedMs)
+  record(figures, { name: 'CPU time until then', system: name, unit: 'ms' }, cpuUsedMs)
   record(figures, { name: 'loaded by then', system: name, unit: 'KiB' }, loaded() / 1024)
   // Timing the event loop keeps the broker busy, so it needs a separate page load.
   const { loop } = await broker.watch(async () => {
@@ -119,7 +119,7 @@ async function timePage(
     await page.locator(seen).first().waitFor()
   })
   const longest = Math.max(0, ...loop.longest.map(({ cpuMs }) => cpuMs))
-  record(figures, { name: 'longest turn, processor time', system: name, unit: 'ms' }, longest)
+  record(figures, { name: 'longest turn, CPU time', system: name, unit: 'ms' }, longest)
   await context.close()
 }
 
@@ -142,7 +142,7 @@ async function timeSearch(url: string, broker: WatchedBroker, figures: Figures):
   if (!result.text.includes(`"text":"${NEEDLE}"`)) throw new Error('the search has not found the needle')
   record(figures, { name: 'search of all records', system: 'search', unit: 'ms' }, result.ms)
   const longest = Math.max(0, ...loop.longest.map(({ cpuMs }) => cpuMs))
-  record(figures, { name: 'longest turn, processor time', system: 'search', unit: 'ms' }, longest)
+  record(figures, { name: 'longest turn, CPU time', system: 'search', unit: 'ms' }, longest)
 }
 
 /** Measures the broker's CPU usage under a constant produce load, with and without an open live tail. */
@@ -157,7 +157,7 @@ async function measureLiveTail({ broker, browser, url }: Visit, liveMs: number, 
     return ((cpuSeconds(pid) - before) * 100_000) / (performance.now() - startMs)
   }
   const note = (system: string, value: number): void =>
-    record(figures, { name: 'processor time of the broker', system, unit: '% of a core' }, value)
+    record(figures, { name: 'CPU time of the broker', system, unit: '% of a core' }, value)
   try {
     const closed = await share()
     const page = await browser.newPage()

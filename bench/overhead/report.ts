@@ -9,7 +9,7 @@ import { SCRAPE_MS } from './scraper.ts'
 import { type Spread, spreadOf } from './spread.ts'
 
 const MEASURES: readonly { readonly name: string; readonly of: (cost: Cost) => number }[] = [
-  { name: 'processor time', of: cost => cost.cpuUsPerRequest },
+  { name: 'CPU time', of: cost => cost.cpuUsPerRequest },
   { name: 'elapsed time', of: cost => cost.wallUsPerRequest }
 ]
 
@@ -27,7 +27,7 @@ export function report({ blocks, scrapeCpuMs }: OverheadResult, seed: number): s
     }
   }
   const scrapeMs = median(scrapeCpuMs)
-  const scrapes = `one scrape: ${scrapeMs.toFixed(1)} ms of processor time, ${percent(scrapeMs / SCRAPE_MS, 3)} of a core at one each 15 s`
+  const scrapes = `one scrape: ${scrapeMs.toFixed(1)} ms of CPU time, ${percent(scrapeMs / SCRAPE_MS, 3)} of a core at one each 15 s`
   return `${columns(rows, new Set([2, 3, 4, 7]))}\n\n${scrapes}`
 }
 

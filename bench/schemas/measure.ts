@@ -40,7 +40,7 @@ export async function measureRegistry({ subjects, lookUps }: Sizes, figures: Fig
 
     const beforeSeconds = cpuSeconds(broker.pid)
     const { p50Ms, p99Ms, maxMs } = await measureLookups(broker, ids, lookUps)
-    recordSample('look-up by id, processor time', 'ms', ((cpuSeconds(broker.pid) - beforeSeconds) * 1000) / lookUps)
+    recordSample('look-up by id, CPU time', 'ms', ((cpuSeconds(broker.pid) - beforeSeconds) * 1000) / lookUps)
     recordSample('look-up by id, p50', 'ms', p50Ms)
     recordSample('look-up by id, p99', 'ms', p99Ms)
     recordSample('look-up by id, max', 'ms', maxMs)
@@ -53,7 +53,7 @@ export async function measureRegistry({ subjects, lookUps }: Sizes, figures: Fig
     const [requestedMs, usedSeconds] = [performance.now(), cpuSeconds(broker.pid)]
     await client.ask(`/schemas/ids/${ids.get(subjects - 1)}`)
     recordSample('first look-up after a start', 'ms', performance.now() - requestedMs)
-    recordSample('the same, processor time', 'ms', (cpuSeconds(broker.pid) - usedSeconds) * 1000)
+    recordSample('the same, CPU time', 'ms', (cpuSeconds(broker.pid) - usedSeconds) * 1000)
     recordSample('resident memory after a start', 'MiB', broker.rssMib())
     client.close()
   } finally {

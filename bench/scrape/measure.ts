@@ -51,12 +51,12 @@ async function scrapeOnce(
   const note = (name: string, value: number): void => record(figures, { name, system, unit: 'ms' }, value)
   note('to the last byte', result.ms)
   note('longest turn', loop.longest[0]?.ms ?? 0)
-  note('longest turn, processor time', Math.max(0, ...loop.longest.map(({ cpuMs }) => cpuMs)))
+  note('longest turn, CPU time', Math.max(0, ...loop.longest.map(({ cpuMs }) => cpuMs)))
   note('longest collection of garbage', loop.longestGcMs)
   await sleep(PAUSE_MS)
   const before = cpuSeconds(pid)
   await get(adminAddress, ACCEPT[format])
-  note('processor time', (cpuSeconds(pid) - before) * 1000)
+  note('CPU time', (cpuSeconds(pid) - before) * 1000)
   await sleep(PAUSE_MS)
   return result.text
 }

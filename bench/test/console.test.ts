@@ -16,6 +16,6 @@ test.skipIf(chromium === null)('every page is timed, and the first view is small
   }
   const samples = (name: string, system: string): readonly number[] => figures.get(`${name}\n${system}`)?.samples ?? []
   expect(samples('until its data is seen', 'cluster')).toHaveLength(1)
-  expect(samples('processor time of the broker', 'live')).toHaveLength(1)
+  expect(samples('CPU time of the broker', 'live')).toHaveLength(1)
   expect(samples('loaded by then', 'home')[0]).toBeLessThan(150)
 })

@@ -70,5 +70,5 @@ test('every load runs at tiny size, on both sides, and each has its lines', asyn
   }
   const text = report(result, 1)
   for (const { name } of loads) expect(text.split(name)).toHaveLength(3)
-  expect(text).toMatch(/one scrape: [\d.]+ ms of processor time/)
+  expect(text).toMatch(/one scrape: [\d.]+ ms of CPU time/)
 }, 60_000)

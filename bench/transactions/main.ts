@@ -14,7 +14,7 @@ const HELP = `usage: npm run bench transactions -- [options]
 
 const NAMES: Readonly<Record<keyof TransactionFigures, readonly [name: string, unit: string]>> = {
   emptyReadyMs: ['ready, no ids', 'ms'],
-  emptyCpuMs: ['processor time until then, no ids', 'ms'],
+  emptyCpuMs: ['CPU time until then, no ids', 'ms'],
   emptyMib: ['memory, no ids', 'MiB'],
   initMs: ['all ids made', 'ms'],
   knownMib: ['memory, ids known', 'MiB'],
@@ -22,7 +22,7 @@ const NAMES: Readonly<Record<keyof TransactionFigures, readonly [name: string, u
   openMib: ['memory, transactions open', 'MiB'],
   readyMs: ['after kill -9: ready', 'ms'],
   firstCommitMs: ['after kill -9: a new transaction committed', 'ms'],
-  firstCpuMs: ['after kill -9: processor time until then', 'ms'],
+  firstCpuMs: ['after kill -9: CPU time until then', 'ms'],
   oldCommitMs: ['after kill -9: one from before committed', 'ms'],
   restartedMib: ['after kill -9: memory', 'MiB'],
   commitMs: ['all others committed', 'ms']

@@ -89,7 +89,7 @@ function rejectOnExit(strace: ChildProcess): Promise<never> {
     stderr += text
   })
   strace.on('error', error => reject(new DrillError(`strace does not start: ${error.message}`)))
-  strace.on('exit', () => reject(new DrillError(`strace has ended: ${stderr.trim() || 'nobody knows why'}`)))
+  strace.on('exit', () => reject(new DrillError(`strace exited: ${stderr.trim() || 'no error output'}`)))
   // Avoids an unhandled rejection if no caller awaits the promise.
   promise.catch(() => {})
   return promise

@@ -154,7 +154,7 @@ export class Traffic {
   async #pollAdmin(): Promise<void> {
     const paths = ['/health', '/health?verbose=1', '/ready', '/api/v1/monitoring/metrics', '/api/v1/topics', '/nowhere']
     for (const path of paths) await requestAdmin(this.#stage, path)
-    await requestAdmin(this.#stage, '/api/v1/monitoring/metrics', { token: 'nobody-knows-this-token' })
+    await requestAdmin(this.#stage, '/api/v1/monitoring/metrics', { token: 'an-unknown-admin-token' })
   }
 
   /** Commits one transaction, aborts another, and leaves a third open until its producer restarts. */

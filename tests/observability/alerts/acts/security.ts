@@ -53,7 +53,7 @@ const lostAudit: Act = {
       stage.say('the disk of the audit log is full')
     }
     let count = 0
-    await repeatAtRate(stage.signal, 5, () => mustRun(bootstrap, ['topic', 'create', `told-to-nobody-${count++}`]))
+    await repeatAtRate(stage.signal, 5, () => mustRun(bootstrap, ['topic', 'create', `unaudited-${count++}`]))
     fs.rmSync(other)
   }
 }

@@ -88,7 +88,7 @@ async function letOffsetsExpire(stage: Stage): Promise<void> {
 
 /** The longest scenes. The broker must not restart during them, because that resets its history of the groups. */
 export const longScenes: readonly Scene[] = [
-  { name: 'a group that nobody commits for again', run: letOffsetsExpire },
+  { name: 'a group whose offsets expire', run: letOffsetsExpire },
   { name: 'groups that stall, fall behind and go back', run: lagBehind }
 ]
 
