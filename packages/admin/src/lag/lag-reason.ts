@@ -25,6 +25,8 @@ const STANDING_LAG_MS_MAX = 300_000
 const CATCH_UP_MS_MAX = 86_400_000
 /** The time allowed for a commit while the commit interval is unknown. Kafka Connect commits every 60 s by default. */
 const FIRST_COMMIT_MS = 75_000
+/** How long a group without commits may process its first batch without fetching. A hang is still reported in 60 s. */
+const FIRST_BATCH_MS = 50_000
 
 const UP_TO_DATE = verdict('up-to-date', { text: 'The group has no lag.' })
 const UNCOMMITTED = verdict('uncommitted', {
@@ -105,9 +107,12 @@ function stallReason(observed: ObservedGroup): LagReason | null {
     })
   }
   const dueMs = stallLimitMs(observed)
-  const isStalled = ({ fetch, stalledMs, fetchStalledMs }: PartitionProgress): boolean =>
-    stalledMs >= dueMs ||
-    ((intervalMs === null || fetch?.state === 'retrying') && Math.min(stalledMs, fetchStalledMs) >= PROBLEM_MS)
+  const isStalled = ({ fetch, stalledMs, fetchStalledMs }: PartitionProgress): boolean => {
+    if (stalledMs >= dueMs) return true
+    if (intervalMs !== null && fetch?.state !== 'retrying') return false
+    const isFirstBatch = group.partitions.length === 0 && fetch?.state === 'idle' && fetch.offset >= 0
+    return Math.min(stalledMs, fetchStalledMs) >= (isFirstBatch ? FIRST_BATCH_MS : PROBLEM_MS)
+  }
   const stalled = lagging.filter(each => isStalled(each) || wasOverdueBefore(each, observed))
   const worst = stalled.find(({ fetch }) => fetch?.state === 'retrying') ?? maxBy(stalled, lagIn)
   return worst === undefined ? null : explainStall(worst, observed)

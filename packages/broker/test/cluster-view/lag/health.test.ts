@@ -84,6 +84,15 @@ describe('a consumer that hangs', () => {
     expect((await scenario.view()).lag).toBe(0)
   })
 
+  test('in its first batch is reported within a minute, but may take 45 s for that batch', async () => {
+    const scenario = await joined(500)
+    await scenario.run(1, { ...IDLE, processes: [0, 0] })
+    await scenario.run(45, { ...IDLE, ...ABSENT })
+    expect([...scenario.causes]).toEqual([])
+    await scenario.run(14, { ...IDLE, ...ABSENT })
+    expectOutcome(scenario, ['consumer-not-fetching'], false)
+  })
+
   test('after its first commit is not healthy', async () => {
     const scenario = await joined(500)
     await scenario.run(1, { processes: [1, 1] })
