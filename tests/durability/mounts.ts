@@ -12,7 +12,7 @@ export function reasonToSkip(tools: readonly string[], mustMount: boolean): stri
   const missing = tools.filter(tool => !folders.some(folder => fs.existsSync(`${folder}/${tool}`)))
   return missing.length === 0
     ? null
-    : `${missing.join(', ')} not found: install util-linux, e2fsprogs, xfsprogs, strace`
+    : `${missing.join(', ')} not found: install util-linux, e2fsprogs, xfsprogs, strace, nftables`
 }
 
 function run(command: string, ...rest: readonly string[]): void {

@@ -199,6 +199,14 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'false'
   },
   {
+    id: 'v1',
+    name: 'a learner that has just failed becomes a voter',
+    file: 'controller/membership.ts',
+    within: '#promoteLearners',
+    text: '!allRespond',
+    replacement: 'false'
+  },
+  {
     id: 'f8',
     name: 'a leader that its followers cannot reach keeps its partition',
     file: 'replica/replication/stuck-leaders.ts',

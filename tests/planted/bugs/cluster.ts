@@ -93,7 +93,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
   bug('c17', 'new brokers never get a vote', 'broker/src/controller/membership.ts', [
-    'return nextVoter({ voters, learners, isRegistered, isAlive: isPromotable, rackOf })',
+    'return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })',
     'return null'
   ]),
   bug('c18', 'whoever asked hears the answer before he has what it rests on', 'broker/src/cluster/command-route.ts', [

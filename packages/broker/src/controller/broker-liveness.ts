@@ -67,7 +67,7 @@ export class BrokerLiveness {
    * connection, so a broker may send heartbeats while it cannot receive metadata or propose an ISR change.
    */
   probe(nowMs: number): void {
-    const { store, nodeId: ownId, network, sessionTimeoutMs } = this.#context
+    const { store, nodeId: ownId, sessionTimeoutMs } = this.#context
     for (const nodeId of this.#probes.keys())
       if (store.image.brokers.get(nodeId)?.isFenced !== false) this.#probes.delete(nodeId)
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
@@ -76,15 +76,28 @@ export class BrokerLiveness {
       this.#probes.set(nodeId, probeState)
       probeState.nextMs = nowMs + sessionTimeoutMs() / 2
       const pendingProbes = (probeState.pending ??= { sinceMs: nowMs, failedCount: 0 })
-      sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, 2 * sessionTimeoutMs()).then(
-        () => (probeState.pending = null),
-        (error: unknown) => {
-          if (!(error instanceof PeerCallFailed)) throw error
-          if (error.peerVersion === null) pendingProbes.failedCount++
-          else probeState.pending = null
-        }
-      )
+      void this.#responds(this.memberOf(nodeId) ?? '', 2 * sessionTimeoutMs()).then(hasResponded => {
+        if (hasResponded) probeState.pending = null
+        else pendingProbes.failedCount++
+      })
     }
+  }
+
+  /** Whether all of these members respond to a probe that is sent now. */
+  async allRespond(members: readonly QuorumMember[]): Promise<boolean> {
+    const timeoutMs = this.#context.sessionTimeoutMs()
+    return (await Promise.all(members.map(member => this.#responds(peerIdOf(member), timeoutMs)))).every(Boolean)
+  }
+
+  /** An error response also counts as a response. */
+  #responds(id: PeerId, timeoutMs: number): Promise<boolean> {
+    return sendRpc(this.#context.network.calls, id, { name: 'wallClock', args: [] }, timeoutMs).then(
+      () => true,
+      (error: unknown) => {
+        if (!(error instanceof PeerCallFailed)) throw error
+        return error.peerVersion !== null
+      }
+    )
   }
 
   /** Allows twice the session timeout, because a busy broker's RPC responses take longer than its heartbeats. */

@@ -188,8 +188,8 @@ export class Membership {
       this.#leaderRecovery.tick()
       await this.#recordAddresses()
       await this.#reconciler.tick()
-      // Promotion comes last, because it is rejected until the learner has caught up.
-      await this.#promoteLearners()
+      // Not awaited: a learner that does not respond must not delay the next check.
+      this.#promoteLearners().catch(ignoreProposalError)
     } catch (error) {
       ignoreProposalError(error)
     }
@@ -209,10 +209,14 @@ export class Membership {
   /** Promotes learners to voters one at a time, because each choice depends on the previous one. */
   async #promoteLearners(): Promise<void> {
     if (this.#isPromoting) return
+    const { quorum, liveness } = this.#options
     this.#isPromoting = true
     try {
-      for (let next = this.#nextVoter(); next !== null && !this.#isStopped; next = this.#nextVoter()) {
-        await this.#options.quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
+      for (let next = this.#nextVoter(); next !== null; next = this.#nextVoter()) {
+        // A learner may have failed since its last contact. As a voter, it could cost the quorum its majority.
+        const allRespond = await liveness.allRespond(quorum.status.learners.filter(each => this.#isPromotable(each)))
+        if (!allRespond || this.#isStopped || this.#nextVoter()?.nodeId !== next.nodeId) return
+        await quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
       }
     } finally {
       this.#isPromoting = false
@@ -220,17 +224,24 @@ export class Membership {
   }
 
   #nextVoter(): QuorumMember | null {
-    const { quorum, store, clock, sessionTimeoutMs, liveness } = this.#options
+    const { quorum, store } = this.#options
     const { voters, learners } = quorum.status
-    const sinceMs = clock.monotonicMs() - sessionTimeoutMs()
-    const isAlive = (member: QuorumMember): boolean =>
-      member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
-    // Do not promote a fenced learner: its startup may still fail, which could cost the quorum its majority.
-    const isPromotable = (member: QuorumMember): boolean =>
-      isAlive(member) && (voters.includes(member) || store.image.brokers.get(member.nodeId)?.isFenced === false)
-    return nextVoter({ voters, learners, isRegistered, isAlive: isPromotable, rackOf })
+    const isAlive = (member: QuorumMember): boolean =>
+      voters.includes(member) ? this.#isInContact(member) : this.#isPromotable(member)
+    return nextVoter({ voters, learners, isRegistered, isAlive, rackOf })
+  }
+
+  /** A fenced learner is not promoted, because its startup may still fail. */
+  #isPromotable(learner: QuorumMember): boolean {
+    return this.#isInContact(learner) && this.#options.store.image.brokers.get(learner.nodeId)?.isFenced === false
+  }
+
+  #isInContact(member: QuorumMember): boolean {
+    const { nodeId, clock, sessionTimeoutMs, liveness } = this.#options
+    const contactMs = liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY
+    return member.nodeId === nodeId || contactMs >= clock.monotonicMs() - sessionTimeoutMs()
   }
 }
 

@@ -1,4 +1,4 @@
-// Injects the process faults of the features `crashes`, `blackouts`, `pauses` and `old-version`.
+// Injects the process faults of the features `crashes`, `blackouts`, `pauses`, `old-version` and `membership`.
 
 import { shuffled } from '../../kit/random.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
@@ -28,13 +28,23 @@ export function processSteps(scene: Scene): Step[] {
     [4, 'pauses', () => cluster.pause(drawVictim(scene))],
     [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
     [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
-    [3, 'old-version', upgrade]
+    [3, 'old-version', upgrade],
+    [1, 'membership', () => joinAfterLearnerLoss(scene)]
   ]
 }
 
 function startOne({ cluster, random, processes }: Scene): void {
   const down = [...cluster.machines.values()].filter(({ life }) => life?.isPaused !== false)
   if (down.length > 0) processes.start(random.pick(down).id)
+}
+
+/** A broker joins before the controller has noticed that a learner has lost power. */
+async function joinAfterLearnerLoss({ cluster, processes, operator }: Scene): Promise<void> {
+  const learner = cluster.ids.find(id => !cluster.voterIds.includes(id))
+  if (learner === undefined || operator.isChangingMembers) return
+  await processes.stop([learner], 'power')
+  operator.join()
+  await cluster.sleep(1_000)
 }
 
 /** All brokers stop. The partition's replicas may return much later than the others. */

@@ -24,6 +24,7 @@ export function watchController(broker: WatchedBroker): void {
   intercept(local.cluster, 'alterPartition', (run, proposals) => withCommand({ proposals }, () => run(proposals)))
   intercept(local.cluster, 'reassign', (run, reassignments) => withCommand({ reassignments }, () => run(reassignments)))
   watchPeriodicTasks(broker)
+  watchPromotions(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
   intercept(peers, 'surveyLogs', async (run, partitions) => {
     const reportsOf = await run(partitions)
@@ -57,6 +58,29 @@ export function watchController(broker: WatchedBroker): void {
       return { records, respond: checkedResponse }
     }
     return run(event, checkedDecide, onRejected)
+  })
+}
+
+/** Two learners are promoted as a pair, so one that failed before the other was unfenced must not become a voter. */
+function watchPromotions({ local, cluster, check }: WatchedBroker): void {
+  const isDown = (id: number): boolean => cluster.machines.get(id)?.life == null
+  const downAtUnfencing = new Map<number, readonly number[]>()
+  intercept(local.cluster, 'changeBrokerState', (run, state) => {
+    const { brokers } = local.store.image
+    if (!state.isFenced && brokers.get(state.nodeId)?.isFenced === true) {
+      for (const [id, down] of downAtUnfencing) downAtUnfencing.set(id, down.filter(isDown))
+      downAtUnfencing.set(state.nodeId, cluster.ids.filter(isDown))
+    }
+    return run(state)
+  })
+  intercept(local.quorum, 'changeMembers', (run, change) => {
+    const { voters, learners } = local.quorum.status
+    if (change.kind === 'promote' && voters.length % 2 === 1 && learners.length === 2) {
+      const id = Number.parseInt(change.id, 10)
+      const hadFailed = isDown(id) && learners.some(({ nodeId }) => downAtUnfencing.get(nodeId)?.includes(id))
+      check(() => holds(!hadFailed, 'ELECTION', () => `broker ${id} is promoted to voter, although it had failed`))
+    }
+    return run(change)
   })
 }
 
