@@ -97,5 +97,25 @@ export const HELD_OUT_WORKLOADS: readonly Scenario[] = [
       })
     },
     proof: ({ total, recent }) => recent('reader.consumed') > 0 && total('writer.acked') - total('reader.consumed') < 55
+  },
+  {
+    name: 'records-without-timestamps',
+    source: 'https://github.com/SOHU-Co/kafka-node/issues/812',
+    summary: 'Every record has the timestamp -1, which means no timestamp. The consumer ignores it and keeps up.',
+    clients: { reader },
+    async script(stage) {
+      const producer = stage.kafkajs('writer').producer()
+      const messages = Array.from({ length: 10 }, () => ({ value: 'update', timestamp: '-1' }))
+      await producer.connect()
+      for (;;) {
+        await producer.send({ topic: stage.name('events'), messages })
+        stage.event('writer.acked', messages.length)
+        await stage.at(stage.cluster.now() + 1)
+      }
+    },
+    proof: ({ total, recent }) =>
+      recent('writer.acked') > 0 &&
+      recent('reader.committed') > 0 &&
+      total('writer.acked') - total('reader.consumed') < 50
   }
 ]

@@ -177,5 +177,37 @@ export const HELD_OUT_INCIDENTS: readonly Scenario[] = [
     clients: { writer: { type: 'kafkajs-producer', perSend: 'leak', everySeconds: 0.5 } },
     proof: ({ recent }) => recent('writer.connected') > 30 && recent('writer.acked') > 0,
     expect: { symptom: 'writer.acked', cause: 'connection-leak', subject: 'client:writer' }
+  },
+  {
+    name: 'one-partition-uncommitted',
+    source: 'https://github.com/akka/alpakka-kafka/issues/557',
+    summary: 'A consumer processes every record of two partitions, but stops committing the offsets of one of them.',
+    clients: { writer },
+    async script(stage) {
+      const consumer = stage.kafkajs('reader').consumer({ groupId: stage.name('group'), maxWaitTimeInMs: 1_000 })
+      const committedPartitions = new Set<number>()
+      await consumer.connect()
+      await consumer.subscribe({ topic: stage.name('events'), fromBeginning: true })
+      await consumer.run({
+        autoCommit: false,
+        async eachBatch({ batch }) {
+          const { topic, partition, messages } = batch
+          stage.event(`reader.consumed.${partition}`, messages.length)
+          if (partition === 0 && committedPartitions.has(0)) return stage.event('reader.commit-skipped')
+          await consumer.commitOffsets([{ topic, partition, offset: String(Number(batch.lastOffset()) + 1) }])
+          committedPartitions.add(partition)
+          stage.event(`reader.committed.${partition}`)
+        }
+      })
+    },
+    proof: ({ total, recent }) =>
+      total('reader.committed.0') === 1 && recent('reader.consumed.0') > 0 && recent('reader.committed.1') > 0,
+    expect: {
+      symptom: 'reader.commit-skipped',
+      // A healthy sink may also buffer the records of one partition for 60 s before it commits them.
+      establishedAfterSeconds: 60,
+      cause: 'consumer-not-committing',
+      subject: 'group:group'
+    }
   }
 ]
