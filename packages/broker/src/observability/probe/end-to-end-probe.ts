@@ -11,7 +11,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { PROBE_CLIENT_ID } from '../clients/names.ts'
 import type { Log } from '../logs/log.ts'
 import { certificateProblem, probedListener, probeSecurity } from './client-settings.ts'
-import { maintainProbeTopic, type TopicCommands } from './probe-topic.ts'
+import { isUserTopic, maintainProbeTopic, type TopicCommands } from './probe-topic.ts'
 import { PROBE_TIMEOUT_MS, type ProbeConnection, type RoundTrip, roundTrip } from './round-trip.ts'
 
 /** Long enough for `cluster leave` to unregister a drained broker before that broker gets a partition again. */
@@ -44,6 +44,7 @@ export class EndToEndProbe {
   #results: readonly ProbeResult[] = []
   #previousTargets: ReadonlyMap<number, Target | null> = new Map()
   #isStopped = false
+  #hasNameConflict = false
 
   /** Throws ConfigErrors. */
   constructor(options: ProbeOptions) {
@@ -84,6 +85,7 @@ export class EndToEndProbe {
 
   async #probeAll(image: MetadataImage): Promise<void> {
     const { config, disk, metrics } = this.#options
+    this.#checkNameConflict(image)
     const targets = new Map(Array.from(image.brokers.keys(), id => [id, this.#targetOf(image, id)]))
     const trips = await Promise.all(
       Array.from(targets, async ([id, target]) => [id, await this.#probe(image, id, target)] as const)
@@ -97,6 +99,17 @@ export class EndToEndProbe {
     this.#previousTargets = targets
     // If a TLS file is unreadable, this throws, and the previous certificates stay in use.
     this.#security = probeSecurity(config, disk)
+  }
+
+  #checkNameConflict(image: MetadataImage): void {
+    const hasConflict = isUserTopic(image.topicByName(PROBE_TOPIC))
+    if (hasConflict && !this.#hasNameConflict) {
+      const problem = `the probe writes no records, because the existing topic ${PROBE_TOPIC} lacks its settings`
+      this.#options.log.warn(`${problem}: copy any records that you need, and delete the topic`, {
+        event: 'probe_error'
+      })
+    }
+    this.#hasNameConflict = hasConflict
   }
 
   async #probe(image: MetadataImage, id: number, target: Target | null): Promise<RoundTrip> {
@@ -139,7 +152,7 @@ export class EndToEndProbe {
     const { host, port = 0 } = (isOwnAddress ? view.listeners().find(({ name }) => name === listener) : endpoint) ?? {}
     if (port <= 0 || !isAvailable(image, id)) return null
     const topic = image.topicByName(PROBE_TOPIC)
-    const partition = topic?.partitions.find(({ leader }) => leader === id)
+    const partition = isUserTopic(topic) ? undefined : topic?.partitions.find(({ leader }) => leader === id)
     return {
       address: { host: host || 'localhost', port },
       partition: partition?.index ?? null,

@@ -7,7 +7,7 @@ import { isReassigning } from '../../controller/reassignment.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 
 const REPLICATION_FACTOR_MAX = 3
-const TOPIC_CONFIGS: ReadonlyMap<string, string> = new Map([
+export const TOPIC_CONFIGS: ReadonlyMap<string, string> = new Map([
   ['cleanup.policy', 'delete'],
   ['retention.ms', String(60 * 60_000)],
   ['retention.bytes', String(1024 * 1024)],
@@ -21,11 +21,20 @@ export interface TopicCommands {
   readonly cluster: Pick<ClusterCommands, 'reassign' | 'electLeaders'>
 }
 
+/**
+ * Whether a user created the topic that has the probe topic's name. The probe recognizes its own topic by the settings
+ * that it sets. Their values are not compared, so that an operator can tune them.
+ */
+export function isUserTopic(topic: TopicImage | undefined): boolean {
+  return topic !== undefined && [...TOPIC_CONFIGS.keys()].some(key => !topic.configs.has(key))
+}
+
 /** Call periodically on the active controller. A rejected command is repeated by the next call. */
 export async function maintainProbeTopic({ controller, cluster }: TopicCommands): Promise<void> {
   const { image } = controller
   const name = PROBE_TOPIC
   const topic = image.topicByName(name)
+  if (isUserTopic(topic)) return
   const brokerIds = eligibleBrokers(image)
   if (topic === undefined || topic.partitions.some(({ leader }) => leader < 0)) {
     // An offline partition would block backups and decommissioning, and its records are not worth waiting for.

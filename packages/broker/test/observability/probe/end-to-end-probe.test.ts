@@ -6,10 +6,13 @@ import { expect, test, vi } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
 import { EndToEndProbe, type ProbeOptions } from '../../../src/observability/probe/end-to-end-probe.ts'
-import { maintainProbeTopic } from '../../../src/observability/probe/probe-topic.ts'
+import { maintainProbeTopic, TOPIC_CONFIGS } from '../../../src/observability/probe/probe-topic.ts'
 
 /** Brokers 1 and 2, and a probe topic with one partition on broker 2. */
-function imageWith(partition: { readonly leader?: number; readonly removing?: number[] } = {}): MetadataState {
+function imageWith(
+  partition: { readonly leader?: number; readonly removing?: number[] } = {},
+  configs = TOPIC_CONFIGS
+): MetadataState {
   const image = new MetadataState()
   for (const nodeId of [1, 2]) {
     const address = { host: 'mock', port: nodeId }
@@ -20,6 +23,7 @@ function imageWith(partition: { readonly leader?: number; readonly removing?: nu
     { type: 'topic', name: PROBE_TOPIC, id: 'id' },
     { type: 'partition', topicId: 'id', ...state }
   ])
+  for (const [key, value] of configs) image.apply({ type: 'config', resource: 'topic', name: PROBE_TOPIC, key, value })
   return image
 }
 
@@ -74,4 +78,27 @@ test('a topic with an offline partition is recreated, but not on a broker that i
   await maintainProbeTopic({ controller, cluster })
   expect(controller.deleteTopic).toHaveBeenCalledWith('id')
   expect(controller.createTopics.mock.calls[0]?.[0]).toMatchObject([{ assignments: [[1]] }])
+})
+
+test.each([2, -1])("a user's topic with the same name and leader %i is not written or changed", async leader => {
+  const commands = commandsFor(imageWith({ leader }, new Map()))
+  const [clock, send, warn] = [new ManualClock(), vi.fn(), vi.fn()]
+  const options = {
+    config: await loadConfig({}),
+    disk: new MemoryDisk(),
+    log: { warn },
+    metrics: createBrokerMetrics()
+  }
+  const connect: Connect = async () => ({ send, destroy() {} })
+  const probe = new EndToEndProbe({ ...options, clock, connect, view: { brokerId: 1, listeners: () => [] } })
+  probe.start({ ...commands, isActiveController: () => true })
+  for (let round = 0; round < 3; round++) {
+    clock.advance(10_000)
+    await new Promise(setImmediate)
+  }
+  probe.stop()
+  const { controller, cluster } = commands
+  for (const call of [controller.deleteTopic, controller.createPartitions, cluster.reassign, send])
+    expect(call).not.toHaveBeenCalled()
+  expect(warn).toHaveBeenCalledOnce()
 })
