@@ -82,8 +82,14 @@ export class FetchPositions {
   /** By client id, with one position per host. */
   readonly #positions = new WeakMap<FetchedReplica, Map<string, Position[]>>()
   #count = 0
-  /** Until this time, a client without a position may be fetching: from a follower, or beyond a limit. */
+  /** Until this time, a client without a position may be fetching, because a limit was exceeded. */
   #incompleteUntilMs = NEVER
+  /**
+   * Until when each client id may be fetching from a follower. This applies to all partitions, because a new leader has
+   * not seen its predecessor's redirect.
+   */
+  readonly #redirectedUntilMs = new Map<string, number>()
+  #anyRedirectedUntilMs = NEVER
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock
@@ -92,7 +98,7 @@ export class FetchPositions {
   /** Records a successful fetch. `offset` is −1 if the client fetches from a follower, or is redirected to one. */
   record(replica: FetchedReplica, fetcher: Fetcher, offset: number): void {
     const { clientId, host, atMs } = fetcher
-    if (offset < 0) this.#incompleteUntilMs = atMs + REDIRECT_MS
+    if (offset < 0) this.#recordRedirect(clientId, atMs + REDIRECT_MS)
     let clients = this.#positions.get(replica)
     if (clients === undefined) this.#positions.set(replica, (clients = new Map()))
     const positions = clients.get(clientId) ?? []
@@ -105,6 +111,14 @@ export class FetchPositions {
     this.#count++
   }
 
+  #recordRedirect(clientId: string, untilMs: number): void {
+    const redirects = this.#redirectedUntilMs
+    const hasRoom = redirects.size < POSITIONS_MAX && clientId.length < CLIENT_ID_LENGTH_MAX
+    if (hasRoom || redirects.has(clientId)) redirects.set(clientId, untilMs)
+    else this.#incompleteUntilMs = untilMs
+    this.#anyRedirectedUntilMs = untilMs
+  }
+
   /**
    * The position of a group's consumer, or null if it is unknown or ambiguous. Without a consumer in the query, the
    * result is `idle` if only members of other groups fetch the partition, and otherwise null.
@@ -112,7 +126,9 @@ export class FetchPositions {
   find(replica: FetchedReplica, { group, consumer }: Pick<BacklogQuery, 'group' | 'consumer'>): FetchPosition | null {
     const nowMs = this.#clock.monotonicMs()
     const clients = this.#positions.get(replica)
-    const absent = nowMs < this.#incompleteUntilMs ? null : NOT_FETCHED
+    const redirectedUntilMs =
+      consumer === undefined ? this.#anyRedirectedUntilMs : (this.#redirectedUntilMs.get(consumer.clientId) ?? NEVER)
+    const absent = nowMs < Math.max(this.#incompleteUntilMs, redirectedUntilMs) ? null : NOT_FETCHED
     const isShared = (each: Position): boolean => nowMs - each.sharedMs < CLAIM_MS
     const isForeign = (each: Position): boolean => each.group !== group && nowMs - each.claimedMs < CLAIM_MS
     const mayBeOwn = (each: Position): boolean => !each.isIdle(replica, nowMs) && (isShared(each) || !isForeign(each))
@@ -135,7 +151,9 @@ export class FetchPositions {
 
   /** Drops the unused positions, one replica per step. `replicas` are all replicas of the broker. */
   *expire(replicas: Iterable<FetchedReplica>): Generator<void, void> {
-    const sinceMs = this.#clock.monotonicMs() - EXPIRY_MS
+    const nowMs = this.#clock.monotonicMs()
+    for (const [id, untilMs] of this.#redirectedUntilMs) if (untilMs <= nowMs) this.#redirectedUntilMs.delete(id)
+    const sinceMs = nowMs - EXPIRY_MS
     const countBefore = this.#count
     let keptCount = 0
     for (const replica of replicas) {

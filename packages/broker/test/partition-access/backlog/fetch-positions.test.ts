@@ -58,3 +58,19 @@ test('beyond the limit a new client is unknown, until other positions expire', (
   fetch(5)
   expect(find()?.offset).toBe(5)
 })
+
+test('a fetch from a follower does not hide that another client has never fetched', () => {
+  const { fetch, find } = setUp()
+  fetch(-1, 1, 'other')
+  expect(find()).toEqual({ state: 'idle', offset: -1, firstOffset: -1 })
+})
+
+test('a client that fetches from a follower stays unknown until it must have returned to the leader', () => {
+  const { fetch, find, clock, expire } = setUp()
+  fetch(-1)
+  clock.nowMs = 300_000
+  expire()
+  expect(find()).toBeNull()
+  clock.nowMs = 360_000
+  expect(find()?.state).toBe('idle')
+})
