@@ -7,6 +7,7 @@ import { pino } from 'pino'
 import { Registry } from 'prom-client'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import {
+  freePort,
   type SetupOptions,
   SpawnedBroker,
   startBroker,
@@ -51,6 +52,11 @@ describe.each(STARTERS)('%s', (name, start, brokers) => {
     fs.writeFileSync(apply, 'topics: { applied: { partitions: 2, replicationFactor: 3 } }')
     const lines: object[] = []
     const registry = new Registry()
+    // Another socket could take an ephemeral port before the restart. A cluster avoids such ports by itself.
+    const ports = brokers === 1 && {
+      listeners: `PLAINTEXT://127.0.0.1:${await freePort()}`,
+      'admin.listener': `127.0.0.1:${await freePort()}`
+    }
     const setup = await start({
       memory,
       secure,
@@ -58,7 +64,12 @@ describe.each(STARTERS)('%s', (name, start, brokers) => {
       registry,
       ...(!memory && { dataDir: path.join(home, 'data') }),
       topics: { orders: { replicationFactor: 1, schema: { avro: { type: 'string' } } } },
-      config: { 'num.partitions': 3, 'audit.log.path': path.join(home, 'audit.log'), ...(secure && AUTHORIZER) },
+      config: {
+        ...ports,
+        'num.partitions': 3,
+        'audit.log.path': path.join(home, 'audit.log'),
+        ...(secure && AUTHORIZER)
+      },
       logger: pino({ base: { service: 'shop' } }, { write: line => void lines.push(JSON.parse(line)) }),
       onFatal() {}
     })
