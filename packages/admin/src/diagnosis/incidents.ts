@@ -23,6 +23,8 @@ const TOGETHER_MS = 60_000
  * observed, so an earlier one began before the loss. By the end, the clients' requests to the broker have timed out.
  */
 const FAILOVER_STALL_MS = { min: 15_000, max: 90_000 }
+/** A stall that lasts this long after the loss of a broker has another cause. */
+const FAILOVER_STALL_END_MS = 300_000
 const SUBJECT_ORDER = ['cluster', 'broker', 'topic', 'transaction', 'group', 'queue', 'client']
 const ENDED_SUFFIX = ' (no longer observed)'
 
@@ -134,7 +136,8 @@ function link(entries: readonly Entry[]): void {
   for (const entry of entries) {
     const { finding, parent } = entry
     // A stall keeps its cause, because `adopt` does not know when a consequence was first observed.
-    if (parent?.isOpen && isFailoverStall(parent.finding, finding) && entries.includes(parent)) continue
+    const keepsCause = parent?.isOpen && isFailoverStall(parent.finding, finding) && !outlastsFailover(entry, parent)
+    if (keepsCause && entries.includes(parent)) continue
     const candidates = explanationsOf(finding, byCause).filter(cause => fitsInTime(entry, cause))
     const current = candidates.find(each => each === parent && each.isOpen)
     entry.parent = current ?? candidates.find(({ isOpen }) => isOpen) ?? candidates[0] ?? null
@@ -154,11 +157,17 @@ function linkOpen(entries: readonly Entry[], formerParents: ReadonlyMap<Entry, E
   for (const entry of betweenCauses) entry.parent ??= entries.find(each => each === formerParents.get(entry)) ?? null
 }
 
+function outlastsFailover(stall: Entry, loss: Entry): boolean {
+  return stall.lastSeenMs - loss.firstSeenMs > FAILOVER_STALL_END_MS
+}
+
 /** False if a client's problem began too early or too late to be the consequence of a problem elsewhere. */
-function fitsInTime({ finding, firstSeenMs }: Entry, cause: Entry): boolean {
+function fitsInTime(entry: Entry, cause: Entry): boolean {
+  const { finding, firstSeenMs } = entry
   const delayMs = firstSeenMs - cause.firstSeenMs
   const { min, max } = FAILOVER_STALL_MS
-  if (isFailoverStall(cause.finding, finding)) return delayMs >= min && delayMs <= max
+  if (isFailoverStall(cause.finding, finding))
+    return delayMs >= min && delayMs <= max && !outlastsFailover(entry, cause)
   const isOwnProblem = finding.subject.kind === cause.finding.subject.kind
   return isOwnProblem || isInfrastructure(finding) || delayMs >= -TOGETHER_MS
 }

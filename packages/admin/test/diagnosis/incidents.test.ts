@@ -198,3 +198,9 @@ test('under-replicated partitions do not become an incident while their next cau
 test('a crash loop of a broker is reported in its first round', () => {
   expect(rounds().run(5, [observed('broker-restarting broker 2')])).toEqual([['broker-restarting']])
 })
+
+test('a stall that continues long after a failover becomes an incident', () => {
+  const { run } = rounds()
+  run(60, [down])
+  expect(run(3600, [down, { ...stuck, brokers: [2] }])).toEqual([['broker-down'], ['consumer-stuck']])
+})
