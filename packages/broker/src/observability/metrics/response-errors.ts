@@ -56,7 +56,9 @@ function compileStruct(fields: readonly FieldSpec[], isNested: boolean): WalkSte
 }
 
 function compileField({ name, type }: FieldSpec, isNested: boolean): WalkStep | null {
-  if (name === 'errorCode' && type.kind === 'int16') return (struct, visit) => visit(codeOf(struct), isNested)
+  if (name === 'errorCode' && type.kind === 'int16')
+    return (struct, visit) => visit(codeOf(struct['errorCode']), isNested)
+  if (name === 'partitionErrorCode') return (struct, visit) => visit(codeOf(struct['partitionErrorCode']), isNested)
   if (name === 'acknowledgeErrorCode') return visitAcknowledgeError
   if (type.kind === 'struct') {
     const nestedStep = compileStruct(type.fields, true)
@@ -72,7 +74,7 @@ function visitAcknowledgeError({ acknowledgeErrorCode: code }: Struct, visit: Er
   if (typeof code === 'number' && code !== 0) visit(code, true)
 }
 
-function codeOf({ errorCode }: Struct): number {
+function codeOf(errorCode: unknown): number {
   return typeof errorCode === 'number' ? errorCode : 0
 }
 

@@ -16,12 +16,12 @@ function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unkn
   return fc.record(model, { requiredKeys: [] })
 }
 
-/** The reference: finds every errorCode and every non-zero acknowledgeErrorCode without the schema. */
+/** The reference: finds every errorCode and partitionErrorCode, and every non-zero acknowledgeErrorCode without the schema. */
 function searched(value: unknown, isNested: boolean, found: string[]): void {
   if (Array.isArray(value)) for (const element of value) searched(element, true, found)
   else if (value !== null && typeof value === 'object') {
     for (const [name, inner] of Object.entries(value)) {
-      if (name === 'errorCode') found.push(`${String(inner)} ${isNested}`)
+      if (name === 'errorCode' || name === 'partitionErrorCode') found.push(`${String(inner)} ${isNested}`)
       else if (name === 'acknowledgeErrorCode' && inner !== 0) found.push(`${String(inner)} true`)
       else searched(inner, true, found)
     }
