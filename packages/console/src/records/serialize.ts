@@ -3,6 +3,8 @@ import { schemaIdPrefix } from '@streambus/schema-registry/schema-id'
 import type { SchemaFacts } from '../schemas.ts'
 import type { ProduceBody, UsedSchema } from './record-json.ts'
 
+const PREFIX_BYTES = schemaIdPrefix(0).length
+
 export interface SerializerSources {
   /** Reads the schema registry's contents. Resolves to null if there are no schemas. */
   readonly catalogue: () => Promise<SchemaFacts | null>
@@ -29,6 +31,8 @@ export async function serializeField(
   if (text === null) return { bytes: null }
   // Text that begins with the wire format's magic byte is not JSON: the caller has serialized it already.
   const isSerialized = choice?.subject === undefined && text.startsWith('\0')
+  if (isSerialized && choice !== null && Buffer.byteLength(text.slice(0, PREFIX_BYTES)) > PREFIX_BYTES)
+    return { status: 400, problem: `UTF-8 would change the schema id of the serialized ${field}. Send it as JSON.` }
   if (choice === null || isSerialized) return { bytes: Buffer.from(text) }
   const { subject = `${body.topic}-${field}` } = choice
   const registry = await sources.catalogue()

@@ -77,6 +77,7 @@ test.each([
 })
 
 test.each([
+  [{ value: '\0\0\0\0\xc8\0\x0e' }, 'UTF-8 would change the schema id'],
   [{ value: '{}' }, 'needs the field id'],
   [{ key: 'seven' }, 'avro-key: it is not valid JSON'],
   [{ topic: 'json', value: '{}' }, 'cannot be serialized'],
