@@ -158,7 +158,8 @@ function explainStall(stalled: PartitionProgress, { partitions, nowMs }: Observe
     })
   }
   if (commits(stalled)) return repeats('committing')
-  if (advancesOthers) {
+  const fetchesNewRecords = fetch?.state === 'fetching' && fetchStalledMs < stalledMs / 2
+  if (advancesOthers && !fetchesNewRecords) {
     const text = `${consumer} commits other partitions, but has not committed ${name} for ${duration}.`
     return verdict('neglected', { ...details, next, text })
   }

@@ -103,8 +103,7 @@ export class GroupTracker {
       }
       for (const index of indexes) {
         const tracker = previous?.get(index) ?? new PartitionTracker()
-        tracker.assign(owners.get(topic)?.get(index) ?? null, nowMs)
-        if (this.#awaited.size > 0) tracker.resetStall(nowMs)
+        tracker.assign(owners.get(topic)?.get(index) ?? null, this.#awaited.size > 0, nowMs)
         trackers.set(index, tracker)
         const offset = offsetOf(index, tracker.wasAssigned ? tracker.startOffset : 0)
         consumed.push({ offset, isCommitted: commits.has(index), tracker, backlog: null })

@@ -12,6 +12,8 @@ import type { GroupOffset } from './lag-view.ts'
 const FORMER_OWNER_MS = 15_000
 /** A new owner is expected to fetch within this time. */
 const FIRST_FETCH_MS = 10_000
+/** A consumer that fetches one offset for this long is retrying a record. */
+const REFETCH_MS = 15_000
 
 export class PartitionTracker {
   owner: MemberFacts | null = null
@@ -36,6 +38,7 @@ export class PartitionTracker {
   #stallResetMs = 0
   #fetchOffset: number | null = null
   #fetchMovedMs = 0
+  #isRefetching = false
   #wasHeldBack = false
   #sampledOffset = -1
   #sampledEndOffset = -1
@@ -53,8 +56,9 @@ export class PartitionTracker {
     return this.#lastOwner !== null
   }
 
-  assign(owner: MemberFacts | null, nowMs: number): void {
-    if (owner?.memberId !== this.owner?.memberId) this.resetStall(nowMs)
+  assign(owner: MemberFacts | null, isRebalancing: boolean, nowMs: number): void {
+    // A consumer that gives up on a record and restarts is still stalled by that record.
+    if ((isRebalancing || owner?.memberId !== this.owner?.memberId) && !this.#isRefetching) this.resetStall(nowMs)
     this.owner = owner
     if (owner === null) return
     if (owner.memberId !== this.#lastOwner?.memberId) {
@@ -126,6 +130,7 @@ export class PartitionTracker {
     const mayBeBlocked = backlog.hasTransactions && fetch?.state === 'fetching'
     if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = nowMs
     this.#fetchOffset = fetchOffset
+    this.#isRefetching = nowMs - this.#fetchMovedMs >= REFETCH_MS && (this.#isRefetching || fetch?.state === 'fetching')
   }
 
   /** Some clients commit the offset of their last record instead of the next one, so their lag never falls below 1. */

@@ -283,6 +283,17 @@ test.each([
   expect(hasGeneratedId({ group: { groupId, stateName: 'Stable' } })).toBe(expected)
 })
 
+test('a restart does not delay the report of a consumer that keeps fetching one record', async () => {
+  const scenario = await joined(500)
+  const failing = { ...IDLE, processes: [0, 0] }
+  await scenario.run(27, failing)
+  await scenario.leave()
+  await scenario.run(10, { ...IDLE, ...ABSENT })
+  await scenario.join()
+  await scenario.run(10, failing)
+  expect([...scenario.causes]).toEqual(['consumer-stuck'])
+})
+
 test('a group stays stuck at a record while its consumer restarts, until it gets past the record', async () => {
   const scenario = await joined(500)
   const failing = { ...IDLE, processes: [0, 0] }
