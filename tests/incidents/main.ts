@@ -21,7 +21,7 @@ Checks that the diagnosis names the cause of each incident, and reports nothing 
   --set NAME    repeatable; of ${Object.keys(SETS).join(', ')} (default: all)
   --only NAME   repeatable; a scenario, or "shared" for all scenarios of the shared cluster
   --list        prints the selected scenarios and their sources
-  --parallel N  the number of clusters that run at once (default 3)
+  --parallel N  the number of dedicated clusters that run at once (default 4)
   --seconds N   how long each cluster is observed (default 230); a shorter run misses alerts
   --dir DIR     where the reports and logs go (default: below node_modules/.cache)`
 
@@ -30,7 +30,7 @@ const { values } = parseOptions(USAGE, {
     set: { type: 'string', multiple: true, default: Object.keys(SETS) },
     only: { type: 'string', multiple: true, default: [] },
     list: { type: 'boolean', default: false },
-    parallel: { type: 'string', default: '3' },
+    parallel: { type: 'string', default: '4' },
     seconds: { type: 'string', default: '230' },
     dir: { type: 'string', default: path.join(import.meta.dirname, '../../node_modules/.cache/streambus-incidents') }
   }
@@ -68,7 +68,10 @@ async function main(): Promise<void> {
   for (const { name } of [...runnable, UNATTRIBUTED]) fs.rmSync(fileOf(`${name}.json`), { force: true })
   console.log(`${runnable.length} scenarios; reports and logs in ${values.dir}`)
   const clusters = Map.groupBy(runnable, clusterName)
-  const queue = clusters.entries()
+  // The shared cluster's clients need most of two cores. Beside other clusters, its brokers would really be slow.
+  const shared = clusters.get('shared')
+  if (shared !== undefined) await runCluster('shared', shared, python)
+  const queue = clusters.entries().filter(([name]) => name !== 'shared')
   const work = async (): Promise<void> => {
     for (const [name, scenarios] of queue) if (!cleanup.isOver) await runCluster(name, scenarios, python)
   }
