@@ -203,7 +203,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a learner that has just failed becomes a voter',
     file: 'controller/membership.ts',
     within: '#promoteLearners',
-    text: '!allRespond',
+    text: 'this.#isPromotable(each)',
     replacement: 'false'
   },
   {

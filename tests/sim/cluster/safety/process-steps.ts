@@ -29,7 +29,7 @@ export function processSteps(scene: Scene): Step[] {
     [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
     [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
     [3, 'old-version', upgrade],
-    [1, 'membership', () => joinAfterLearnerLoss(scene)]
+    [2, 'membership', () => loseLearnerDuringJoin(scene)]
   ]
 }
 
@@ -39,11 +39,12 @@ function startOne({ cluster, random, processes }: Scene): void {
 }
 
 /** A broker joins before the controller has noticed that a learner has lost power. */
-async function joinAfterLearnerLoss({ cluster, processes, operator }: Scene): Promise<void> {
+async function loseLearnerDuringJoin({ cluster, random, processes, operator }: Scene): Promise<void> {
   const learner = cluster.ids.find(id => !cluster.voterIds.includes(id))
   if (learner === undefined || operator.isChangingMembers) return
-  await processes.stop([learner], 'power')
   operator.join()
+  await cluster.sleep(random.between(0, 700))
+  await processes.stop([learner], 'power')
   await cluster.sleep(1_000)
 }
 

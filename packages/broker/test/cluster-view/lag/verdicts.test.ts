@@ -20,6 +20,7 @@ describe.each(['classic', 'consumer'])('a %s group', protocol => {
     ['consumer-not-fetching', ABSENT],
     ['consumer-not-committing', { commitSeconds: 0 }],
     ['consumer-stuck', POISONED],
+    ['consumer-stuck', { processes: [0, 9] }],
     ['consumer-not-committing', { fetch: 'prefetch', processes: [0, 9] }],
     ['consumer-slow', { produces: [3, 3], processes: [1, 1] }],
     ['hot-partition', { produces: [9, 1], processes: [2, 2] }]
