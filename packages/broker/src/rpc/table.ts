@@ -36,8 +36,10 @@ export const SHARE_GROUP_VERSION = 2
 export const PURGED_OFFSET_VERSION = 2
 /** Version 3: remote segments, the object store's id, and the RPCs of the continuous backup. */
 export const REMOTE_STORAGE_VERSION = 3
+/** Version 4: deletion protection, topics that can be undeleted, and topics that are being restored. */
+export const TOPIC_RECOVERY_VERSION = 4
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 3
+export const LATEST_VERSION = 4
 
 /** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
 export function metadataLevelOf(version: number): number {
