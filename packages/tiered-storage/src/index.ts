@@ -1,5 +1,6 @@
 export * from './cut-format.ts'
 export * from './keys.ts'
+export * from './lease.ts'
 export * from './object-store.ts'
 export * from './owner.ts'
 export * from './probe.ts'
