@@ -1,6 +1,7 @@
 // Converts a cluster's resources into the entries of a resource file, in a stable order.
 import { type Configs, type Subject, THROTTLE_CONFIG, type Topic } from '@streambus/admin'
 import { type AclRule, lower, WILDCARD } from '@streambus/admin/acl'
+import { CLEANUP_PAUSE } from '@streambus/broker/config'
 import { Document, isScalar, Scalar, visit } from 'yaml'
 import type { QuotaSpec } from '../spec.ts'
 import { ENTITY_KEYS, RESOURCE_KEYS } from './parse-access.ts'
@@ -50,11 +51,11 @@ function settingsOf(values: Iterable<readonly [string, string]>): Map<string, un
   return entries.length === 0 ? undefined : new Map(entries)
 }
 
-/** The configs that are overridden on the resource, without sensitive values and replication throttles. */
+/** The configs that are overridden on the resource, without sensitive values, throttles and a cleanup pause. */
 export function settingsEntry(configs: Configs): Map<string, unknown> | undefined {
   return settingsOf(
     [...configs].flatMap(([name, { isOwn, value }]) =>
-      isOwn && value !== null && !THROTTLE_CONFIG.test(name) ? [[name, value] as const] : []
+      isOwn && value !== null && name !== CLEANUP_PAUSE && !THROTTLE_CONFIG.test(name) ? [[name, value] as const] : []
     )
   )
 }

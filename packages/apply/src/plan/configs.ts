@@ -12,7 +12,7 @@ import {
   readConfigs,
   THROTTLE_CONFIG
 } from '@streambus/admin'
-import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { CLEANUP_PAUSE, isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -73,6 +73,7 @@ export function editsOf(
       !config.has(name) &&
       !defaults.has(name) &&
       name !== neverPruned &&
+      name !== CLEANUP_PAUSE &&
       !THROTTLE_CONFIG.test(name)
   )
   return [

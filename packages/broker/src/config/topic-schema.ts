@@ -1,4 +1,5 @@
 // The table of all topic settings, and the broker settings that provide their defaults.
+import { CLEANUP_PAUSE_SETTING } from './cleanup-pause.ts'
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
 import { boolean, LONG_MAX, list, long, oneOf, type Setting, string, type ValueOf } from './setting.ts'
 
@@ -152,6 +153,7 @@ export const TOPIC_SETTINGS = {
       doc: 'Schema validation of record values. id: reject a value without a schema id of the subject TOPIC-value. payload: also reject a value that does not match that schema.'
     })
   ),
+  'streambus.cleanup.paused.until': topicOnly(CLEANUP_PAUSE_SETTING),
   'unclean.leader.election.enable': inheritFrom('unclean.leader.election.enable')
 } as const
 

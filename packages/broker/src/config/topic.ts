@@ -1,6 +1,7 @@
 // Checks the settings of a topic and converts them to the form that partitions use.
 import type { CodecName, TimestampType } from '@streambus/protocol/records'
 import { type LogConfig, segmentLimits } from '@streambus/storage-log'
+import { CLEANUP_PAUSE } from './cleanup-pause.ts'
 import type { ConfigValues } from './schema.ts'
 import { LONG_MAX } from './setting.ts'
 import { didYouMean } from './suggest.ts'
@@ -24,6 +25,8 @@ export interface TopicSettings {
   /** Maximum decompressed size of a batch. */
   readonly unpackedBytesMax: number
   readonly isCompacted: boolean
+  /** Set during a cleanup pause: nothing is compacted, and `log` has no retention limits. */
+  readonly isCleanupPaused?: true
   readonly messageTimestampType: TimestampType
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
@@ -122,6 +125,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
   const isCompacted = values['cleanup.policy'].includes('compact') && !values['remote.storage.enable']
   const maxCompactionLagMs = values['max.compaction.lag.ms']
   const retention = { retentionBytes: values['retention.bytes'], retentionMs: values['retention.ms'] }
+  const isCleanupPaused = values[CLEANUP_PAUSE] !== null
   const tiering = tieringOf(values)
   const limits = segmentLimits({
     ...retention,
@@ -143,7 +147,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
       segmentJitterMs: Math.min(values['segment.jitter.ms'], segmentMs),
       indexIntervalBytes: values['index.interval.bytes'],
       indexBytesMax: values['segment.index.bytes'],
-      ...(retentionDeletes ? retention : { retentionBytes: -1, retentionMs: -1 }),
+      ...(retentionDeletes && !isCleanupPaused ? retention : { retentionBytes: -1, retentionMs: -1 }),
       maxMessageBytes,
       flushMessages: values['flush.messages'],
       flushMs: values['flush.ms'],
@@ -159,6 +163,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     maxMessageBytes,
     unpackedBytesMax: broker['message.max.unpacked.bytes'],
     isCompacted,
+    ...(isCleanupPaused && { isCleanupPaused }),
     messageTimestampType: values['message.timestamp.type'],
     messageTimestampBeforeMaxMs: values['message.timestamp.before.max.ms'],
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],

@@ -20,7 +20,8 @@ export interface LogMaintenance {
 export function logMaintenance(
   { retentionClock, housekeeping, cleaner }: Pick<LogMaintenance, 'retentionClock' | 'housekeeping' | 'cleaner'>,
   uploader: { catchUp(): Promise<void> } | null,
-  settings: () => ConfigValues
+  settings: () => ConfigValues,
+  cleanupPauses: { start(): void; stop(): void }
 ): LogMaintenance {
   return {
     retentionClock,
@@ -29,6 +30,7 @@ export function logMaintenance(
     start() {
       // Clock jumps are measured from this first reading.
       retentionClock.nowMs()
+      cleanupPauses.start()
       housekeeping.start()
       housekeeping.checkpointRecovered()
       if (settings()['log.cleaner.enable']) cleaner.start()
@@ -42,6 +44,7 @@ export function logMaintenance(
       if (settings()['log.cleaner.enable']) await cleaner.catchUp()
     },
     async stop() {
+      cleanupPauses.stop()
       housekeeping.stop()
       await cleaner.stop()
     }

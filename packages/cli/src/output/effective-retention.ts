@@ -1,6 +1,7 @@
 // Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
 import { type ConfigEntry, ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
 import { formatBytes, formatDurationSetting } from '@streambus/admin/format'
+import { CLEANUP_PAUSE, parsePause, UNTIL_REMOVED } from '@streambus/broker/config'
 import { maxRetained, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 
@@ -57,8 +58,18 @@ export interface EffectiveRetention {
   readonly text: string | null
 }
 
+/** Describes what a topic keeps, beginning with its cleanup pause if it has one. */
+export function retentionText(bounds: RetentionBounds, configs: readonly ConfigEntry[], partitions: number): string {
+  const limits = limitsText(bounds, configs, partitions)
+  const value = configs.find(({ name }) => name === CLEANUP_PAUSE)?.value ?? ''
+  const pause = parsePause(value)
+  if (pause === null) return limits
+  const end = value === UNTIL_REMOVED ? `${CLEANUP_PAUSE} is removed` : value
+  return `everything while cleanup is paused, ${'endMs' in pause ? 'until' : 'for'} ${end}; then ${limits}`
+}
+
 /** For example: 'all records for 3d, at most 3d 18h; at most 6.25 GB per partition, 18.8 GB in all 3'. */
-export function retentionText(
+function limitsText(
   { ms, bytesPerPartition, bytes }: RetentionBounds,
   configs: readonly ConfigEntry[],
   partitions: number

@@ -14,6 +14,7 @@ import { markerOf, writeMetaProperties } from './meta-properties.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
 
 export { urlsOf } from '../../metadata/remote-table.ts'
+export { type SavedTopicSettings, savedTopicSettings } from '../../metadata/saved-settings.ts'
 export type { PartitionRemoteLog }
 
 /** Record types that are not restored. The new cluster writes its own, and must not claim the old object store. */

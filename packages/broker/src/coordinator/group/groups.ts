@@ -2,6 +2,7 @@
 import type { Clock, Prng } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
+import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
 import { groupValue } from '../../config/group.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import { shareGroupSettings } from '../../config/share-group.ts'
@@ -69,6 +70,7 @@ export class Groups {
           timers,
           timing,
           shareSettings,
+          isCleanupPaused: topic => controller.image.configsOf('topic', topic).has(CLEANUP_PAUSE),
           settings: () => groupSettings(settings())
         })
       },

@@ -5,6 +5,7 @@ import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
 import { singleBroker } from '../../cluster/peers.ts'
 import { electionRule, type TopicSettings, topicSettings } from '../../config/topic.ts'
+import { withPauseRule } from '../../controller/cleanup-pauses.ts'
 import { ClusterCommands } from '../../controller/cluster-commands.ts'
 import { CommandQueue } from '../../controller/command-queue.ts'
 import { Controller, type ControllerOptions } from '../../controller/controller.ts'
@@ -114,7 +115,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     store: metadata,
     defaults: () => topicDefaults(context, metadata.image),
     minInSync,
-    ...configRules(context, new TieringPolicy(metadata.image, settings))
+    ...withPauseRule(metadata.image, configRules(context, new TieringPolicy(metadata.image, settings)))
   })
   const { clientBackoffMs } = new RecentlyUnfencedBrokers(metadata, clock)
   const cluster = new ClusterCommands({

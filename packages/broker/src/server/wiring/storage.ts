@@ -2,6 +2,7 @@
 import type { LogConfig, LogProbe } from '@streambus/storage-log'
 import { diskLimits } from '../../config/settings/disk.ts'
 import { topicSettings } from '../../config/topic.ts'
+import { CleanupPauses } from '../../controller/cleanup-pauses.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { quarantineLines, replicaMoveLines } from '../../observability/logs/replication.ts'
 import {
@@ -97,14 +98,16 @@ export function createReplicaMover(context: ContextWith<'controller' | 'partitio
   })
 }
 
-type MaintenanceContext = ContextWith<'partitions' | 'diskWatch' | 'peers' | 'remote'>
+type MaintenanceContext = ContextWith<'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'>
 
 export function createLogMaintenance(context: MaintenanceContext): LogMaintenance {
   const retentionClock = openRetentionClock(context)
   const housekeeping = openHousekeeping(context, retentionClock)
   const cleaner = openCleaner(context, retentionClock)
   bindPurgeHolds(context.metrics, () => context.partitions.leaderships())
-  return logMaintenance({ retentionClock, housekeeping, cleaner }, context.remote?.uploader ?? null, context.settings)
+  const pauses = new CleanupPauses({ ...context, retentionNowMs: () => retentionClock.nowMs() })
+  const uploader = context.remote?.uploader ?? null
+  return logMaintenance({ retentionClock, housekeeping, cleaner }, uploader, context.settings, pauses)
 }
 
 function openRetentionClock(context: MaintenanceContext): RetentionClock {

@@ -110,11 +110,11 @@ export class OffsetMetadataManager {
     let expiredCount = 0
     let retainedCount = 0
     for (const [topic, partitions] of store.of(groupId)) {
-      const isSubscribed = group.isSubscribedTo(topic)
+      const isTopicExempt = group.isSubscribedTo(topic) || this.#options.isCleanupPaused?.(topic) === true
       for (const [partition, offset] of partitions) {
         // Keep an offset with a pending transactional commit, because the tombstone would delete that commit too.
         const isRetained =
-          isSubscribed || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
+          isTopicExempt || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
         if (isRetained) {
           retainedCount++
           continue

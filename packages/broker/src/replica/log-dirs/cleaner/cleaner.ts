@@ -31,7 +31,7 @@ export interface CleanerSettings {
 /** The members of Replica that the cleaner uses. They are documented in replica.ts. */
 export interface CleanableReplica extends CleanedPartition {
   readonly log: Log
-  readonly settings: { readonly isCompacted: boolean }
+  readonly settings: { readonly isCompacted: boolean; readonly isCleanupPaused?: true }
   readonly isClosed: boolean
   readonly highWatermark: number
   readonly lastStableOffset: number
@@ -178,6 +178,7 @@ export class LogCleaner {
   /** Plans the partition's next compaction round. Returns null if there is nothing to compact. */
   #planRound(partition: CleanableReplica, logDir: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
+    if (partition.settings.isCleanupPaused === true) return null
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanableLogs.isWaiting(partition)) return null
     const checkpointed = isAllDirty ? -1 : logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.

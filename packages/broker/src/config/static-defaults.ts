@@ -1,0 +1,23 @@
+// The part of a broker's static configuration that a backup saves, because the cluster's metadata does not contain it.
+import type { Config } from './load.ts'
+import type { Setting } from './setting.ts'
+import { inheritedValue, TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
+
+/** Values by broker setting name. */
+export type StaticDefaults = Readonly<Record<string, string>>
+
+/** Settings that decide what is deleted, but are not dynamic, so that a restore can only print them. */
+export const STARTUP_ONLY_DEFAULTS = ['log.cleaner.enable', 'offsets.retention.minutes'] as const
+
+/** Each topic default is named by its dynamic setting: `log.retention.hours=1` becomes `log.retention.ms=3600000`. */
+export function staticDefaultsOf({ values, sources }: Pick<Config, 'values' | 'sources'>): StaticDefaults {
+  const defaults: Record<string, string> = {}
+  for (const name of TOPIC_SETTING_NAMES) {
+    const { setting, ancestors } = TOPIC_SETTINGS[name]
+    const [parent] = ancestors
+    if (parent === undefined || !ancestors.some(each => sources.has(each.name))) continue
+    defaults[parent.name] = (setting as Setting<unknown>).format(inheritedValue(name, values)) ?? ''
+  }
+  for (const name of STARTUP_ONLY_DEFAULTS) if (sources.has(name)) defaults[name] = String(values[name])
+  return defaults
+}
