@@ -1,6 +1,6 @@
 // Defines the topic setting that pauses retention, compaction and group offset expiry, so that restored records can be
 // read. A topic is paused for as long as it has the setting; the active controller removes it when its time has passed.
-import { optional, type Setting, string } from './setting.ts'
+import { type Setting, string } from './setting.ts'
 
 export const CLEANUP_PAUSE = 'streambus.cleanup.paused.until'
 /** The pause of a restored topic. */
@@ -13,16 +13,16 @@ const DURATION = /^([1-9]\d{0,4})([smhd])$/
 const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/
 const ALLOWED = `a duration such as 90m, 12h or 3d, a time such as 2030-01-31T18:00Z, or ${UNTIL_REMOVED}`
 
-export const CLEANUP_PAUSE_SETTING: Setting<string | null> = optional({
+export const CLEANUP_PAUSE_SETTING: Setting<string> = {
   ...string({
     default: '',
     allowed: ALLOWED,
     doc: "Pauses retention, compaction and the expiry of the topic's group offsets. A restore sets it. Once all partitions have a leader, the controller replaces a duration with its end time, and removes the setting at that time."
   }),
-  parse: text => (parsePause(text) === null ? { problem: ALLOWED } : { value: text.trim() })
-})
+  parse: text => (text.trim() !== '' && parsePause(text) === null ? { problem: ALLOWED } : { value: text.trim() })
+}
 
-/** Returns null for an invalid value. */
+/** Returns null for an empty or invalid value. */
 export function parsePause(value: string): { readonly durationMs: number } | { readonly endMs: number } | null {
   const text = value.trim()
   if (text === UNTIL_REMOVED) return { endMs: Number.POSITIVE_INFINITY }

@@ -1,4 +1,7 @@
 // The part of a broker's static configuration that a backup saves, because the cluster's metadata does not contain it.
+import { crc32 } from 'node:zlib'
+import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
+import { isResourceExhausted, STATIC_DEFAULTS_FILE } from '@streambus/storage-log'
 import type { Config } from './load.ts'
 import type { Setting } from './setting.ts'
 import { inheritedValue, TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
@@ -20,4 +23,26 @@ export function staticDefaultsOf({ values, sources }: Pick<Config, 'values' | 's
   }
   for (const name of STARTUP_ONLY_DEFAULTS) if (sources.has(name)) defaults[name] = String(values[name])
   return defaults
+}
+
+/** Stores the defaults in a log directory, for a backup of its files. Throws DiskError, unless the disk is full. */
+export function writeStaticDefaults(disk: Disk, logDirectory: string, defaults: StaticDefaults): void {
+  const path = `${logDirectory}/${STATIC_DEFAULTS_FILE}`
+  const text = JSON.stringify(defaults)
+  if (JSON.stringify(readStaticDefaults(disk, logDirectory)) === text) return
+  try {
+    replaceWhole(disk, path, Buffer.from(`${text}\n${crc32(text)}\n`))
+  } catch (error) {
+    if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
+    // A restore reports missing defaults, but would trust outdated ones.
+    if (disk.exists(path)) disk.unlink(path)
+  }
+}
+
+/** Null if the file is missing or corrupt. */
+export function readStaticDefaults(disk: Disk, logDirectory: string): StaticDefaults | null {
+  const path = `${logDirectory}/${STATIC_DEFAULTS_FILE}`
+  if (!disk.exists(path)) return null
+  const [text = '', checksum] = readWhole(disk, path).toString().split('\n')
+  return text !== '' && checksum === String(crc32(text)) ? (JSON.parse(text) as StaticDefaults) : null
 }

@@ -125,7 +125,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
   const isCompacted = values['cleanup.policy'].includes('compact') && !values['remote.storage.enable']
   const maxCompactionLagMs = values['max.compaction.lag.ms']
   const retention = { retentionBytes: values['retention.bytes'], retentionMs: values['retention.ms'] }
-  const isCleanupPaused = values[CLEANUP_PAUSE] !== null
+  const isCleanupPaused = values[CLEANUP_PAUSE] !== ''
   const tiering = tieringOf(values)
   const limits = segmentLimits({
     ...retention,

@@ -43,7 +43,9 @@ export class CleanupPauses {
     // The changes are computed again in the command queue, because an operator may have extended a pause meanwhile.
     // After a failure, the topics stay paused and the next check retries.
     const ignore = (): void => {}
-    await controller.execute('alter_configs', () => ({ records: this.#dueChanges(), respond: ignore }), ignore).catch(ignore)
+    await controller
+      .execute('alter_configs', () => ({ records: this.#dueChanges(), respond: ignore }), ignore)
+      .catch(ignore)
   }
 
   #dueChanges(): MetadataRecord[] {
@@ -52,7 +54,8 @@ export class CleanupPauses {
       const current = topic.configs.get(CLEANUP_PAUSE)
       if (current === undefined) continue
       const value = this.#nextValue(topic, current)
-      if (value !== current) records.push({ type: 'config', resource: 'topic', name: topic.name, key: CLEANUP_PAUSE, value })
+      if (value !== current)
+        records.push({ type: 'config', resource: 'topic', name: topic.name, key: CLEANUP_PAUSE, value })
     }
     return records.slice(0, CHANGES_PER_CHECK_MAX)
   }
@@ -61,7 +64,7 @@ export class CleanupPauses {
   #nextValue({ partitions }: TopicImage, current: string): string | null {
     const { clock, retentionNowMs } = this.#options
     const pause = parsePause(current)
-    if (pause === null) return current
+    if (pause === null) return null
     if ('endMs' in pause) return pause.endMs <= retentionNowMs() ? null : current
     if (partitions.some(({ leader }) => leader === -1)) return current
     return new Date(Math.max(clock.wallMs(), retentionNowMs()) + pause.durationMs).toISOString()
@@ -75,7 +78,9 @@ export function withPauseRule(image: MetadataImage, rules: ConfigRules): ConfigR
   return {
     configProblem: (configs, topic) => rules.configProblem(configs, topic) ?? pauseProblem(image, topic, configs),
     configChanges(alteration, currentValues) {
-      const changes = rules.configChanges(alteration, currentValues)
+      // AlterConfigs deletes every setting that it does not name, but a tool that sends it does not know of the pause.
+      const replacedValues = new Map([...currentValues].filter(([name]) => name !== CLEANUP_PAUSE))
+      const changes = rules.configChanges(alteration, alteration.isReplacement ? replacedValues : currentValues)
       const problem = 'errorCode' in changes ? null : pauseProblem(image, alteration.name, changes)
       return problem === null ? changes : apiError('INVALID_CONFIG', problem)
     }
@@ -84,7 +89,7 @@ export function withPauseRule(image: MetadataImage, rules: ConfigRules): ConfigR
 
 /** Why a user cannot pause `topic`, or null. A pause that a restore has set can be changed at any metadata.version. */
 function pauseProblem(image: MetadataImage, topic: string, changes: ReadonlyMap<string, string | null>): string | null {
-  if (typeof changes.get(CLEANUP_PAUSE) !== 'string' || image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
+  if ((changes.get(CLEANUP_PAUSE) ?? '') === '' || image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
   if (image.configsOf('topic', topic).has(CLEANUP_PAUSE)) return null
   const command = `streambus feature set metadata.version=${metadataLevelOf(TOPIC_RECOVERY_VERSION)}`
   return `brokers of earlier releases would ignore ${CLEANUP_PAUSE}: upgrade all brokers, then run \`${command}\``

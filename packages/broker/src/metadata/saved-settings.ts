@@ -9,7 +9,7 @@ import { explicitConfigs, MIN_IN_SYNC } from './min-in-sync.ts'
 import type { MetadataRecord } from './records.ts'
 
 /** Exists only in backups. It has the form of a broker's settings, so that earlier releases can restore them too. */
-export const STATIC_DEFAULTS_RESOURCE = '__static_defaults'
+const STATIC_DEFAULTS_RESOURCE = '__static_defaults'
 const STATIC_DEFAULTS_KEY = 'json'
 const BUILT_IN_VALUES = Object.fromEntries(SETTING_NAMES.map(name => [name, SETTINGS[name].default])) as ConfigValues
 
@@ -24,8 +24,9 @@ export interface SavedTopicSettings {
   readonly pause: string
 }
 
-export function staticDefaultsRecord(defaults: StaticDefaults): MetadataRecord {
-  const value = JSON.stringify(defaults)
+/** The record that adds the defaults to a backup's metadata or, for null, removes them. */
+export function staticDefaultsRecord(defaults: StaticDefaults | null): MetadataRecord {
+  const value = defaults && JSON.stringify(defaults)
   return { type: 'config', resource: 'broker', name: STATIC_DEFAULTS_RESOURCE, key: STATIC_DEFAULTS_KEY, value }
 }
 
@@ -56,7 +57,9 @@ export function savedTopicSettings(saved: MetadataImage, topic: TopicImage): Sav
     if (value !== null) inherited.set(name, value)
   }
   const effective = new Map([...inherited, ...own])
-  const isRetentionUnknown = !effective.has('retention.ms') && /delete/i.test(effective.get('cleanup.policy') ?? 'delete')
-  const isIndefinite = isRetentionUnknown || topic.configs.get(CLEANUP_PAUSE) === UNTIL_REMOVED
+  const isRetentionUnknown =
+    !effective.has('retention.ms') && /delete/i.test(effective.get('cleanup.policy') ?? 'delete')
+  // A pause in the backup may be longer than RESTORE_PAUSE, and must not be shortened.
+  const isIndefinite = isRetentionUnknown || topic.configs.has(CLEANUP_PAUSE)
   return { own, inherited, isRetentionUnknown, pause: isIndefinite ? UNTIL_REMOVED : RESTORE_PAUSE }
 }

@@ -3,12 +3,15 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
+import { readStaticDefaults } from '../../config/static-defaults.ts'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
+import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { type MetaProperties, raftIdentity, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
+import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
 export { withOrigin } from './restored-remote-logs.ts'
 export type { PartitionRemoteLog }
@@ -21,6 +24,8 @@ export interface CopiedMetadataOptions {
   readonly directories: readonly string[]
   /** The remote logs that the copy keeps. Each segment names its source store. If undefined, tiering is disabled. */
   readonly remoteLogs?: readonly PartitionRemoteLog[] | undefined
+  /** The cleanup pause of all topics, or NO_PAUSE. By default, `savedTopicSettings` chooses one for each topic. */
+  readonly cleanupPause?: string | undefined
 }
 
 export interface CopiedRemote {
@@ -40,6 +45,7 @@ export interface OwnCluster {
    * `log.dirs.lost`, and then come online empty.
    */
   readonly missingId: string
+  readonly settings: RestoredSettings
 }
 
 /**
@@ -74,6 +80,8 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   for (const id of otherBrokerIds) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
   state.remote.clear()
   state.applyAll(remoteRecordsOf(remoteLogs ?? []))
+  state.apply(staticDefaultsRecord(readStaticDefaults(disk, home.path)))
+  const settings = restoreSettings(state, options.cleanupPause)
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
     if (remoteLogs === undefined && enablesTiering(record)) return []
@@ -96,7 +104,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   disk.removeDirectory(metadataPath)
   disk.rename(`${metadataPath}.new`, metadataPath)
   disk.syncDirectory(home.path)
-  return { clusterId, others: [...otherBrokerIds].toSorted((a, b) => a - b), missing, missingId }
+  return { clusterId, others: [...otherBrokerIds].toSorted((a, b) => a - b), missing, missingId, settings }
 }
 
 interface CopiedDirectory {

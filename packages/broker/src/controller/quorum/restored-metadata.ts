@@ -12,10 +12,12 @@ import { placeReplicas } from '../placement.ts'
 import { originalReplicas } from '../reassignment.ts'
 import { markerOf, writeMetaProperties } from './meta-properties.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
+import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
 export { urlsOf } from '../../metadata/remote-table.ts'
 export { type SavedTopicSettings, savedTopicSettings } from '../../metadata/saved-settings.ts'
-export type { PartitionRemoteLog }
+export { NO_PAUSE } from './restored-settings.ts'
+export type { PartitionRemoteLog, RestoredSettings }
 
 /** Record types that are not restored. The new cluster writes its own, and must not claim the old object store. */
 const REPLACED_RECORD_TYPES = [
@@ -40,6 +42,8 @@ export interface RestoreRequest {
   readonly origin?: string | undefined
   /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
   readonly droppedUser?: string | undefined
+  /** The cleanup pause of all topics, or NO_PAUSE. By default, `savedTopicSettings` chooses one for each topic. */
+  readonly cleanupPause?: string | undefined
 }
 
 export interface RestorePlan {
@@ -63,6 +67,7 @@ export interface RestorePlan {
   /** The SCRAM users of the old cluster. */
   readonly users: ReadonlySet<string>
   readonly hasAcls: boolean
+  readonly settings: RestoredSettings
   replicasOf(topicId: string, index: number): readonly number[]
 }
 
@@ -71,11 +76,12 @@ export interface RestorePlan {
  * UnknownMetadataRecord.
  */
 export function planRestore(request: RestoreRequest): RestorePlan {
-  const { brokerIds, seed, origin, droppedUser } = request
+  const { brokerIds, seed, origin, droppedUser, cleanupPause } = request
   const state = new MetadataState()
   state.restore(new RecordCodec().decodeAll(request.records))
+  const settings = restoreSettings(state, cleanupPause)
   const hasSameBrokers = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
-  const deriveUuid = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
+  const deriveUuid = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds, cleanupPause])
   const clusterId = deriveUuid('cluster')
   const directoryIdOf = (nodeId: number): string =>
     deriveUuid(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
@@ -124,6 +130,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     brokerEpoch,
     cleanMarker: markerOf(brokerEpoch),
     records,
+    settings,
     reducedCount,
     droppedSettings: [...droppedSettings],
     remoteLogs,

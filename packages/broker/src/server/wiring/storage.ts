@@ -98,7 +98,9 @@ export function createReplicaMover(context: ContextWith<'controller' | 'partitio
   })
 }
 
-type MaintenanceContext = ContextWith<'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'>
+type MaintenanceContext = ContextWith<
+  'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'
+>
 
 export function createLogMaintenance(context: MaintenanceContext): LogMaintenance {
   const retentionClock = openRetentionClock(context)

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { CLEANUP_PAUSE } from '../../../src/config/cleanup-pause.ts'
 import { planRestore, type RestorePlan } from '../../../src/controller/quorum/restored-metadata.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
@@ -87,13 +88,14 @@ test('remote segments get an origin before any they have, and neither the claim 
   expect(log.segments.map(({ origin }) => origin)).toEqual(['s3://second s3://first', 's3://second'])
   expect(state.remote.store).toBeNull()
   expect(mayHaveDiverged(log, state.topicById('id')?.partitions[0]?.uncleanEpoch)).toBe(false)
-  expect(state.configsOf('topic', 'orders').size).toBe(1)
+  expect([...state.configsOf('topic', 'orders').keys()]).toEqual(['remote.storage.enable', CLEANUP_PAUSE])
 })
 
 test('a backup with all records is restored without tiering, so that retention does not wait for a store', () => {
   const plan = planRestore({ records: tieredBackup(2), brokerIds: [1], seed: 'a' })
   expect([...stateOf(plan).remote.records()]).toEqual([])
-  expect([stateOf(plan).configsOf('topic', 'orders').size, plan.untieredTopics]).toEqual([0, ['orders']])
+  expect([...stateOf(plan).configsOf('topic', 'orders').keys()]).toEqual([CLEANUP_PAUSE])
+  expect(plan.untieredTopics).toEqual(['orders'])
 })
 
 test('many remote segments do not make a Raft entry large', () => {
