@@ -51,7 +51,7 @@ test("the copy of a broker's files is not presented as complete, and never chang
   })
 
   const keys = await keysIn(url)
-  expect(await cli(restore('a', '--remote-storage-url', url))).toContain('NEW_URL')
+  expect(await cli(restore('a', '--cleanup-pause', 'none', '--remote-storage-url', url))).toContain('NEW_URL')
   await expect(start(`${root}/a`, url)).rejects.toThrow('unused prefix')
   const copy = await start(`${root}/a`, (await testStore()).url)
   expect(await cli(['consume', 'history', ...copy.at])).toBe(history)

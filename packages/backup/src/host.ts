@@ -6,10 +6,24 @@ import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 /** Reports how many more bytes were processed. Throws to cancel the task. */
 export type OnBytes = (bytes: number) => void
 
+/** The bytes that a task processes, and how many of them an earlier run has done. */
+export interface TaskSize {
+  readonly totalBytes: number
+  readonly doneBytes?: number
+}
+
+export interface OutagePolicy {
+  /** How long a request to an unavailable object store is retried. */
+  readonly waitMs?: number | undefined
+  /** Called before each retry. Throws to cancel the task. */
+  readonly onRetry?: (error: Error, remainingMs: number) => void
+}
+
 export interface TaskHost {
   readonly clock: Clock
   /** Runs the long part of a task, which starts after the arguments are checked. */
-  readonly withProgress: <T>(run: (onBytes: OnBytes) => Promise<T>) => Promise<T>
+  readonly withProgress: <T>(run: (onBytes: OnBytes) => Promise<T>, size?: TaskSize) => Promise<T>
+  readonly outage?: OutagePolicy
 }
 
 /** Returns the store URLs in a remote segment's `origin`. */

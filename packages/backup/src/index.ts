@@ -27,3 +27,4 @@ export {
 export { type SavedCluster } from './restore/saved-cluster.ts'
 export { savedDirectory } from './restore/saved-directory.ts'
 export { withBackupDirectory } from './target-directory.ts'
+export { readUnfinishedRestore, sourceText, type UnfinishedRestore } from './unfinished-restore.ts'

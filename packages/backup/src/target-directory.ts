@@ -1,8 +1,10 @@
-// Checks and prepares the directories that a backup or a restore writes to, and empties them after a failure.
+// Checks and prepares the directories that a backup or a restore writes to.
 
 import fs from 'node:fs'
 import path from 'node:path'
 import { formatBytes, shellWord } from '@streambus/admin/format'
+import type { DirectoryEntry, Disk } from '@streambus/base'
+import { UNFINISHED_RESTORE_FILE } from '@streambus/storage-log'
 import { BackupUsageError } from './errors.ts'
 import { makeDirectory, OWNER_ONLY_MODE } from './files.ts'
 
@@ -58,7 +60,7 @@ function nearestExistingPath(target: string): string {
 }
 
 /** Total size of the files in a log directory, its partitions and its metadata. Files deleted meanwhile count as 0. */
-function bytesIn(directory: string, depth = 2): number {
+export function bytesIn(directory: string, depth = 2): number {
   const entries = fs.readdirSync(directory, { withFileTypes: true })
   return entries.reduce((sum, entry) => {
     const entryPath = `${directory}/${entry.name}`
@@ -67,9 +69,8 @@ function bytesIn(directory: string, depth = 2): number {
   }, 0)
 }
 
-export function requireEmpty(targets: readonly string[]): void {
-  const target = targets.find(each => entriesOf(each).length > 0)
-  if (target === undefined) return
+export function requireEmpty(disk: Disk, target: string): void {
+  if (dataEntriesOf(disk, target).length === 0) return
   const move = `mv ${shellWord(target)} ${shellWord(`${target}.old`)}`
   const remedy = `stop its broker and move it away (${move}), or choose another directory with --log-dirs`
   throw new BackupUsageError(`${target} is not empty, and restore never overwrites data: ${remedy}`)
@@ -80,20 +81,20 @@ export async function withBackupDirectory<T>(target: string, run: () => Promise<
   const stats = fs.statSync(target, { throwIfNoEntry: false })
   if (stats !== undefined && (!stats.isDirectory() || fs.readdirSync(target).length > 0))
     throw new BackupUsageError(`${target} already exists; use a new directory for each backup`)
-  return emptyOnFailure([target], run())
-}
-
-/** Empties the directories if `copyTask` rejects. They are not removed, because they may be mount points. */
-export function emptyOnFailure<T>(directories: readonly string[], copyTask: Promise<T>): Promise<T> {
-  return copyTask.catch((error: unknown) => {
-    for (const directory of directories)
-      for (const name of entriesOf(directory)) fs.rmSync(`${directory}/${name}`, { recursive: true, force: true })
+  return run().catch((error: unknown) => {
+    // The directory itself is not removed, because it may be a mount point.
+    for (const name of fs.existsSync(target) ? fs.readdirSync(target) : [])
+      fs.rmSync(`${target}/${name}`, { recursive: true, force: true })
     throw error
   })
 }
 
-function entriesOf(directory: string): string[] {
-  return fs.existsSync(directory) ? fs.readdirSync(directory).filter(name => name !== 'lost+found') : []
+/** The entries of a directory, without the file system's own and a restore's marker, lock and temporary file. */
+export function dataEntriesOf(disk: Disk, directory: string): DirectoryEntry[] {
+  const entries = disk.exists(directory) ? disk.list(directory) : []
+  return entries.filter(
+    ({ name }) => name !== 'lost+found' && name.replace(/\.(lock|tmp)$/, '') !== UNFINISHED_RESTORE_FILE
+  )
 }
 
 /**

@@ -1,13 +1,16 @@
 // Reconciles the remote logs in a broker's restored metadata with its local logs, and with the objects that the store
 // still has.
+
 import fs from 'node:fs'
+import { nodeClock } from '@streambus/base/node'
 import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { BackupUsageError } from '../errors.ts'
-import type { CopiedMetadata, OnBytes } from '../host.ts'
+import type { CopiedMetadata, OnBytes, OutagePolicy } from '../host.ts'
 import { nameOfLog } from '../restore/saved-cluster.ts'
 import { requireOwner } from './choose-cut.ts'
 import { findCorruptSegments, type OriginStores, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'
+import { retryingOpener } from './retrying-store.ts'
 import { withStore } from './store-access.ts'
 
 export interface ReconcileOptions {
@@ -17,6 +20,7 @@ export interface ReconcileOptions {
   readonly url: string | undefined
   readonly metadata: CopiedMetadata
   readonly onBytes: OnBytes
+  readonly outage?: OutagePolicy | undefined
 }
 
 export interface ReconciledRemoteLogs {
@@ -40,8 +44,9 @@ export async function reconcileRemoteLogs(
   remoteLogs: readonly PartitionRemoteLog[],
   options: ReconcileOptions
 ): Promise<ReconciledRemoteLogs> {
-  const { directories, url, metadata, onBytes } = options
-  const segmentCheck = { openStore, urlsOf: metadata.urlsOf, isDeep: false, onBytes }
+  const { directories, url, metadata, onBytes, outage } = options
+  const openOrigin = retryingOpener(openStore, { clock: nodeClock, outage })
+  const segmentCheck = { openStore: openOrigin, urlsOf: metadata.urlsOf, isDeep: false, onBytes }
   const logs: PartitionRemoteLog[] = []
   for (const each of url === undefined ? remoteLogs : metadata.withOrigin(remoteLogs, url)) {
     const directory = directories.map(path => `${path}/${nameOfLog(each)}`).find(path => fs.existsSync(path))

@@ -1,6 +1,5 @@
 // Reads a restore point (cut) of the continuous backup as the source of a restore. Never writes to a store.
 
-import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import type { StoreError } from '@streambus/tiered-storage'
@@ -11,24 +10,25 @@ import { nameOfLog, type ReadLog, type SavedCluster, type SavedLog } from '../re
 import { alternativesTo, type CutChoice, chooseCut, cutName, requireCuts } from './choose-cut.ts'
 import { readExtents } from './extent-reader.ts'
 import { checkRemoteLogs } from './remote-segments.ts'
+import { type RetryOptions, retryingOpener, retryingStore } from './retrying-store.ts'
 import { asCorruption } from './store-access.ts'
 
 /** How often the restore yields to the event loop, so that downloads, progress output and Ctrl-C keep working. */
 const SLICE_MS = 20
 
-export interface SavedCutOptions extends CutChoice {
+export interface SavedCutOptions extends CutChoice, RetryOptions {
   readonly store: ObjectStore
   /** Opens the stores that hold remote segments. Each is closed after its check. */
   readonly openStore?: OpenStore
-  readonly clock: Clock
 }
 
 /**
  * Selects a restore point and downloads its description. Rejects with BackupUsageError, CorruptBackupError or
- * StoreError.
+ * StoreError. All reads wait through an outage of the store.
  */
 export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> {
-  const { store, openStore: openOrigin = openStore } = options
+  const store = retryingStore(options.store, options)
+  const openOrigin = retryingOpener(options.openStore ?? openStore, options)
   const restorePoints = await requireCuts(store)
   const selectedCut = chooseCut(restorePoints, options)
   const [name, alternatives] = [cutName(selectedCut), alternativesTo(selectedCut, restorePoints)]
@@ -51,7 +51,10 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
     brokerIds: cut.brokerIds,
     metadata: cut.metadata,
     logs: [...extents.keys()],
-    open: logs => logReader(options, logs, log => extents.get(log) ?? []),
+    open: (logs, resumeOffset = 0) =>
+      logReader({ ...options, store }, logs, log =>
+        (extents.get(log) ?? []).filter(({ endOffset }) => log !== logs[0] || endOffset > resumeOffset)
+      ),
     cut: {
       name,
       alternatives,

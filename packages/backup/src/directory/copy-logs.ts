@@ -52,7 +52,7 @@ const COPY_ORDER: ReadonlyMap<string, number> = new Map([
   [METADATA_DIRECTORY, 2]
 ])
 
-/** An incremental copy of log directories, whose targets must be empty or absent. File modes are preserved. */
+/** An incremental copy of log directories, with their file modes. Targets are empty, or hold an unfinished restore. */
 export class LogsCopy {
   readonly directories: readonly CopiedDirectory[]
   readonly #onBytes: OnBytes

@@ -28,6 +28,13 @@ interface CopiedFile {
   scanned: number
 }
 
+interface CopyTarget {
+  readonly path: string
+  readonly from: number
+  readonly mode: number
+  readonly onBytes: OnBytes
+}
+
 const isSegment = (name: string): boolean => name.endsWith('.log')
 
 export class PartitionMirror {
@@ -106,7 +113,8 @@ export class PartitionMirror {
     const hasGrown = isSameFile && isSegment(name) && continuesCopy(file, path, previousCopy.sizeBytes)
     const change = previousCopy === undefined || hasGrown ? 'none' : this.#remove(name)
     const from = hasGrown ? previousCopy.sizeBytes : 0
-    const end = await copyRange(file, { path, from, mode: (mode & 0o777) | 0o600, onBytes })
+    const copy = hasGrown ? copyRange : copyWhole
+    const end = await copy(file, { path, from, mode: (mode & 0o777) | 0o600, onBytes })
     this.#files.set(name, { ino, mtimeMs, sizeBytes: end, scanned: hasGrown ? previousCopy.scanned : 0 })
     return change === 'none' && isSegment(name) && end > from ? 'grown' : change
   }
@@ -129,10 +137,27 @@ function continuesCopy({ descriptor, sizeBytes }: OpenFile, copy: string, copyBy
   }
 }
 
+/**
+ * Copies a file, unless an interrupted restore has done so. A large file gets its name only after its fsync, so it is
+ * complete if it exists. Returns the size of the copy.
+ */
+async function copyWhole(file: OpenFile, target: CopyTarget): Promise<number> {
+  const isLarge = file.sizeBytes > CHUNK_BYTES
+  if (isLarge && fs.statSync(target.path, { throwIfNoEntry: false })?.size === file.sizeBytes) {
+    target.onBytes(file.sizeBytes)
+    return file.sizeBytes
+  }
+  const path = isLarge ? `${target.path}.part` : target.path
+  fs.rmSync(path, { force: true })
+  const sizeBytes = await copyRange(file, { ...target, path })
+  if (isLarge) fs.renameSync(path, target.path)
+  return sizeBytes
+}
+
 /** Appends the source file's bytes from position `from` on to its copy. Returns the size of the copy. */
 async function copyRange(
   { descriptor, sizeBytes }: OpenFile,
-  { path, from, mode, onBytes }: { path: string; from: number; mode: number; onBytes: OnBytes }
+  { path, from, mode, onBytes }: CopyTarget
 ): Promise<number> {
   const target = await open(path, 'a', mode)
   const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, sizeBytes - from))

@@ -1,13 +1,17 @@
 // Restores the backup of one broker's log directories, as a new single-broker cluster.
+
 import fs from 'node:fs'
-import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { DiskError } from '@streambus/base'
+import { nodeDisk } from '@streambus/base/node'
+import { isResourceExhausted, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { PartitionRemoteLog } from '@streambus/tiered-storage'
 import { BackupUsageError } from '../errors.ts'
-import { modeOf, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
-import type { CopiedMetadata, TaskHost } from '../host.ts'
+import { makeDirectory, modeOf, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
+import type { CopiedMetadata, OnBytes, TaskHost } from '../host.ts'
 import { namedDirectories } from '../log-directories.ts'
 import type { BrokerManifest } from '../manifest.ts'
-import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
+import { bytesIn, requireDiskSpace } from '../target-directory.ts'
+import { requireResumable, runResumable } from '../unfinished-restore.ts'
 import { type CopiedDirectory, type CopyTotals, LogsCopy, verifyLogDirs } from './copy-logs.ts'
 import { requireStoreChoice, restoredRemoteLogs } from './tiered-copy.ts'
 
@@ -30,7 +34,7 @@ export interface RestoredBroker<Cluster> {
   readonly remote: Awaited<ReturnType<typeof restoredRemoteLogs>>
 }
 
-/** Restores the backup into the target directories, and empties them again after a failure. */
+/** Restores the backup into the target directories, or resumes the unfinished restore in them. */
 export async function restoreBroker<Cluster>(
   source: string,
   manifest: BrokerManifest,
@@ -39,23 +43,32 @@ export async function restoreBroker<Cluster>(
   const targets = targetsOf(manifest, options.logDirs)
   const sources = manifest.logDirs.map(({ name }) => `${source}/${name}`)
   const directoryPairs = sources.map((from, index) => ({ from, to: targets[index] as string }))
-  requireDiskSpace(targets[0] as string, sources)
+  const identity = { backupId: `${manifest.clusterId} ${manifest.createdAt}`, directories: targets }
+  const isResumed = requireResumable(nodeDisk, identity) !== null
+  const sizeOf = (paths: readonly string[]): number => paths.reduce((sum, path) => sum + bytesIn(path), 0)
+  const copiedBytes = isResumed ? sizeOf(targets.filter(path => fs.existsSync(path))) : 0
+  requireDiskSpace(targets[0] as string, sources, sizeOf(sources) - copiedBytes)
   const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
-  const restoreTask = options.withProgress(async onBytes => {
+  const run = async (onBytes: OnBytes): Promise<RestoredBroker<Cluster>> => {
     const copy = new LogsCopy(directoryPairs, onBytes)
     await copy.refresh()
     const copied = await copy.finish()
     const damage = await verifyLogDirs(targets, onBytes)
-    const remote = await restoredRemoteLogs({ directories: targets, url, metadata: options.metadata, onBytes })
+    const remote = await restoredRemoteLogs({ ...options, directories: targets, url, onBytes })
     const cluster = await options.detach(targets, remote?.logs).catch((error: unknown) => {
+      // A full disk is not corruption of the backup, and the next run can finish.
+      if (error instanceof DiskError && isResourceExhausted(error)) throw error
       // The metadata is unreadable. The broker prints the remedy on startup.
       damage.push(`metadata: ${(error as Error).message}`)
       return null
     })
     for (const each of directoryPairs) keepMetadataModes(each)
     return { targets, copied, damage, cluster, remote }
-  })
-  return emptyOnFailure(targets, restoreTask)
+  }
+  for (const { from, to } of directoryPairs) makeDirectory(to, modeOf(from))
+  // Each byte is copied, and then verified.
+  const size = { totalBytes: 2 * manifest.bytes }
+  return runResumable({ disk: nodeDisk, source: { location: source }, identity }, () => options.withProgress(run, size))
 }
 
 /** Restores the file modes of the rewritten metadata, which contains credentials, and of meta.properties. */
@@ -68,7 +81,7 @@ function keepMetadataModes({ from, to }: CopiedDirectory): void {
   }
 }
 
-/** One empty target per log directory in the backup. Throws BackupUsageError. */
+/** One target per log directory in the backup. Throws BackupUsageError. */
 function targetsOf({ logDirs }: BrokerManifest, option: string | undefined): readonly string[] {
   const targets = option === undefined ? logDirs.map(each => each.path) : namedDirectories(option)
   if (targets.length !== logDirs.length || new Set(targets).size !== targets.length) {
@@ -77,6 +90,5 @@ function targetsOf({ logDirs }: BrokerManifest, option: string | undefined): rea
       `--log-dirs: the backup has ${logDirs.length} log directories (${paths}); specify the same number`
     )
   }
-  requireEmpty(targets)
   return targets
 }

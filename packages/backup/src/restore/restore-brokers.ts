@@ -1,12 +1,15 @@
 // Writes the log directories of a new cluster's brokers from a cluster backup or a restore point.
 import type { Prng } from '@streambus/base'
-import { LogDirectory, writeTopicId } from '@streambus/storage-log'
+import { LogDirectory, partitionDirectoryName, writeTopicId } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'
 import type { RestorePlan, RestorePlanner } from '../host.ts'
-import { type RestorePartitionOptions, restorePartition } from './restore-partition.ts'
-import { nameOfLog, type SavedCluster } from './saved-cluster.ts'
+import type { RestoreCheckpoints, RestorePosition } from '../unfinished-restore.ts'
+import { type RestorePartitionOptions, restorePartition, truncateReplicas } from './restore-partition.ts'
+import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
 
-type Checkpoint = Parameters<LogDirectory['saveCheckpoints']>[0] extends Iterable<infer Row> ? Row : never
+/** The position is saved after this many bytes or this time, which bounds what a resumed restore repeats. */
+const CHECKPOINT_BYTES = 64 * 1024 * 1024
+const CHECKPOINT_MS = 5_000
 
 export interface PlanOptions<Plan extends RestorePlan> {
   readonly planner: RestorePlanner<Plan>
@@ -15,13 +18,23 @@ export interface PlanOptions<Plan extends RestorePlan> {
   readonly droppedUser?: string | undefined
 }
 
-export interface RestoreBrokersOptions
-  extends Pick<RestorePartitionOptions, 'disk' | 'clock' | 'onBytes' | 'onSkipped'> {
+export interface RestoreBrokersOptions extends Pick<RestorePartitionOptions, 'disk' | 'clock' | 'onBytes'> {
   readonly saved: SavedCluster
   readonly prng: Prng
   readonly plan: RestorePlan
-  /** The empty log directories of each broker that is restored here. */
+  /** The log directories of each broker that is restored here. */
   readonly logDirs: ReadonlyMap<number, readonly string[]>
+  /** Whether unreadable offset ranges are left out. Otherwise the restore fails. */
+  readonly skipDamaged?: boolean | undefined
+  readonly checkpoints?: RestoreCheckpoints
+  readonly checkpointBytes?: number
+}
+
+export interface PlacedLog {
+  readonly log: SavedLog
+  /** The log directory and the partition directory of each replica that is restored here. */
+  readonly logDirs: readonly string[]
+  readonly directories: readonly string[]
 }
 
 /** The same arguments give the same plan on every machine. Throws CorruptBackupError. */
@@ -50,46 +63,102 @@ function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestoreP
   }
 }
 
-/** Writes and fsyncs all replicas. The metadata is written last, so that no broker can start on a partial restore. */
-export async function restoreBrokers(options: RestoreBrokersOptions): Promise<void> {
+/** Writes and fsyncs all replicas, and then the metadata. Resolves with a message for each skipped offset range. */
+export async function restoreBrokers(options: RestoreBrokersOptions): Promise<readonly string[]> {
   const { disk, plan, logDirs } = options
   const openDirectories = new Map<string, LogDirectory>()
   try {
     for (const path of [...logDirs.values()].flat()) openDirectories.set(path, LogDirectory.open(disk, path))
-    const checkpoints = await restorePartitions(options, openDirectories)
+    const logs = placeLogs(options)
+    const { endOffsets, skipped } = await restoreLogs(options, logs, resumePosition(options, logs))
+    const rows = logs.map(({ log: { topic, topicId, index, startOffset } }, position) => {
+      const end = endOffsets[position] as number
+      const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }
+      return plan.replicasOf(topicId, index).length > 1 ? { ...row, highWatermark: end } : row
+    })
+    for (const [path, directory] of openDirectories)
+      directory.saveCheckpoints(rows.filter((_, position) => logs[position]?.logDirs.includes(path)))
     for (const [nodeId, directories] of logDirs) {
-      for (const path of directories) openDirectories.get(path)?.saveCheckpoints(checkpoints.get(path) ?? [])
       await plan.writeMetadata(nodeId, directories, options)
       for (const path of directories) openDirectories.get(path)?.markClean(plan.cleanMarker)
     }
+    return skipped
   } finally {
     for (const directory of openDirectories.values()) directory.release()
   }
 }
 
-async function restorePartitions(
+/** The logs that have a replica here. Each replica gets its broker's log directory with the fewest replicas. */
+export function placeLogs({
+  saved,
+  plan,
+  logDirs
+}: Pick<RestoreBrokersOptions, 'saved' | 'plan' | 'logDirs'>): PlacedLog[] {
+  const counts = new Map<string, number>()
+  const countIn = (path: string): number => counts.get(path) ?? 0
+  return saved.logs.flatMap(log => {
+    const replicas = plan.replicasOf(log.topicId, log.index)
+    const paths = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
+    for (const path of paths) counts.set(path, countIn(path) + 1)
+    const directories = paths.map(path => `${path}/${partitionDirectoryName(log.topic, log.index)}`)
+    return paths.length === 0 ? [] : [{ log, logDirs: paths, directories }]
+  })
+}
+
+/** Finds the position up to which the disks have an earlier run's logs, and removes what that run wrote beyond it. */
+function resumePosition(options: RestoreBrokersOptions, logs: readonly PlacedLog[]): RestorePosition {
+  const { disk, checkpoints } = options
+  const { endOffsets = [], offset = 0, bytes = 0, skipped = [] } = checkpoints?.position ?? {}
+  const firstMissing = logs.findIndex(({ directories }) => !directories.every(path => disk.exists(path)))
+  const presentCount = firstMissing === -1 ? logs.length : firstMissing
+  const count = Math.min(endOffsets.length, presentCount)
+  const isPartial =
+    offset > 0 && count < presentCount && truncateReplicas({ ...options, ...(logs[count] as PlacedLog) }, offset)
+  const position = {
+    endOffsets: endOffsets.slice(0, count),
+    skipped,
+    ...(isPartial ? { offset, bytes } : { offset: 0, bytes: 0 })
+  }
+  // The position may have moved back, and the old one must not be applied to the logs that are written next.
+  if (checkpoints?.position !== undefined) checkpoints.save(position)
+  for (const { directories } of logs.slice(isPartial ? count + 1 : count))
+    for (const path of directories) if (disk.exists(path)) disk.removeDirectory(path)
+  return position
+}
+
+async function restoreLogs(
   options: RestoreBrokersOptions,
-  openDirectories: ReadonlyMap<string, LogDirectory>
-): Promise<ReadonlyMap<string, readonly Checkpoint[]>> {
-  const { disk, saved, plan, logDirs, onBytes } = options
-  const checkpoints = new Map([...openDirectories.keys()].map(path => [path, [] as Checkpoint[]]))
-  const countIn = (path: string): number => checkpoints.get(path)?.length ?? 0
-  const cutMs = Date.parse(saved.createdAt)
-  const logs = saved.logs.filter(({ topicId, index }) => plan.replicasOf(topicId, index).some(id => logDirs.has(id)))
-  const read = saved.open(logs)
-  for (const log of logs) {
-    const { topic, topicId, index, startOffset } = log
-    const replicas = plan.replicasOf(topicId, index)
-    const replicaLogDirs = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
-    const directories = replicaLogDirs.map(logDir =>
-      (openDirectories.get(logDir) as LogDirectory).partitionPath(topic, index)
-    )
-    const end = await restorePartition({ ...options, saved: log, read, directories, cutMs })
-    for (const directory of directories) writeTopicId(disk, directory, topicId)
-    const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }
-    for (const logDir of replicaLogDirs)
-      checkpoints.get(logDir)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
+  logs: readonly PlacedLog[],
+  start: RestorePosition
+): Promise<Pick<RestorePosition, 'endOffsets' | 'skipped'>> {
+  const { disk, clock, saved, onBytes, checkpoints, checkpointBytes = CHECKPOINT_BYTES } = options
+  const endOffsets = [...start.endOffsets]
+  const skipped = new Set(start.skipped)
+  const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.add(message) : undefined
+  let { offset: resumeOffset, bytes } = start
+  let unsavedBytes = 0
+  let savedMs = clock.monotonicMs()
+  const onWritten = (addedBytes: number, sync: () => number): void => {
+    bytes += addedBytes
+    unsavedBytes += addedBytes
+    if (unsavedBytes < checkpointBytes && clock.monotonicMs() - savedMs < CHECKPOINT_MS) return
+    checkpoints?.save({ endOffsets, offset: sync(), bytes, skipped: [...skipped] })
+    unsavedBytes = 0
+    savedMs = clock.monotonicMs()
+  }
+  const remainingLogs = logs.slice(endOffsets.length)
+  const read = saved.open(
+    remainingLogs.map(({ log }) => log),
+    resumeOffset
+  )
+  const common = { ...options, read, cutMs: Date.parse(saved.createdAt), onSkipped, onWritten }
+  for (const { log, directories } of remainingLogs) {
+    endOffsets.push(await restorePartition({ ...common, saved: log, directories, resumeOffset }))
+    for (const directory of directories) writeTopicId(disk, directory, log.topicId)
+    resumeOffset = 0
+    bytes = 0
+    onWritten(0, () => 0)
     onBytes(0)
   }
-  return checkpoints
+  return { endOffsets, skipped: [...skipped] }
 }

@@ -4,10 +4,11 @@ import { randomUUID } from 'node:crypto'
 import { nodeDisk, nodePrng } from '@streambus/base/node'
 import { BackupUsageError, CorruptBackupError } from '../errors.ts'
 import { makeDirectory, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
-import type { RestorePlan, RestorePlanner, TaskHost } from '../host.ts'
+import type { RestorePlan, RestorePlanner, TaskHost, TaskSize } from '../host.ts'
 import { copySecure, namedDirectories } from '../log-directories.ts'
-import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
-import { planClusterRestore, restoreBrokers } from './restore-brokers.ts'
+import { requireDiskSpace } from '../target-directory.ts'
+import { readUnfinishedRestore, requireResumable, runResumable, type UnfinishedRestore } from '../unfinished-restore.ts'
+import { type PlacedLog, placeLogs, planClusterRestore, restoreBrokers } from './restore-brokers.ts'
 import type { SavedCluster } from './saved-cluster.ts'
 import { verifyLogs } from './verify-logs.ts'
 
@@ -19,6 +20,7 @@ export interface ClusterRestoreOptions {
   readonly restoreId?: string
   readonly dropUser?: string
   readonly skipDamaged?: boolean
+  readonly at?: string
 }
 
 interface ClusterRestoreHost<Plan extends RestorePlan> extends TaskHost {
@@ -51,48 +53,77 @@ export async function verifyCluster(
   { planner, withProgress }: ClusterRestoreHost<RestorePlan>
 ): Promise<{ readonly plan: RestorePlan; readonly damage: readonly string[] }> {
   const plan = planClusterRestore(backup, { planner, brokerIds: backup.brokerIds, restoreId: '' })
-  const damage = await withProgress(async onBytes => [
-    ...(await verifyLogs(backup, onBytes)),
-    ...((await backup.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
-  ])
+  const segments = plan.remoteLogs.flatMap(({ log }) => log.segments)
+  const totalBytes =
+    sum(backup.logs.map(log => log.bytes)) + sum(segments.map(each => each.sizeBytes + each.indexBytes))
+  const damage = await withProgress(
+    async onBytes => [
+      ...(await verifyLogs(backup, onBytes)),
+      ...((await backup.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
+    ],
+    { totalBytes }
+  )
   return { plan, damage }
 }
 
-/** Restores the cluster into the target directories, and empties them again after a failure. */
+/** Restores the cluster into the target directories, or resumes the unfinished restore in them. */
 export async function restoreCluster<Plan extends RestorePlan>(
   saved: SavedCluster,
   options: ClusterRestoreOptions,
   { clock, planner, withProgress }: ClusterRestoreHost<Plan>
 ): Promise<RestoredCluster<Plan>> {
-  const { restoreId = randomUUID(), dropUser: droppedUser } = options
+  const { nodeId, at, skipDamaged, dropUser: droppedUser } = options
   const { location, cut } = saved
   const layout = layoutOf(saved, options)
   const { brokerIds, roots, logDirs } = layout
-  requireEmpty(roots)
+  const disk = nodeDisk
+  const restoreId =
+    options.restoreId ?? readUnfinishedRestore(disk, roots[0] as string)?.identity.restoreId ?? randomUUID()
+  const directories = [...new Set([roots, ...logDirs.values()].flat())]
+  const identity = { backupId: saved.id, directories, restoreId, brokerIds, nodeId, dropUser: droppedUser }
+  const unfinished = requireResumable(disk, identity)
   const plan = planClusterRestore(saved, { planner, brokerIds, restoreId, droppedUser })
   if (droppedUser !== undefined && !plan.users.has(droppedUser))
     throw new BackupUsageError(`--drop-user: the backup has no user ${droppedUser}`)
-  const bytes = saved.logs
-    .map(log => log.bytes * plan.replicasOf(log.topicId, log.index).filter(id => logDirs.has(id)).length)
-    .reduce((sum, each) => sum + each, 0)
-  for (const root of roots) requireDiskSpace(root, [], bytes / roots.length)
-  const skipped: string[] = []
-  const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.push(message) : undefined
-  const restoreTask = withProgress(async onBytes => {
-    const remoteProblems = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
-    for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, OWNER_ONLY_MODE)
-    if (cut === undefined)
-      for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
-    await restoreBrokers({ saved, disk: nodeDisk, clock, prng: nodePrng, plan, logDirs, onBytes, onSkipped })
-    for (const root of roots) restrictTree(root, 0)
-    return remoteProblems
-  })
-  const damage = await emptyOnFailure(roots, restoreTask).catch((error: unknown) => {
+  const { bytes, remainingBytes, ...size } = sizeOf(placeLogs({ saved, plan, logDirs }), unfinished)
+  for (const root of roots) requireDiskSpace(root, [], remainingBytes / roots.length)
+  const source = unfinished?.source ?? { location, cut: cut?.name, at }
+  const target = { disk, source, identity, makeDirectory: (path: string) => makeDirectory(path, OWNER_ONLY_MODE) }
+  const restoreTask = runResumable(target, checkpoints =>
+    withProgress(async onBytes => {
+      const damage = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
+      if (cut === undefined)
+        for (const [first] of startDirectories(layout)) copySecure(location, first as string, [location])
+      const io = { disk, clock, prng: nodePrng, onBytes, checkpoints }
+      const skipped = await restoreBrokers({ ...io, saved, plan, logDirs, skipDamaged })
+      for (const root of roots) restrictTree(root, 0)
+      return { damage, skipped }
+    }, size)
+  )
+  const problems = await restoreTask.catch((error: unknown) => {
     if (cut === undefined || !(error instanceof CorruptBackupError)) throw error
     const remedy = `${cut.alternatives}. Those may need the same pack; --skip-damaged restores the intact records`
     throw new CorruptBackupError(`${cut.name} cannot be restored: ${error.message}; ${remedy}`, { cause: error })
   })
-  return { saved, plan, layout, bytes, damage, skipped }
+  return { saved, plan, layout, bytes, ...problems }
+}
+
+/** The task's size counts each log once, as it is read. `bytes` and `remainingBytes` count every replica. */
+function sizeOf(
+  logs: readonly PlacedLog[],
+  unfinished: UnfinishedRestore | null
+): TaskSize & { bytes: number; remainingBytes: number } {
+  const { endOffsets = [], bytes: partialBytes = 0 } = unfinished?.position ?? {}
+  const completeCount = unfinished?.result === undefined ? endOffsets.length : logs.length
+  const sizes = logs.map(({ log }) => log.bytes)
+  const doneSizes = [...sizes.slice(0, completeCount), partialBytes]
+  const onDisk = (each: readonly number[]): number => sum(logs.map(({ logDirs }, i) => (each[i] ?? 0) * logDirs.length))
+  const bytes = onDisk(sizes)
+  return { totalBytes: sum(sizes), doneBytes: sum(doneSizes), bytes, remainingBytes: bytes - onDisk(doneSizes) }
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0)
 }
 
 /**

@@ -38,8 +38,11 @@ export interface SavedCluster {
   readonly brokerIds: readonly number[]
   readonly metadata: Uint8Array
   readonly logs: readonly SavedLog[]
-  /** The caller must read exactly these logs, in this order, so that the source can read ahead. */
-  open(logs: readonly SavedLog[]): ReadLog
+  /**
+   * The caller must read exactly these logs, in this order, so that the source can read ahead. The source may leave out
+   * the first log's batches below `resumeOffset`.
+   */
+  open(logs: readonly SavedLog[], resumeOffset?: number): ReadLog
   /** Set for a restore point in an object store. A backup directory has no remote segments. */
   readonly cut?: {
     readonly name: string

@@ -1,15 +1,15 @@
 // Provides the broker's metadata code to the backup package, which cannot import the broker.
 
-import type { CopiedMetadata, PartitionRemoteLog, RestorePlan, RestorePlanner } from '@streambus/backup'
+import type { CopiedMetadata, PartitionRemoteLog, RestorePlan } from '@streambus/backup'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { foundOwnCluster, remoteOfCopy, withOrigin } from '@streambus/broker/copied-metadata'
-import { planRestore, urlsOf, writeRestoredMetadata } from '@streambus/broker/restored-metadata'
+import { planRestore, type RestoreRequest, urlsOf, writeRestoredMetadata } from '@streambus/broker/restored-metadata'
 
 const NODE_IO = { disk: nodeDisk, clock: nodeClock, prng: nodePrng }
 
 export type ClusterPlan = RestorePlan & ReturnType<typeof planRestore>
 
-export const restorePlanner: RestorePlanner<ClusterPlan> = request => {
+export function restorePlanner(request: RestoreRequest): ClusterPlan {
   const plan = planRestore(request)
   return {
     ...plan,
@@ -24,6 +24,10 @@ export const copiedMetadata: CopiedMetadata = {
   urlsOf
 }
 
-export function detachCopy(directories: readonly string[], remoteLogs?: readonly PartitionRemoteLog[]) {
-  return foundOwnCluster({ ...NODE_IO, directories, remoteLogs })
+export function detachCopy(
+  directories: readonly string[],
+  remoteLogs?: readonly PartitionRemoteLog[],
+  cleanupPause?: string
+) {
+  return foundOwnCluster({ ...NODE_IO, directories, remoteLogs, cleanupPause })
 }

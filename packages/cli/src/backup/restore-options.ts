@@ -1,11 +1,13 @@
 // The options of `streambus restore`, and which of them fit each kind of backup.
 
 import type { ClusterRestoreOptions } from '@streambus/backup'
+import { CLEANUP_PAUSE, parsePause, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { NO_PAUSE } from '@streambus/broker/restored-metadata'
 import { UsageError } from '../usage-error.ts'
 
 export interface RestoreOptions extends ClusterRestoreOptions {
   readonly progress?: boolean
-  readonly at?: string
+  readonly cleanupPause?: string
   readonly list?: boolean
   readonly verify?: boolean
   readonly remoteStorageUrl?: string
@@ -17,16 +19,23 @@ const TARGET_OPTIONS = [
   'nodeId',
   'restoreId',
   'dropUser',
+  'cleanupPause',
   'remoteStorageUrl',
   'skipDamaged'
 ] as const
 
-/** Throws UsageError for an option that would have no effect. */
+/** Throws UsageError for an option that is invalid or would have no effect. */
 export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
   const reject = (names: readonly (keyof RestoreOptions)[], reason: string): void => {
     const option = names.find(name => options[name] !== undefined)
     if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${reason}`)
   }
+  const { cleanupPause = NO_PAUSE } = options
+  if (cleanupPause !== NO_PAUSE && parsePause(cleanupPause) === null)
+    reject(
+      ['cleanupPause'],
+      `is '${cleanupPause}'; expected ${NO_PAUSE}, ${TOPIC_SETTINGS[CLEANUP_PAUSE].setting.allowed}`
+    )
   if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
   if (source !== 'bucket') reject(['skipDamaged'], 'requires the URL of an object store')
   if (options.nodeId !== undefined)

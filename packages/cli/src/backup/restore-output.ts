@@ -19,6 +19,7 @@ import type { Call, Io } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
 import type { RestoreOptions } from './restore-options.ts'
+import { printSettings } from './settings-output.ts'
 
 const CORRUPTION_LINES_MAX = 20
 const PARTITION_NAMES_MAX = 10
@@ -109,6 +110,7 @@ export function printClusterRestore(
       brokerIds,
       brokers,
       untieredTopics: plan.untieredTopics,
+      settings: plan.settings,
       reducedPartitions: reducedCount,
       droppedSettings
     })
@@ -132,6 +134,7 @@ export function printClusterRestore(
     io.stdout.line(`all records of these tiered topics are now on the disks: ${plan.untieredTopics.join(', ')}`)
     io.stdout.line('to tier them again, set remote.storage.url to an unused prefix, and remote.storage.enable=true')
   }
+  printSettings(io, plan.settings)
   printStart(io, restoredCluster)
   if (saved.cut === undefined) return
   printStoreNotes(io, remoteSummary(plan))
@@ -200,6 +203,9 @@ export function printBrokerRestore(
       io.stdout.line(
         `${partition}: the object store no longer has all records below offset ${startOffset}, so they are dropped`
       )
+    if (cluster === null)
+      io.stdout.line('WARNING: retention is not paused: start with the old log.retention.* settings')
+    else printSettings(io, cluster.settings)
     const needsStore = remote?.hadStore === true || summary.remoteSegments > 0
     io.stdout.line(needsStore ? `${startHint(targets)} ${NEW_STORE_FLAG}` : startHint(targets))
     if (needsStore) printStoreNotes(io, summary)

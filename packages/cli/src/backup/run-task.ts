@@ -1,38 +1,64 @@
 // Connects a backup or a restore to the terminal: the progress line, Ctrl-C, error messages and exit codes.
 
+import { formatDuration, printable } from '@streambus/admin/format'
 import { UnreachableError } from '@streambus/admin/monitoring'
 import { BackupUsageError, CorruptBackupError, StoreUnreachableError, type TaskHost } from '@streambus/backup'
 import { CorruptDataError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { Progress } from '../output/progress.ts'
+import { Progress, type ProgressTotals } from '../output/progress.ts'
 import { UsageError } from '../usage-error.ts'
 
-export function taskHost(call: Call<{ readonly progress?: boolean }>): TaskHost {
-  return { clock: call.io.clock, withProgress: run => withProgress(call, run) }
+const OUTAGE_NOTICE_MS = 30_000
+
+type TaskCall = Call<{ readonly progress?: boolean }>
+
+/** After Ctrl-C, the task's next progress report or retry throws InterruptedError. */
+export function taskHost(call: TaskCall): Required<TaskHost> {
+  const { io, options } = call
+  const { clock } = io
+  let isInterrupted = false
+  let noticedMs = Number.NEGATIVE_INFINITY
+  const throwIfInterrupted = (): void => {
+    if (isInterrupted) throw new InterruptedError('interrupted before the copy was complete')
+  }
+  return {
+    clock,
+    async withProgress(run, size) {
+      let bytes = size?.doneBytes ?? 0
+      const removeInterruptHandler = io.onInterrupt(() => {
+        isInterrupted = true
+      })
+      const isShown = options.progress === true || io.stderr.isTty
+      const amount = (): ProgressTotals => ({ bytes, totalBytes: size?.totalBytes })
+      const progress = new Progress({ clock, sink: io.stderr, isShown, amount, startBytes: bytes })
+      try {
+        return await run(addedBytes => {
+          throwIfInterrupted()
+          bytes += addedBytes
+        })
+      } finally {
+        progress.stop()
+        removeInterruptHandler()
+      }
+    },
+    outage: {
+      waitMs: options.isTimeoutGiven === true ? options.timeout : undefined,
+      onRetry({ message }, remainingMs) {
+        throwIfInterrupted()
+        if (clock.monotonicMs() - noticedMs < OUTAGE_NOTICE_MS) return
+        noticedMs = clock.monotonicMs()
+        printNotice(call, `the object store is unavailable; retrying for ${formatDuration(remainingMs)}: ${message}`)
+      }
+    }
+  }
 }
 
-/** After Ctrl-C, `onBytes` throws InterruptedError. */
-async function withProgress<T>(
-  { io, options }: Call<{ readonly progress?: boolean }>,
-  run: (onBytes: (bytes: number) => void) => Promise<T>
-): Promise<T> {
-  let bytes = 0
-  let isInterrupted = false
-  const removeInterruptHandler = io.onInterrupt(() => {
-    isInterrupted = true
-  })
-  const isShown = options.progress === true || io.stderr.isTty
-  const progress = new Progress({ clock: io.clock, sink: io.stderr, isShown, amount: () => ({ bytes }) })
-  try {
-    return await run(addedBytes => {
-      if (isInterrupted) throw new InterruptedError('interrupted before the copy was complete')
-      bytes += addedBytes
-    })
-  } finally {
-    progress.stop()
-    removeInterruptHandler()
-  }
+/** Prints a line on stderr in place of the progress line. With --json, stderr has only the error, unless --progress. */
+export function printNotice({ io: { stderr }, options }: TaskCall, message: string): void {
+  if (options.json && options.progress !== true) return
+  if (stderr.canRedraw) stderr.write('\r\u001b[K')
+  stderr.line(`streambus: ${printable(message)}`)
 }
 
 export function exitCodeFor(corruptions: readonly string[]): number {

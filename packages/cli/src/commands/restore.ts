@@ -4,12 +4,18 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { formatBytes, formatDuration, formatTimestamp } from '@streambus/admin/format'
 import {
+  BackupUsageError,
   type BrokerManifest,
+  namedDirectories,
   readManifest,
+  readUnfinishedRestore,
   restoreBroker,
   restoreCluster,
   type SavedCluster,
   savedDirectory,
+  sourceText,
+  type TaskHost,
+  type UnfinishedRestore,
   verifyCluster,
   verifyLogDirs
 } from '@streambus/backup'
@@ -22,7 +28,7 @@ import {
   printClusterRestore,
   printCorruption
 } from '../backup/restore-output.ts'
-import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
+import { exitCodeFor, printNotice, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
@@ -40,7 +46,8 @@ export function restore(call: Call<RestoreOptions>): Promise<number> {
 
 async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promise<number> {
   checkOptions(call.options, 'bucket')
-  const { list, at, nodeId } = call.options
+  const { list, nodeId } = call.options
+  const host = taskHost(call)
   const { clock } = call.io
   const bucket = await import('@streambus/backup/bucket')
   return bucket.withStore(url, async store => {
@@ -48,16 +55,29 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
       const cuts = (await bucket.requireCuts(store)).map(cut => ({ name: bucket.cutName(cut), atMs: cut.atMs }))
       return printRestorePoints(call, cuts)
     }
-    const backup = await bucket.savedCut({
-      store,
-      clock,
-      at,
-      parseTime: text => parseTime(text, '--at', clock.wallMs())
-    })
-    // Require a named restore point: a choice by time could differ between the machines that restore one cluster.
-    if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
-      throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`)
-    return restoreOrVerifyCluster(call, backup)
+    // The latest cut, or that of a relative time, has changed since the first run.
+    const { source } = unfinishedIn(call.options.logDirs) ?? {}
+    const isResumed = source?.location === store.url && [undefined, source.at].includes(call.options.at)
+    const at = isResumed ? source.cut : call.options.at
+    const choice = { at, parseTime: (text: string) => parseTime(text, '--at', clock.wallMs()) }
+    const onWarning = (message: string): void => printNotice(call, message)
+    let isCutFound = false
+    return bucket
+      .withLeasedCut({ ...host, ...choice, store, onWarning }, async backup => {
+        isCutFound = true
+        // Require a named restore point: a choice by time could differ between the machines that restore one cluster.
+        if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
+          throw new UsageError(
+            `--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`
+          )
+        return restoreOrVerifyCluster(call, backup, host)
+      })
+      .catch((error: unknown) => {
+        if (!isResumed || isCutFound || !(error instanceof BackupUsageError)) throw error
+        throw new UsageError(
+          `${at} has expired, so its restore cannot resume: empty ${call.options.logDirs} to start over`
+        )
+      })
   })
 }
 
@@ -68,31 +88,65 @@ async function restoreFromDirectory(call: Call<RestoreOptions>, location: string
     throw new UsageError(`${source} is an object store: give its URL, ${pathToFileURL(source).href}`)
   const manifest = readManifest(source)
   checkOptions(options, 'logDirs' in manifest ? 'broker' : 'cluster')
-  if (!('logDirs' in manifest)) return restoreOrVerifyCluster(call, savedDirectory(nodeDisk, source, manifest))
+  if (!('logDirs' in manifest))
+    return restoreOrVerifyCluster(call, savedDirectory(nodeDisk, source, manifest), taskHost(call))
   if (options.verify === true) return verifyBroker(call, source, manifest)
-  const host = { ...taskHost(call), metadata: copiedMetadata, detach: detachCopy }
-  const result = await restoreBroker(source, manifest, { ...options, ...host })
+  const detach: typeof detachCopy = (directories, logs) => detachCopy(directories, logs, options.cleanupPause)
+  const host = { ...taskHost(call), metadata: copiedMetadata, detach }
+  const result = await withResumeNotices(call, options.logDirs ?? manifest.logDirs[0]?.path, () =>
+    restoreBroker(source, manifest, { ...options, ...host })
+  )
   printBrokerRestore(call, source, manifest, result)
   return exitCodeFor(result.damage)
 }
 
-async function restoreOrVerifyCluster(call: Call<RestoreOptions>, backup: SavedCluster): Promise<number> {
-  const host = { ...taskHost(call), planner: restorePlanner }
+async function restoreOrVerifyCluster(
+  call: Call<RestoreOptions>,
+  backup: SavedCluster,
+  task: TaskHost
+): Promise<number> {
+  const { cleanupPause } = call.options
+  const planner: typeof restorePlanner = request => restorePlanner({ ...request, cleanupPause })
+  const host = { ...task, planner }
   if (call.options.verify === true) {
     const { plan, damage } = await verifyCluster(backup, host)
     printClusterCheck(call, backup, plan, damage)
     return exitCodeFor(damage)
   }
-  const result = await restoreCluster(backup, call.options, host)
+  const result = await withResumeNotices(call, call.options.logDirs, () => restoreCluster(backup, call.options, host))
   printClusterRestore(call, result)
   return exitCodeFor([...result.skipped, ...result.damage])
+}
+
+function unfinishedIn(logDirs = ''): UnfinishedRestore | null {
+  const [directory] = namedDirectories(logDirs)
+  return directory === undefined ? null : readUnfinishedRestore(nodeDisk, directory)
+}
+
+async function withResumeNotices<T>(
+  call: Call<RestoreOptions>,
+  logDirs: string | undefined,
+  run: () => Promise<T>
+): Promise<T> {
+  const unfinished = unfinishedIn(logDirs)
+  if (unfinished !== null) printNotice(call, `resuming the unfinished restore of ${sourceText(unfinished.source)}`)
+  return run().catch((error: unknown) => {
+    if (!(error instanceof BackupUsageError) && unfinishedIn(logDirs) !== null)
+      printNotice(
+        call,
+        'the restore is unfinished: run the same command to resume it, or empty --log-dirs to start over'
+      )
+    throw error
+  })
 }
 
 async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
   const { createdAt, partitions, bytes, tieredPartitions } = manifest
   const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
-  const damage = await taskHost(call).withProgress(onBytes => verifyLogDirs(directories, onBytes))
+  const damage = await taskHost(call).withProgress(onBytes => verifyLogDirs(directories, onBytes), {
+    totalBytes: bytes
+  })
   if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, damage })
   else {
     io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)

@@ -9,6 +9,8 @@ export interface ProgressTotals {
   /** Undefined if only bytes are counted. */
   readonly records?: number
   readonly bytes: number
+  /** The bytes of the whole task, if they are known. */
+  readonly totalBytes?: number | undefined
 }
 
 /** A progress line on stderr with the totals and the current rate. Prints nothing unless `isShown`. */
@@ -21,13 +23,19 @@ export class Progress {
   #timer: Timer | null = null
   #lastSample: ProgressTotals & { readonly atMs: number }
 
-  constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => ProgressTotals }) {
+  constructor(options: {
+    clock: Clock
+    sink: Sink
+    isShown: boolean
+    amount: () => ProgressTotals
+    startBytes?: number
+  }) {
     this.#clock = options.clock
     this.#sink = options.sink
     this.#isShown = options.isShown
     this.#readTotals = options.amount
     this.#startedMs = options.clock.monotonicMs()
-    this.#lastSample = { records: 0, bytes: 0, atMs: this.#startedMs }
+    this.#lastSample = { records: 0, bytes: options.startBytes ?? 0, atMs: this.#startedMs }
     if (this.#isShown) this.#scheduleUpdate()
   }
 
@@ -61,7 +69,7 @@ export class Progress {
     const atMs = this.#clock.monotonicMs()
     const recordDelta = records === undefined ? {} : { records: records - (this.#lastSample.records ?? 0) }
     const delta = { ...recordDelta, bytes: bytes - this.#lastSample.bytes }
-    const text = `${describe(totals)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
+    const text = `${describe(totals)}${fractionText(totals)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
     this.#lastSample = { ...totals, atMs }
     this.#sink.write(this.#sink.canRedraw ? `\r${text}\u001b[K` : `${text}\n`)
   }
@@ -69,6 +77,11 @@ export class Progress {
 
 function describe({ records, bytes }: ProgressTotals): string {
   return `${records === undefined ? '' : `${formatCount(records)} records, `}${formatBytes(bytes)}`
+}
+
+function fractionText({ bytes, totalBytes = 0 }: ProgressTotals): string {
+  if (totalBytes === 0) return ''
+  return ` of ${formatBytes(totalBytes)} (${Math.min(Math.floor((100 * bytes) / totalBytes), 100)}%)`
 }
 
 function rate({ records, bytes }: ProgressTotals, elapsedMs: number): string {

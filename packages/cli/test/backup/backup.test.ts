@@ -118,6 +118,16 @@ describe('a backup of a broker under load', () => {
       (JSON.parse(await cli(['topic', 'describe', 'orders', 'latest', '--json', '-b', bootstrap])) as object[]).map(
         topic => ({ ...topic, partitions: [] })
       )
+    for (const topic of ['orders', 'latest'])
+      await cli([
+        'topic',
+        'alter',
+        topic,
+        '--delete-config',
+        'streambus.cleanup.paused.until',
+        '-b',
+        restored.bootstrap
+      ])
     expect(await settingsIn(restored)).toEqual(await settingsIn(broker))
     const [group] = JSON.parse(await cli(['group', 'describe', 'billing', '--json', '-b', restored.bootstrap]))
     for (const { partition, committed, end } of group.partitions) {

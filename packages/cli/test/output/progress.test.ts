@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { ManualClock } from '@streambus/testkit'
 import { expect, it } from 'vitest'
 import { Progress } from '../../src/output/progress.ts'
 import { Sink } from '../../src/sink.ts'
@@ -35,4 +36,13 @@ it('prints the totals and the rate twice a second until stopped', () => {
   expect(progress.summary()).toBe('1,500 records, 75.0 kB in 1.00 s (1,500 records/s, 75.0 kB/s)')
   progress.stop()
   expect(due).toBe(null)
+})
+
+it('prints the fraction of a known total, and does not count resumed bytes in the rate', () => {
+  const [clock, stream] = [new ManualClock(), new PassThrough()]
+  const amount = () => ({ bytes: 75_000, totalBytes: 300_000 })
+  const progress = new Progress({ clock, sink: new Sink(stream), isShown: true, amount, startBytes: 50_000 })
+  clock.advance(500)
+  progress.stop()
+  expect(String(stream.read())).toBe('75.0 kB of 300 kB (25%), 50.0 kB/s\n')
 })

@@ -1,11 +1,22 @@
 // Copies the backup bucket at random times. At the end, every cut (restore point) in each copy must verify, and a
-// restored cluster must have all records acknowledged before its cut, with no partial transaction.
+// restored cluster must have all records acknowledged before its cut, with no partial transaction. The restore meets
+// outages of the store, and is resumed after crashes.
 import { listCuts } from '@streambus/tiered-storage'
 import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
+import { clockUntilCrash, failAfter } from '../../kit/fail-after.ts'
 import { holds } from '../../kit/violation.ts'
-import { planClusterRestore, restoreBrokers, restorePlanner, savedCut, verifyLogs } from '../parts.ts'
+import type { Machine } from '../machine.ts'
+import {
+  planClusterRestore,
+  readUnfinishedRestore,
+  restoreBrokers,
+  restorePlanner,
+  runResumable,
+  savedCut,
+  verifyLogs
+} from '../parts.ts'
 import { type StoredCut, storedCuts } from '../remote/stored-cuts.ts'
 import type { Context } from './context.ts'
 import { STORE_URL } from './store-faults.ts'
@@ -14,9 +25,13 @@ const POLL_MS = 50
 const COPY_CHANCE = 0.03
 const COPIES_MAX = 2
 const LATE_START_MS = 3_000
+const CRASHES_MAX = 3
+const OUTAGE_CHANCE = 0.05
+const OUTAGE_MS_MAX = 6_000
 
 type Bucket = ReadonlyMap<string, Buffer>
 type Saved = Awaited<ReturnType<typeof savedCut>>
+type Plan = ReturnType<typeof restorePlanner>
 
 export class Disaster {
   readonly #context: Context
@@ -116,28 +131,53 @@ export class Disaster {
   async #restore(saved: Saved): Promise<number> {
     const { cluster, count } = this.#context
     cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
-    const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: cluster.ids, restoreId: 'sim' })
+    // Without the default pause, the restored logs are also compacted while they are checked.
+    const cleanupPause = this.#random.pick([undefined, '1s', 'none'])
+    const planner: typeof restorePlanner = request => restorePlanner({ ...request, cleanupPause })
+    const plan = planClusterRestore(saved, { planner, brokerIds: cluster.ids, restoreId: 'sim' })
     for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
     // The first broker is the only voter, so it is always restored.
     const spare = cluster.ids.slice(1)
     const missing = spare.length > 0 && this.#random.chance(0.6) ? this.#random.pick(spare) : -1
     if (missing >= 0) count('restore with a missing directory')
+    let outageEndMs = 0
+    cluster.store.faultOf = () => {
+      if (cluster.nowMs >= outageEndMs && this.#random.chance(OUTAGE_CHANCE)) {
+        outageEndMs = cluster.nowMs + this.#random.below(OUTAGE_MS_MAX)
+        count('store outage during a restore')
+      }
+      return cluster.nowMs < outageEndMs ? 'unavailable' : null
+    }
     for (const [id, machine] of cluster.machines) {
       machine.wipe()
-      if (id === missing) continue
-      const logDirs = new Map([[id, machine.logDirs]])
-      await restoreBrokers({
-        saved,
-        plan,
-        logDirs,
-        disk: machine.disk,
-        clock: this.#clock,
-        prng: this.#random,
-        onBytes() {}
-      })
+      if (id !== missing) await this.#restoreWithCrashes(machine, saved, plan)
     }
+    cluster.store.faultOf = () => null
     cluster.forgetImage()
     return missing
+  }
+
+  async #restoreWithCrashes({ id, disk, logDirs: directories }: Machine, saved: Saved, plan: Plan): Promise<void> {
+    const random = this.#random
+    const io = { disk, prng: random, onBytes() {}, checkpointBytes: random.pick([1, 2_000]) }
+    const target = { disk, source: { location: saved.location }, identity: { backupId: saved.id, directories } }
+    const logDirs = new Map([[id, directories]])
+    const run = (): Promise<unknown> =>
+      runResumable(target, checkpoints =>
+        restoreBrokers({ ...io, clock: clockUntilCrash(this.#clock, disk), saved, plan, logDirs, checkpoints })
+      )
+    const home = directories[0] as string
+    for (let crashes = random.below(CRASHES_MAX + 1); crashes > 0; crashes--) {
+      if (!(await failAfter(disk, random.below(random.pick([50, 300, 1_000])), run))) return
+      disk.forgetScheduledSyncs()
+      if (random.chance(0.3)) disk.kill()
+      else disk.crash({ choice: { kind: 'random', index: random.u32() } })
+      const unfinished = readUnfinishedRestore(disk, home)
+      this.#context.count((unfinished?.position?.offset ?? 0) > 0 ? 'restore crash within a log' : 'restore crash')
+      // A broker starts on any directory without the marker, so the later checks apply to it as it is.
+      if (unfinished === null && disk.exists(home) && disk.list(home).some(({ isDirectory }) => isDirectory)) return
+    }
+    await run()
   }
 
   async #checkRecords(cutMs: number): Promise<void> {
