@@ -2,6 +2,7 @@
 import type { SymptomKind } from '@streambus/admin/diagnosis'
 import type { Clock } from '@streambus/base'
 import {
+  addPartitionsToTxnApi,
   consumerGroupHeartbeatApi,
   errorByCode,
   fetchApi,
@@ -91,7 +92,9 @@ export class ClientConnection implements ClientProbe {
     const account = this.#account
     if (account === null) return
     this.#counts.requests++
-    this.#transactionalId = (request as { transactionalId?: string | null }).transactionalId ?? this.#transactionalId
+    const ids = request as { transactionalId?: string | null; v3AndBelowTransactionalId?: string }
+    const transactionalId = apiKey === addPartitionsToTxnApi.key ? ids.v3AndBelowTransactionalId : ids.transactionalId
+    this.#transactionalId = transactionalId ?? this.#transactionalId
     if (IS_GROUP_API[apiKey] !== true) return
     const { groupId } = request as { readonly groupId: string | null }
     if (groupId !== null) this.#tables.accounts.useGroup(account, groupId)

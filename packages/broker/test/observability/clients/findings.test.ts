@@ -137,7 +137,8 @@ test.each<[string, (second: number) => string, string[], number]>([
 test('two clients that take turns at being fenced are found', () => {
   const found = new AccountedCluster().run(40, (c, second) => {
     const connection = c.open(null)
-    connection.requested(0, second < 20 ? 'first' : 'second', { transactionalId: 'tx' })
+    if (second < 20) connection.requested(0, 'first', { transactionalId: 'tx' })
+    else connection.requested(24, 'second', { v3AndBelowTransactionalId: 'tx' })
     close(fail(connection, 'PRODUCER_FENCED'))
   })
   expect(found).toEqual(['producer-fenced tx'])
