@@ -53,7 +53,8 @@ export const EXPLANATIONS: readonly Explanation[] = [
   [['partitions-offline'], 'topic', BEHIND],
   [UNAVAILABLE, 'coordinator', ['consumer-not-committing', 'consumer-not-fetching', 'transaction-open']],
   [LOST_BROKER, 'broker', STALLED],
-  [LOST_BROKER, 'always', ['lag-unknown']],
+  // A consumer whose coordinator hung rejoins as a new member, and the rebalance waits for its old session to expire.
+  [LOST_BROKER, 'always', ['lag-unknown', 'rebalance-stuck']],
   [['remote-store-unavailable', 'partitions-offline'], 'always', ['backup-overdue']],
   [['connection-leak', 'connection-churn'], 'broker', ['connections-exhausted']],
   [['connections-exhausted'], 'broker', ['listener-unreachable']],
@@ -82,7 +83,7 @@ export function explanationsOf<Candidate extends { readonly finding: Finding }>(
 
 /** Whether these are a lost broker and a stalled consumer, which may still be waiting for that broker's response. */
 export function isFailoverStall(cause: Finding, consequence: Finding): boolean {
-  return LOST_BROKER.includes(cause.cause) && STALLED.includes(consequence.cause)
+  return LOST_BROKER.includes(cause.cause) && [...STALLED, 'rebalance-stuck'].includes(consequence.cause)
 }
 
 /** Two consecutive rounds. That is enough for a rule that has its own time window. */

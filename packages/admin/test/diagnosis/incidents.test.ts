@@ -204,3 +204,12 @@ test('a stall that continues long after a failover becomes an incident', () => {
   run(60, [down])
   expect(run(3600, [down, { ...stuck, brokers: [2] }])).toEqual([['broker-down'], ['consumer-stuck']])
 })
+
+test.each([
+  [75, [['broker-down', 'rebalance-stuck']]],
+  [120, [['broker-down'], ['rebalance-stuck']]]
+])('a rebalance is stuck %i s after the loss of a broker', (seconds, incidents) => {
+  const { run } = rounds()
+  run(seconds, [down])
+  expect(run(15, [down, observed('rebalance-stuck group billing')])).toEqual(incidents)
+})
