@@ -127,7 +127,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   { name: 'observability tally', seconds: 70, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
   { name: 'observability alerts', seconds: 800, needs: PROMETHEUS },
-  { name: 'incidents', seconds: 900, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
+  { name: 'incidents', seconds: 1_100, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
   {
     name: 'stack',
     seconds: 120,

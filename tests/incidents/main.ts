@@ -21,7 +21,7 @@ Checks that the diagnosis names the cause of each incident, and reports nothing 
   --set NAME    repeatable; of ${Object.keys(SETS).join(', ')} (default: all)
   --only NAME   repeatable; a scenario, or "shared" for all scenarios of the shared cluster
   --list        prints the selected scenarios and their sources
-  --parallel N  the number of dedicated clusters that run at once (default 4)
+  --parallel N  the number of clusters without a healthy workload that run at once (default 4)
   --seconds N   how long each cluster is observed (default 230); a shorter run misses alerts
   --dir DIR     where the reports and logs go (default: below node_modules/.cache)`
 
@@ -68,14 +68,16 @@ async function main(): Promise<void> {
   for (const { name } of [...runnable, UNATTRIBUTED]) fs.rmSync(fileOf(`${name}.json`), { force: true })
   console.log(`${runnable.length} scenarios; reports and logs in ${values.dir}`)
   const clusters = Map.groupBy(runnable, clusterName)
-  // The shared cluster's clients need most of two cores. Beside other clusters, its brokers would really be slow.
-  const shared = clusters.get('shared')
-  if (shared !== undefined) await runCluster('shared', shared, python)
-  const queue = clusters.entries().filter(([name]) => name !== 'shared')
-  const work = async (): Promise<void> => {
+  // Beside other clusters, brokers really are slow and raise alerts. So a cluster with a healthy workload runs alone.
+  const { alone = [], together = [] } = Object.groupBy(clusters, ([, scenarios]) =>
+    scenarios.some(({ expect }) => expect === undefined) ? 'alone' : 'together'
+  )
+  const work = async (queue: Iterable<[string, Scenario[]]>): Promise<void> => {
     for (const [name, scenarios] of queue) if (!cleanup.isOver) await runCluster(name, scenarios, python)
   }
-  await Promise.all(Array.from({ length: Number(values.parallel) }, work))
+  await work(alone)
+  const sharedQueue = together.values()
+  await Promise.all(Array.from({ length: Number(values.parallel) }, () => work(sharedQueue)))
   await cleanup.run()
   const results = runnable.map(scenario => [scenario, readVerdict(scenario)] as const)
   for (const [set, scenarios] of Object.entries(SETS)) {
