@@ -1,5 +1,6 @@
 // The child process that runs scenarios concurrently on one cluster, and writes a report file for each.
 import fs from 'node:fs'
+import os from 'node:os'
 import path from 'node:path'
 import { suppressWarnings } from '../../tools/drill/warnings.ts'
 import { Cleanup } from '../durability/cleanup.ts'
@@ -39,6 +40,8 @@ async function run(seconds: number): Promise<void> {
     const { topics = { events: {} } } = stage.scenario
     for (const [name, topic] of Object.entries(topics)) await stage.createTopic(name, topic)
   }
+  // Dozens of client processes start at once and inherit this priority. They must not take the brokers' CPU time.
+  if (spec === undefined) os.setPriority(os.constants.priority.PRIORITY_LOW)
   const observe = await startMonitoring(cluster)
   cluster.resetClock()
   console.log(`the scenarios start at ${new Date().toISOString()}`)
