@@ -39,6 +39,20 @@ tests:
               runbook_url: "http://localhost:8080/runbooks/ProduceLatencyCritical"
               dashboard_url: "http://localhost:3000/d/streambus-performance?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
+  # ProduceLatencyCritical: two slow minutes, as in a rolling restart, do not page
+  - interval: 1m
+    input_series:
+      - series: 'streambus_produce_latency_seconds_bucket{job="streambus",instance="b1:8080",le="0.5"}'
+        values: '0 0 0+60x10'
+      - series: 'streambus_produce_latency_seconds_bucket{job="streambus",instance="b1:8080",le="1.0"}'
+        values: '0+60x12'
+      - series: 'streambus_produce_latency_seconds_bucket{job="streambus",instance="b1:8080",le="+Inf"}'
+        values: '0+60x12'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ProduceLatencyCritical
+        exp_alerts: []
+
   # RequestLatencyHigh: two phases of 0.6 s are a slow request; b2 is at exactly 1 %, idle has no requests
   - interval: 1m
     input_series:

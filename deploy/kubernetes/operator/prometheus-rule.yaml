@@ -445,7 +445,7 @@ spec:
       interval: 30s
       rules:
         - alert: ProduceLatencyCritical
-          expr: histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[5m])) > 0.5
+          expr: histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[3m])) > 0.5
           for: 5m
           labels:
             severity: critical
@@ -458,7 +458,7 @@ spec:
 
         # More than 1 % of slow requests means that p99 exceeds slow.request.ms. The broker excludes long polls.
         - alert: RequestLatencyHigh
-          expr: rate(streambus_slow_requests_total[5m]) / rate(streambus_request_duration_seconds_count[5m]) > 0.01
+          expr: rate(streambus_slow_requests_total[3m]) / rate(streambus_request_duration_seconds_count[3m]) > 0.01
           for: 5m
           labels:
             severity: warning
@@ -1474,7 +1474,7 @@ spec:
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
         - alert: EventLoopBlocked
-          expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.1
+          expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[3m])) > 0.1
           for: 5m
           labels:
             severity: warning
@@ -1486,7 +1486,7 @@ spec:
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-runtime?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
         - alert: EventLoopBlocked
-          expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[5m])) > 0.5
+          expr: histogram_quantile(0.99, rate(nodejs_eventloop_delay_seconds_bucket{job="streambus"}[3m])) > 0.5
           for: 5m
           labels:
             severity: critical
