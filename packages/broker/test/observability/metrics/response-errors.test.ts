@@ -16,7 +16,7 @@ function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unkn
   return fc.record(model, { requiredKeys: [] })
 }
 
-/** The reference: finds every errorCode and partitionErrorCode, and every non-zero acknowledgeErrorCode without the schema. */
+/** The reference: finds each errorCode, partitionErrorCode and non-zero acknowledgeErrorCode without the schema. */
 function searched(value: unknown, isNested: boolean, found: string[]): void {
   if (Array.isArray(value)) for (const element of value) searched(element, true, found)
   else if (value !== null && typeof value === 'object') {
