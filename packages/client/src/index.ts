@@ -23,7 +23,7 @@ export {
   type ShareOffset
 } from './admin/share-groups.ts'
 export { createTopic, createTopics, deleteTopic, type NewTopic } from './admin/topics.ts'
-export { durationOf, settingInBaseUnit, spelledDurationOf } from './admin/units.ts'
+export { byteRateOf, durationAmbiguity, durationOf, settingInBaseUnit, spelledDurationOf } from './admin/units.ts'
 export { check } from './check.ts'
 export { type ClientOptions, createClient, withClient } from './connect.ts'
 export { Consumer, CorruptPartitionsError } from './consumer/consumer.ts'

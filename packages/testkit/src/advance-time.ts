@@ -4,7 +4,7 @@
 import { inspect } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
-import { spelledDurationOf } from '@streambus/client'
+import { durationAmbiguity, spelledDurationOf } from '@streambus/client'
 import type { AgentCommands } from './agent/agent.ts'
 import type { PendingWork } from './agent/time-commands.ts'
 import { Pending, retryWhilePending } from './direct/poll.ts'
@@ -54,7 +54,8 @@ function millisecondsOf(duration: unknown): number {
   if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms > 0) return ms
   const expectedFormat =
     "a positive duration such as '90s', '2h30m', '7 days' or 'P1D', or a whole number of milliseconds"
-  throw new RangeError(`advanceTime got ${inspect(duration)}; expected ${expectedFormat}`)
+  const ambiguity = typeof duration === 'string' ? durationAmbiguity(duration) : null
+  throw new RangeError(`advanceTime got ${inspect(duration)}; ${ambiguity ?? `expected ${expectedFormat}`}`)
 }
 
 async function advance(rig: Rig, durationMs: number): Promise<void> {

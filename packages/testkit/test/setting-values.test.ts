@@ -1,9 +1,7 @@
-import { expect, test } from 'vitest'
-import { environmentOf } from '../src/setting-values.ts'
+import { expect, it } from 'vitest'
+import { settingsAsText } from '../src/setting-values.ts'
 
-test('settings become environment variables', () => {
-  expect(environmentOf({ 'log.retention.ms': '5', 'num.partitions': '4' })).toEqual({
-    STREAMBUS_LOG_RETENTION_MS: '5',
-    STREAMBUS_NUM_PARTITIONS: '4'
-  })
+it('rejects a setting without a value, but not an empty or zero one', () => {
+  expect(() => settingsAsText({ 'log.dirs': undefined as never })).toThrow('log.dirs has no value')
+  expect(settingsAsText({ a: '', b: 0, c: false })).toEqual({ a: '', b: '0', c: 'false' })
 })

@@ -1,4 +1,6 @@
 // Converts durations and sizes with units, such as 3d or 5GB, into the numbers that brokers expect.
+import { numberAmbiguity } from '@streambus/base'
+
 const MS_PER_UNIT: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1000,
@@ -36,6 +38,9 @@ export function settingInBaseUnit(name: string, text: string): string {
   const time = TIME_SUFFIXES.find(([ending]) => ending.test(name))
   if ((time === undefined && !SIZE_SUFFIX.test(name)) || value === '' || /^[+-]?\d+$/.test(value)) return text
   if (NO_LIMIT.test(value) && RETENTION_SETTING.test(name)) return '-1'
+  // Bytes and milliseconds have no fractions, so 1.500 may well be 1500.
+  const ambiguity = numberAmbiguity(value.replace(/(ms|b|bytes?)$/i, '')) ?? (time && durationAmbiguity(value))
+  if (ambiguity) throw new RangeError(`${name} is '${text}'; ${ambiguity}`)
   return String(time === undefined ? bytesOf(name, value) : timeOf(name, value, time))
 }
 
@@ -51,18 +56,42 @@ const SIZE_PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
 function bytesOf(name: string, text: string): number {
   const [, amount = '', prefix = '', binary = ''] = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?(?:ytes?)?$/i.exec(text) ?? []
   const bytes = Number(amount) * (binary === '' ? 1000 : 1024) ** SIZE_PREFIXES.indexOf(prefix.toLowerCase())
-  if (amount !== '' && Number.isSafeInteger(Math.round(bytes))) return Math.round(bytes)
+  if (amount !== '' && Number.isSafeInteger(prefix === '' ? bytes : Math.round(bytes))) return Math.round(bytes)
   throw new RangeError(`${name} is '${text}'; expected a number of bytes, or a size such as 512MiB or 5GB`)
+}
+
+/** Parses bytes per second: a number, or a size such as 20MB or 20MiB/s. Throws RangeError, which mentions `name`. */
+export function byteRateOf(name: string, text: string): number {
+  const size = text.trim().replace(/\/s$/i, '')
+  const ambiguity = /[KMGTP]i?b$/.test(size)
+    ? `it could mean bits or bytes: write bytes with a capital B, as in ${size.slice(0, -1)}B`
+    : numberAmbiguity(size.replace(/(b|bytes?)$/i, ''))
+  if (ambiguity !== null) throw new RangeError(`${name} is '${text}'; ${ambiguity}`)
+  return size !== '' && Number.isSafeInteger(Number(size)) ? Number(size) : bytesOf(name, size)
+}
+
+/**
+ * Describes both readings of a duration whose minutes could be months: a capital M that does not follow hours (`6M`),
+ * or an m before days or weeks (`6m2d`). Null for other text.
+ */
+export function durationAmbiguity(text: string): string | null {
+  const [, amount] =
+    /^(?:[\d.]+\s*[dwDW][a-zA-Z]*\s*)*(\d+(?:\.\d+)?)\s*(?:M(?![a-zA-Z])|m\s*[\d.]+\s*[dwDW])/.exec(text.trim()) ?? []
+  if (amount === undefined) return null
+  return `it could mean minutes or months: write ${amount}m for minutes, or ${Math.round(Number(amount) * 30)}d for months of 30 days`
 }
 
 /** Milliseconds from `90m`, `2h30m`, `7d` or ISO 8601 without years and months (`P1DT2H`); null for other text. */
 export function durationOf(text: string): number | null {
+  if (durationAmbiguity(text) !== null) return null
   const durationMs = Math.round(SHORT_DURATION.test(text) ? shortMs(text) : isoMs(text))
   return Number.isSafeInteger(durationMs) && durationMs >= 1 ? durationMs : null
 }
 
 /** Like `durationOf`, also with spaces, capitals and unit words: `7 days`, `1h 30min`. */
 export function spelledDurationOf(text: string): number | null {
+  // A space inside a number may only group thousands: `1 5d` is not 15 days.
+  if (durationAmbiguity(text) !== null || /\d\s+(?!\d{3}\D)\d/.test(text)) return null
   const shortForm = UNIT_WORDS.reduce(
     (result, [word, letter]) => result.replace(word, letter),
     text.toLowerCase()

@@ -1,7 +1,7 @@
 // Validates the options of `streambus/queue`, which often come from plain JavaScript or environment variables.
 import { inspect, types } from 'node:util'
 import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
-import { spelledDurationOf } from '../admin/units.ts'
+import { durationAmbiguity, spelledDurationOf } from '../admin/units.ts'
 import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
 
 /** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
@@ -19,6 +19,8 @@ export function invalidOption(name: string, value: unknown, expected: string): T
 }
 
 export function millisecondsOf(name: string, duration: Duration, maxMs: number): number {
+  const ambiguity = typeof duration === 'string' ? durationAmbiguity(duration) : null
+  if (ambiguity !== null) throw new TypeError(`${name} is ${inspect(duration)}; ${ambiguity}`)
   const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
   if (typeof ms !== 'number' || !(ms >= 0))
     throw invalidOption(name, duration, "milliseconds, or a duration such as '30s'")
