@@ -1,4 +1,5 @@
 // Classifies the entries of one configuration source: StreamBus settings, ignored Kafka settings, and errors.
+import { numberAmbiguity } from '@streambus/base'
 import { isKafkaSetting, isSecret, KAFKA_SETTING_NAMES, unsupportedEffectOf } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
@@ -77,16 +78,17 @@ export function classifyEntries(
   const ofListeners = new Map<string, RawValue>()
   const ignored = new Map<string, RawValue>()
   const entriesByUnsupportedFeature = new Map<string, Entry[]>()
-  const add = (name: SettingName, entry: Entry): void => {
-    const known = rawValues.get(name)
+  const add = (name: string, entry: Entry): void => {
+    const known = rawValues.get(name as SettingName) ?? ofListeners.get(name)
     if (known !== undefined) reportDuplicate(name, { known, entry }, rules, diagnostics)
-    rawValues.set(name, { text: textFor(name, entry), where: entry.where })
+    if (isSettingName(name)) rawValues.set(name, { text: textFor(name, entry, diagnostics), where: entry.where })
+    else ofListeners.set(name, { text: entry.text, where: entry.where })
   }
   for (const [index, entry] of entries.entries()) {
     const { name, text, where } = entry
     const listenerOverride = listenerSetting(name)
     if (isSettingName(name)) add(name, entry)
-    else if (listenerOverride !== null) ofListeners.set(listenerOverride.name, { text, where })
+    else if (listenerOverride !== null) add(listenerOverride.name, entry)
     else if (ALIASES.has(name)) continue
     else if (isKafkaSetting(name)) {
       const feature = unsupportedEffectOf(name, text)
@@ -120,10 +122,13 @@ function reportDuplicate(
 }
 
 /** Accepts YAML's number notations, such as 0x10, for numeric settings. Other values stay as written. */
-function textFor(name: SettingName, { text, decimal }: Entry): string {
+function textFor(name: SettingName, { text, decimal, where }: Entry, { problems }: Diagnostics): string {
   const setting = SETTINGS[name] as Setting<unknown>
   const isNumber = setting.kind === 'int' || setting.kind === 'long' || setting.kind === 'double'
-  return isNumber && decimal !== undefined && 'problem' in setting.parse(text) ? decimal : text
+  if (!isNumber || decimal === undefined || 'value' in setting.parse(text)) return text
+  const ambiguity = numberAmbiguity(text)
+  if (ambiguity !== null) problems.push(`${name} is "${text}" (${where}); ${ambiguity}`)
+  return decimal
 }
 
 function unsupportedFeatureMessage(feature: string, featureEntries: readonly Entry[]): string {

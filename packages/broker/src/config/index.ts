@@ -1,6 +1,7 @@
 /** The configuration API that can be imported without loading the broker. */
 
 export { type JaasEntry, parseJaas } from '../security/sasl/jaas.ts'
+export { canonicalValue } from './canonical.ts'
 export { ConfigErrors } from './errors.ts'
 export { isIgnoredSetting } from './ignored-dynamic.ts'
 export { holdsKafkaData } from './kafka-image/data-directory.ts'

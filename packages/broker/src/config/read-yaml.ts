@@ -116,8 +116,13 @@ class Reader {
   }
 
   #resolveAlias(node: YamlNode): YamlNode {
-    if (!this.#yaml.isAlias(node)) return node
     const { document, problems } = this.#source
+    // The parser drops an unknown tag, so that `!env NAME` would be the text NAME.
+    if (node?.tag?.startsWith('!')) {
+      problems.push(`${this.#locationOf(node)}: YAML tags are not supported; quote a value that begins with !`)
+      return undefined
+    }
+    if (!this.#yaml.isAlias(node)) return node
     if (++this.#aliasCount > ALIASES_MAX) {
       if (this.#aliasCount === ALIASES_MAX + 1)
         problems.push(`${this.#locationOf(node)}: more than ${ALIASES_MAX} aliases`)

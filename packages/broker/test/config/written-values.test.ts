@@ -120,3 +120,11 @@ test.each([
 ])('on Windows, the path %s means %s', (text, path) => {
   expect(expandPath(text, { home: 'D:\\ann', isWindows: true })).toEqual({ path })
 })
+
+test.each([
+  ['log.retention.ms: 600.000', '600 or 600000'],
+  ['broker.rack: !env RACK', 'tags are not supported'],
+  ['listener.name.plaintext.ssl.client.auth: required\nlistener.name.plaintext.ssl.client.auth: none', 'is set twice']
+])('%j is rejected as ambiguous', async (fileText, message) => {
+  expect(await problemOf({ fileText })).toContain(message)
+})
