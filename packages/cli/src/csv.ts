@@ -2,7 +2,7 @@
 
 /**
  * The unquoted columns of one row; null while a quoted column continues on the next line. Spaces before a quote are
- * ignored.
+ * ignored. If text follows the closing quote, as in `"Hi" she said`, the quotes are data.
  */
 export function splitRow(row: string, separator: string): string[] | null {
   const columns: string[] = []
@@ -16,7 +16,8 @@ export function splitRow(row: string, separator: string): string[] | null {
       const [matchedText, content = '', quote] = quotedMatch
       if (quote === '') return null
       const end = endOfColumn(row, separator, position + matchedText.length)
-      columns.push(content.replaceAll('""', '"') + row.slice(position + matchedText.length, end).trimEnd())
+      const isQuoted = /^[ \t\r]*$/.test(row.slice(position + matchedText.length, end))
+      columns.push(isQuoted ? content.replaceAll('""', '"') : row.slice(position, end))
       position = end
     }
     if (position >= row.length) return columns
@@ -41,7 +42,13 @@ export function declaredSeparator(line: string): string | null {
 
 const SEPARATORS = [',', ';', '\t']
 
-/** The common separators that split `row` into an accepted number of columns. */
+/**
+ * The common separators that split `row` into an accepted number of columns. The row may end inside a quoted column.
+ * Trailing empty columns do not count, except the second: `alice,` is a key and an empty value.
+ */
 export function separatorsFor(row: string, acceptsCount: (columnCount: number) => boolean): string[] {
-  return SEPARATORS.filter(separator => acceptsCount(trimEmptyColumns(splitRow(row, separator) ?? [], 1).length))
+  return SEPARATORS.filter(separator => {
+    const columns = splitRow(row, separator) ?? splitRow(`${row}"`, separator) ?? []
+    return acceptsCount(trimEmptyColumns(columns, 2).length)
+  })
 }

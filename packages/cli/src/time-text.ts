@@ -1,8 +1,9 @@
 // Parses times and durations in the same formats for every command.
-import { durationOf } from '@streambus/client'
+import { durationAmbiguity, durationOf } from '@streambus/client'
 import { UsageError } from './usage-error.ts'
 
 const DAY_MS = 86_400_000
+const AGO = /^-|\s+ago$/i
 const DURATION_EXPECTED = 'expected a duration of at least 1 ms, such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
 const TIME_EXPECTED =
   'expected a time in 1970 or later: 2026-11-01, 2026-11-01T12:00Z or 2026-11-01T12:00:00+01:00 (UTC without a zone), 2h for two hours ago, or Unix time in seconds or milliseconds'
@@ -13,6 +14,8 @@ const TIME_EXPECTED =
  */
 export function parseTime(text: string, option: string, nowMs: number): number {
   const input = text.trim()
+  const ambiguity = durationAmbiguity(input.replace(AGO, '')) ?? compactTimeAmbiguity(input, nowMs)
+  if (ambiguity !== null) throw new UsageError(`${option} is '${text}'; ${ambiguity}`)
   const timestampMs = keywordTimeMs(input, nowMs) ?? epochMs(input) ?? agoMs(input, nowMs) ?? dateTimeMs(input)
   if (timestampMs !== null && timestampMs >= 0) return timestampMs
   throw new UsageError(`${option} is '${text}'; ${dateFormatHint(input) ?? TIME_EXPECTED}`)
@@ -20,6 +23,7 @@ export function parseTime(text: string, option: string, nowMs: number): number {
 
 /** Parses an absolute timestamp into epoch milliseconds; null for words, durations and invalid text. */
 export function parseTimestamp(text: string): number | null {
+  if (compactTimeAmbiguity(text.trim()) !== null) return null
   const timestampMs = epochMs(text.trim()) ?? dateTimeMs(text.trim())
   return timestampMs !== null && timestampMs >= 0 ? timestampMs : null
 }
@@ -46,8 +50,21 @@ function looksLikeDate(digits: string): boolean {
   return /^(?:19|20)\d\d(?:[01]\d[0-3]\d)?$/.test(digits)
 }
 
+/**
+ * Describes both readings of digits that are a date with a time, such as 202611011200, and also a Unix time; null for
+ * other text. Ten digits are not ambiguous if they are a Unix time before `nowMs`.
+ */
+export function compactTimeAmbiguity(text: string, nowMs = Infinity): string | null {
+  const [, year, month, day, hour, minute = '00', second = '00'] =
+    /^(20\d\d)(\d\d)(\d\d)(\d\d)(\d\d)?(\d\d)?$/.exec(text) ?? []
+  if (year === undefined) return null
+  const [dateTime, unixMs] = [`${year}-${month}-${day}T${hour}:${minute}:${second}Z`, epochMs(text) ?? 0]
+  if (dateTimeMs(dateTime) === null || (text.length === 10 && unixMs <= nowMs)) return null
+  return `it could be a date or a Unix time: write ${dateTime} or ${new Date(unixMs).toISOString()}`
+}
+
 function agoMs(text: string, nowMs: number): number | null {
-  const durationMs = durationOf(text.replace(/^-|\s+ago$/i, ''))
+  const durationMs = durationOf(text.replace(AGO, ''))
   return durationMs === null ? null : nowMs - durationMs
 }
 
@@ -87,5 +104,5 @@ function dateFormatHint(text: string): string | null {
 export function parseDuration(text: string, option: string): number {
   const durationMs = durationOf(text)
   if (durationMs !== null) return durationMs
-  throw new UsageError(`${option} is '${text}'; ${DURATION_EXPECTED}`)
+  throw new UsageError(`${option} is '${text}'; ${durationAmbiguity(text) ?? DURATION_EXPECTED}`)
 }

@@ -74,6 +74,10 @@ describe('a time', () => {
     ['01/02/2026', '2026-02-01 or 2026-01-02'],
     ['1.2.2026 12:00', '2026-02-01 or 2026-01-02'],
     ['31-12-2026', 'write the year first: 2026-12-31'],
+    ['6M ago', 'minutes or months'],
+    ['2026110112', '2026-11-01T12:00:00Z or 2034-'],
+    ['202611011230', '2026-11-01T12:30:00Z or 1976-'],
+    ['20261101123059', '2026-11-01T12:30:59Z or 2612-'],
     ['20261101', 'write a date with dashes: 2026-11-01']
   ])('%s is rejected with a suggestion', (text, hint) => {
     expect(() => parse(text)).toThrow(hint)

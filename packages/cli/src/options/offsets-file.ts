@@ -1,6 +1,6 @@
 // Reads and writes offsets in the CSV format of Kafka's `kafka-consumer-groups` tool.
 import { open } from 'node:fs/promises'
-import { decodeText } from '@streambus/base'
+import { decodeText, numberAmbiguity } from '@streambus/base'
 import type { PartitionOffset } from '@streambus/client'
 import { declaredSeparator, separatorsFor, splitRow, trimEmptyColumns } from '../csv.ts'
 import { parseInteger, UsageError } from '../usage-error.ts'
@@ -8,6 +8,7 @@ import { parseInteger, UsageError } from '../usage-error.ts'
 /** Enough for over a million partitions. */
 const FILE_BYTES_MAX = 64 << 20
 const COLUMNS_MIN = 3
+const COLUMN_NAMES = ['group', 'topic', 'partition', 'offset']
 const PARTITION_MAX = 2 ** 31 - 1
 const EXPECTED_COLUMNS = 'topic,partition,offset (or group,topic,partition,offset)'
 
@@ -61,10 +62,10 @@ export function parseOffsets(
     const rawColumns = splitColumns(line, separator)
     if (rawColumns === null) throw new UsageError(`${location}: unterminated quote`)
     if (isFirst && isHeaderRow(rawColumns)) {
-      headers = rawColumns.map(column => column.toLowerCase())
+      headers = headersOf(rawColumns, location)
       continue
     }
-    const columns = reorderColumns(rawColumns, headers)
+    const columns = reorderColumns(rawColumns, headers, location)
     if (columns.length !== COLUMNS_MIN && columns.length !== 4) {
       throw new UsageError(
         `${location} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED_COLUMNS}`
@@ -76,14 +77,8 @@ export function parseOffsets(
     }
     const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
     if (topic === '') throw new UsageError(`${location}: the topic is empty; expected ${EXPECTED_COLUMNS}`)
-    const partition = parseInteger(withoutZeroFraction(partitionText), `${location}: partition`, {
-      min: 0,
-      max: PARTITION_MAX
-    })
-    const offset = parseInteger(withoutZeroFraction(offsetText), `${location}: offset`, {
-      min: 0,
-      max: Number.MAX_SAFE_INTEGER
-    })
+    const partition = integerOf(partitionText, `${location}: partition`, PARTITION_MAX)
+    const offset = integerOf(offsetText, `${location}: offset`, Number.MAX_SAFE_INTEGER)
     const previousLine = lineOf.get(`${topic}-${partition}`)
     if (previousLine !== undefined) {
       throw new UsageError(
@@ -112,15 +107,26 @@ function isHeaderRow(columns: readonly string[]): boolean {
   return columns.some(column => column.toLowerCase() === 'offset') && !/^[\d.]+$/.test(columns.at(-1) ?? '')
 }
 
-/** Reorders the columns by the header row, if it names all required ones. */
-function reorderColumns(columns: readonly string[], headers: readonly string[]): readonly string[] {
-  const isNamed = ['topic', 'partition', 'offset'].every(name => headers.includes(name))
-  if (!isNamed || columns.length !== headers.length) return columns
-  const knownHeaders = ['group', 'topic', 'partition', 'offset'].filter(name => headers.includes(name))
-  return knownHeaders.map(name => columns[headers.indexOf(name)] ?? '')
+function headersOf(columns: readonly string[], location: string): readonly string[] {
+  const headers = columns.map(column => column.toLowerCase().replace(/^(consumer.?)?group(.?(id|name))?$/, 'group'))
+  const duplicate = COLUMN_NAMES.find(name => headers.indexOf(name) !== headers.lastIndexOf(name))
+  if (duplicate !== undefined) throw new UsageError(`${location}: the header has the column ${duplicate} twice`)
+  return headers
 }
 
-/** Removes a trailing ".0", which data tools add to integers if another row of the column is empty. */
-function withoutZeroFraction(text: string): string {
-  return text.replace(/\.0+$/, '')
+/** Reorders the columns by the header row, if it names all required ones. Otherwise it must have the default order. */
+function reorderColumns(columns: readonly string[], headers: readonly string[], location: string): readonly string[] {
+  const isNamed = COLUMN_NAMES.slice(1).every(name => headers.includes(name))
+  if (isNamed && columns.length <= headers.length)
+    return COLUMN_NAMES.filter(name => headers.includes(name)).map(name => columns[headers.indexOf(name)] ?? '')
+  if (headers.every((name, i) => !COLUMN_NAMES.includes(name) || name === COLUMN_NAMES.at(i - headers.length)))
+    return columns
+  throw new UsageError(`${location} cannot be read with the header ${headers.join()}; expected ${EXPECTED_COLUMNS}`)
+}
+
+/** Accepts a trailing ".0", which data tools add to integers if another row of the column is empty. */
+function integerOf(text: string, subject: string, max: number): number {
+  const ambiguity = numberAmbiguity(text)
+  if (ambiguity !== null) throw new UsageError(`${subject} is '${text}'; ${ambiguity}`)
+  return parseInteger(text.replace(/^(\d+)\.0+$/, '$1'), subject, { min: 0, max })
 }

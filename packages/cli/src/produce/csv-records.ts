@@ -9,6 +9,7 @@ export interface CsvRules {
   readonly key: Buffer | null
   readonly separator: Buffer | null
   readonly nullText: Buffer | null
+  readonly notice: (text: string) => void
 }
 
 type RecordCallback = (key: Buffer | null, value: Buffer | null) => void
@@ -23,6 +24,9 @@ export class CsvRecords {
   #columnCount = 0
   /** True if the header row puts the value before the key. */
   #isValueFirst = false
+  /** True if the header row has no key, so that an empty second column is padding. */
+  #isValueOnly = false
+  readonly #warnings = new Set<string>()
   #line = 0
   /** A row whose quoted column continues on the next line, and its first line number. */
   #partialRow: { readonly text: string; readonly line: number } | null = null
@@ -38,7 +42,7 @@ export class CsvRecords {
     this.#line++
     const text = bytes.toString('latin1', start, end)
     // Skip empty rows, which spreadsheets save as a line of separators.
-    if (this.#partialRow === null && /^[\s,;]*$/.test(text)) return
+    if (this.#partialRow === null && this.#isEmptyRow(text)) return
     const excelSeparator = this.#line === 1 ? declaredSeparator(text) : null
     if (excelSeparator !== null) {
       this.#separator ??= excelSeparator
@@ -58,9 +62,15 @@ export class CsvRecords {
     throw new InputError(`line ${this.#partialRow.line}: unterminated quote`)
   }
 
+  #isEmptyRow(text: string): boolean {
+    if (!/^[\s,;]*$/.test(text)) return false
+    return this.#separator === null || text.replaceAll(this.#separator, '').trim() === ''
+  }
+
   #handleRow(row: readonly string[], line: number): void {
-    const columns = trimEmptyColumns(row, this.#columnCount || Math.min(row.length, COLUMNS_MAX))
     const isFirst = this.#columnCount === 0
+    if (isFirst) this.#isValueOnly = trimEmptyColumns(row, 1).join().trim().toLowerCase() === 'value'
+    const columns = trimEmptyColumns(row, this.#isValueOnly ? 1 : COLUMNS_MAX)
     if (isFirst) this.#columnCount = columns.length
     if (columns.length > COLUMNS_MAX || columns.length !== this.#columnCount) {
       const firstRowHint = isFirst ? '' : `, the first row has ${this.#columnCount}`
@@ -73,8 +83,17 @@ export class CsvRecords {
       this.#isValueFirst = headerRow === 'value,key'
       return
     }
+    if (columns.length === COLUMNS_MAX && HEADER_ROWS.has(headerRow))
+      this.#warnOnce(line, 'looks like a header but is not the first row; it and the rows above it are sent as records')
+    if (columns[1]?.startsWith(' '))
+      this.#warnOnce(line, 'has a column that begins with a space, which is sent as data')
     const [value = '', key] = this.#isValueFirst ? columns : columns.toReversed()
     this.#onRecord(key === undefined ? this.#rules.key : this.#bytesOf(key), this.#bytesOf(value))
+  }
+
+  #warnOnce(line: number, warning: string): void {
+    if (!this.#warnings.has(warning)) this.#rules.notice(`line ${line} ${warning}`)
+    this.#warnings.add(warning)
   }
 
   #bytesOf(column: string): Buffer | null {

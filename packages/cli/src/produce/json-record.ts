@@ -1,7 +1,8 @@
 // Parses records from lines of JSON, as `consume --json` prints them.
 import type { Header } from '@streambus/client'
 import { InputError } from '../errors.ts'
-import { parseTimestamp } from '../time-text.ts'
+import { compactTimeAmbiguity, parseTimestamp } from '../time-text.ts'
+import { duplicateField } from './duplicate-field.ts'
 
 export interface JsonRecord {
   readonly key: Buffer | null
@@ -23,6 +24,8 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3
 export function parseJsonRecord(text: string): JsonRecord {
   const record = objectOf(parse(text), 'the line')
   rejectUnknownFields(record, FIELD_NAMES)
+  const duplicate = duplicateField(text)
+  if (duplicate !== null) throw new InputError(`has the field ${JSON.stringify(duplicate)} twice; keep one of them`)
   if (!('value' in record) && !('valueBase64' in record)) {
     throw new InputError('has neither "value" nor "valueBase64"; use "value": null for a tombstone')
   }
@@ -90,12 +93,12 @@ function timestampOf(record: Record<string, unknown>): number | null {
   if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return integerOf(record, 'timestamp', -1)
   const rawTime = timestamp ?? time
   if (rawTime === null) return null
-  const timestampMs = typeof rawTime === 'string' || typeof rawTime === 'number' ? parseTimestamp(`${rawTime}`) : null
+  const text = typeof rawTime === 'string' || typeof rawTime === 'number' ? `${rawTime}` : ''
+  const timestampMs = parseTimestamp(text)
   if (timestampMs !== null) return timestampMs
   const name = timestamp === null ? 'time' : 'timestamp'
-  throw new InputError(
-    `"${name}" is ${JSON.stringify(rawTime)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
-  )
+  const expected = 'expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds'
+  throw new InputError(`"${name}" is ${JSON.stringify(rawTime)}; ${compactTimeAmbiguity(text) ?? expected}`)
 }
 
 function integerOf(record: Record<string, unknown>, name: string, min: number): number | null {

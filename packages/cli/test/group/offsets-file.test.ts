@@ -22,6 +22,7 @@ describe('a file of offsets', () => {
     '\n"topic","partition","offset"\n"orders","0","5"\n',
     'orders,0,5,,\n,,,,\n',
     'orders,0,5\r',
+    'topic,offset,partition,remarks\norders,5,0,\n',
     'sep=;\r\norders;0;5',
     'offset,topic,remarks,partition\n5.0,orders,x,0.0\n'
   ])('%j from a spreadsheet is accepted', text => {
@@ -37,6 +38,9 @@ describe('a file of offsets', () => {
     ['a,b,c,d,e', 'line 1 has 5 column(s)'],
     ['\norders,x,5', "line 2: partition is 'x'; expected an integer in the range 0 … 2147483647"],
     ['orders,0,-1', "line 1: offset is '-1'; expected an integer in the range 0 … 9007199254740991"],
+    ['orders,0,5.000', "line 1: offset is '5.000'; it could mean 5 or 5000"],
+    ['topic,offset,part\norders,5,0', 'line 2 cannot be read with the header'],
+    ['topic,partition,offset,Offset', 'line 1: the header has the column offset twice'],
     ['orders,0,', "line 1: offset is ''"],
     [',0,5', 'line 1: the topic is empty'],
     ['orders,0,5\norders,0,6', 'line 2: partition 0 of orders is already on line 1']
@@ -71,4 +75,8 @@ describe('a file of offsets', () => {
 it.each(['offset,0,5', 'g,offset,0,5'])('does not skip the first line %s as a header', text => {
   const { offsets } = parseOffsets(text, { path: 'saved.csv', groupId: 'g' })
   expect(offsets).toEqual([{ topic: 'offset', partition: 0, offset: 5 }])
+})
+
+it.each(['group_id', 'Consumer Group'])('skips the other groups of the column %s', name => {
+  expect(parseOffsets(`${name},topic,partition,offset\nother,t,0,5`, PLACE)).toEqual({ offsets: [], otherCount: 1 })
 })

@@ -1,3 +1,4 @@
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseJsonRecord } from '../../src/produce/json-record.ts'
 import { type InputFormat, lineRecords } from '../../src/produce/line-records.ts'
@@ -148,6 +149,58 @@ describe('CSV', () => {
     expect(read('value, key \nb,a\n')).toEqual([['a', 'b']])
   })
 
+  it.each([
+    [
+      'alice,\nbob,',
+      [
+        ['alice', ''],
+        ['bob', '']
+      ]
+    ],
+    [
+      'alice;;\n,;,',
+      [
+        ['alice', ''],
+        [',', ',']
+      ]
+    ],
+    ['value,\na,', [['k', 'a']]],
+    ['a,"1\n2"', [['a', '1\n2']]],
+    ['a,"Hi" she said', [['a', '"Hi" she said']]]
+  ])('%j is %j', (text, records) => {
+    expect(read(text)).toEqual(records)
+  })
+
+  it('is read as it was written, unless its separator is reported as ambiguous', () => {
+    const column = fc.string({ unit: fc.constantFrom(...'ab ,;\t"\n'.split('')), maxLength: 4 })
+    const rows = fc.array(
+      fc.tuple(
+        column.map(key => `k${key}`),
+        column
+      ),
+      { minLength: 1, maxLength: 3 }
+    )
+    const property = fc.property(rows, fc.constantFrom(',', ';', '\t'), (records, separator) => {
+      const quote = (text: string): string =>
+        text.includes(separator) || /["\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+      const text = records.map(row => row.map(quote).join(separator)).join('\n')
+      expect(read(text, separator)).toEqual(records)
+      try {
+        expect(read(text)).toEqual(records)
+      } catch (error) {
+        expect((error as Error).message).toContain('choose one with -K')
+      }
+    })
+    fc.assert(property, { numRuns: 1000 })
+  })
+
+  it.each([
+    ['Report,\nkey,value\na,b', 'line 2 looks like a header'],
+    ['a, b\nc, d', 'line 1 has a column that begins with a space']
+  ])('%j gets one warning', (text, warning) => {
+    expect(readAll(text, { format: 'csv' }).notices).toEqual([expect.stringContaining(warning)])
+  })
+
   it('of one column has values', () => {
     expect(read('a\n"b, c"\n')).toEqual([
       ['k', 'a'],
@@ -159,6 +212,7 @@ describe('CSV', () => {
     ['a,b\nc,d,e\n', 'line 2 has 3 column(s)'],
     ['a,b\nc\n', 'line 2 has 1 column(s), the first row has 2'],
     ['a,b,c\n', 'line 1 has 3 column(s); expected a value, or a key and a value'],
+    ['a\nb,\n', 'line 2 has 2 column(s)'],
     ['a,b;c\n', 'choose one with -K'],
     ['a,b\nc,"d\ne\n', 'line 2: unterminated quote']
   ])('%j is rejected', (text, reason) => {
@@ -174,6 +228,8 @@ describe('JSON', () => {
     ['{"value":{"a":1}}', '"value" is not a string; convert it'],
     ['{"valueBase64":"*"}', 'is not Base64'],
     ['{"value":"a","timestamp":"now"}', '"timestamp" is "now"'],
+    ['{"value":"a","headers":[{"name":"n"}],"v\\u0061lue":"b"}', 'has the field "value" twice'],
+    ['{"value":"a","timestamp":20261101120000}', 'a date or a Unix time'],
     ['[1]', 'is not an object'],
     ['{"value":"a"', 'line 1: is not JSON']
   ])('%s is rejected', (line, reason) => {
@@ -190,6 +246,16 @@ describe('JSON', () => {
     ['"timestamp":null', null]
   ])('the timestamp %s is parsed', (time, timestamp) => {
     expect(parseJsonRecord(`{"value":"a",${time}}`).timestamp).toBe(timestamp)
+  })
+
+  it('finds a repeated field whatever the strings contain', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: fc.constantFrom('"', '\\', '{', '}', ':', '"value":') }), value => {
+        const line = JSON.stringify({ key: value, headers: [{ name: value, value }], value })
+        expect(parseJsonRecord(line).value?.toString()).toBe(value)
+        expect(() => parseJsonRecord(`${line.slice(0, -1)},"key":null}`)).toThrow('"key" twice')
+      })
+    )
   })
 
   it('takes a value alone, and the fixed key', () => {
