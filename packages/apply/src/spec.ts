@@ -57,6 +57,8 @@ export interface Spec {
   readonly file: string
   /** The position of the comment that marks a partial export. */
   readonly incompleteAt: string | undefined
+  /** The positions of the sections that have no value, and therefore count as omitted. */
+  readonly emptySections?: ReadonlyMap<string, string>
   readonly brokerConfig: Settings | undefined
   readonly topics: readonly TopicSpec[] | undefined
   readonly groups: readonly GroupSpec[] | undefined

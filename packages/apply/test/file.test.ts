@@ -154,3 +154,12 @@ it('writes user text so that it is read back unchanged, also by a YAML 1.1 parse
     { numRuns: 500 }
   )
 })
+
+it.each([
+  ['topics: { a: { config: { retention.ms: 6M } } }', 'minutes or months'],
+  ['quotas: [{ user: null, limits: {} }]', "no value or the text 'null'"],
+  ['quotas: [{ user: !env NAME, limits: {} }]', 'tags are not supported'],
+  ['quotas: [{ user: a, limits: { producer_byte_rate: 500.000 } }]', '500 or 500000']
+])('%s is rejected as ambiguous', (text, message) => {
+  expect(() => parse(text)).toThrow(message)
+})

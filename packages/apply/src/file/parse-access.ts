@@ -9,7 +9,7 @@ import {
   ruleProblem,
   WILDCARD
 } from '@streambus/admin/acl'
-import { settingInBaseUnit } from '@streambus/client'
+import { byteRateOf } from '@streambus/client'
 import type { AclSpec, QuotaSpec, UserSpec } from '../spec.ts'
 import { type Inputs, referencedText, type YamlValue } from './yaml-value.ts'
 
@@ -131,9 +131,9 @@ function parseLimit(key: string, value: YamlValue): number {
   const text = value.text()
   let limit = Number(text)
   try {
-    if (Number.isNaN(limit) && key.endsWith('_byte_rate')) limit = Number(settingInBaseUnit('bytes', text))
-  } catch {
-    // The check below reports the invalid value with the quota's name.
+    if (key.endsWith('_byte_rate')) limit = byteRateOf(key, text)
+  } catch (error) {
+    value.fail((error as Error).message)
   }
   if (!(Number.isFinite(limit) && limit > 0)) value.fail(`${key} is '${text}'; expected a number greater than 0`)
   return limit

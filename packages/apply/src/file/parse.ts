@@ -53,8 +53,10 @@ function specOf(text: string, file: string, inputs: Inputs): Spec {
     return value && parse(value)
   }
   const defaults = parseSettings(section('topicDefaults'))
+  const prunable = Object.entries({ ...sections, subjects: sections.schemas?.entries().get('subjects') })
   const spec: Spec = {
     file,
+    emptySections: new Map(prunable.flatMap(([name, value]) => (value?.isEmpty ? [[name, value.at] as const] : []))),
     incompleteAt: incompleteMarker === null ? undefined : positionOf(file, incompleteMarker),
     brokerConfig: parseSection('brokerConfig', parseSettings),
     topics: parseSection('topics', topics =>

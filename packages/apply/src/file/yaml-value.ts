@@ -37,6 +37,10 @@ export function parseYaml(text: string, file: string, problems: Problem[]): Yaml
   const aliases = new Map<Alias, Node | undefined>()
   visit(document, {
     Node(_key, node) {
+      if (node.tag?.startsWith('!')) {
+        const message = 'YAML tags are not supported; put text that begins with ! in quotes'
+        problems.push({ at: position(node.range?.[0] ?? 0), message })
+      }
       if (isAlias(node)) aliases.set(node, anchors.get(node.source))
       else if (node.anchor !== undefined) anchors.set(node.anchor, node)
     }
@@ -92,6 +96,15 @@ export class YamlValue {
   }
 
   text(): string {
+    const text = this.#scalarText()
+    if (text !== '' && this.isEmpty)
+      this.fail(
+        `${this.#label} is ${text}, which could mean no value or the text '${text}': remove it, or put it in quotes`
+      )
+    return text
+  }
+
+  #scalarText(): string {
     const node = this.#node
     if (isScalar(node) && (node.type !== 'PLAIN' || node.source !== '')) return node.source ?? ''
     this.fail(`${this.#label} ${this.isEmpty ? 'has no value' : 'must be a single value'}`)
@@ -141,7 +154,7 @@ export class YamlValue {
     const mergedEntries: [string, YamlValue][] = []
     if (!isMap(node) && !this.isEmpty) this.fail(`${this.#label} must be a mapping`)
     for (const { key, value } of isMap(node) ? node.items : []) {
-      const name = this.#child(key, 'a key', key).text()
+      const name = this.#child(key, 'a key', key).#scalarText()
       const child = this.#child(value, name, key)
       if (isScalar(key) && key.type === 'PLAIN' && name === '<<') {
         if (depth === MERGE_DEPTH_MAX) throw new SpecError([{ at: child.at, message: 'merge keys nest too deeply' }])

@@ -12,7 +12,7 @@ import {
   readConfigs,
   THROTTLE_CONFIG
 } from '@streambus/admin'
-import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { canonicalValue, isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -63,7 +63,7 @@ export function editsOf(
       continue
     }
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    const edit = diffConfig(current, name, value, needsOverride)
+    const edit = diffConfig(current, name, spellingOf(name, value, currentConfig?.value ?? null), needsOverride)
     if (edit !== null) edits.push(edit)
   }
   const undeclaredConfigs = [...current].filter(
@@ -79,6 +79,14 @@ export function editsOf(
     ...edits,
     ...plan.pruned(undeclaredConfigs).map(([name, { value }]) => ({ name, before: value, value: null }))
   ]
+}
+
+/** The current spelling if it means the same as `value`, so that a second apply changes nothing. */
+function spellingOf(name: string, value: string, currentValue: string | null): string {
+  const canonical = canonicalValue(name, value)
+  if (currentValue !== null && canonicalValue(name, currentValue) === canonical) return currentValue
+  // StreamBus clamps integers above 2^53, but Apache Kafka stores them exactly.
+  return /^-?\d+$/.test(value) ? value : canonical
 }
 
 /** The position of the setting that a broker's error message names, or else that of the resource. */

@@ -1,7 +1,17 @@
-// `streambus apply`: shows the plan for a resource file and applies it.
+// `streambus apply`: shows the plan for the resource files and applies it.
 import { buffer } from 'node:stream/consumers'
 import { printable } from '@streambus/admin/format'
-import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'
+import {
+  applyPlan,
+  changeLines,
+  loadSpec,
+  mergeSpecs,
+  type Plan,
+  planChanges,
+  problemText,
+  type Spec,
+  summaryOf
+} from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -10,7 +20,7 @@ import { printJson } from '../output/table.ts'
 import { confirm } from '../prompt.ts'
 
 export interface ApplyOptions extends TargetOptions {
-  readonly file: string
+  readonly file: readonly string[]
   readonly dryRun?: boolean
   readonly prune?: boolean
   readonly yes?: boolean
@@ -20,7 +30,10 @@ const PROGRESS_INTERVAL_MS = 500
 
 export async function apply(call: Call<ApplyOptions>): Promise<number> {
   const { io, options } = call
-  const spec = options.file === '-' ? loadSpec('stdin', io.env, await buffer(io.stdin)) : loadSpec(options.file, io.env)
+  const specs: Spec[] = []
+  for (const file of new Set(options.file))
+    specs.push(file === '-' ? loadSpec('stdin', io.env, await buffer(io.stdin)) : loadSpec(file, io.env))
+  const spec = mergeSpecs(specs)
   return withController(call, async cluster => {
     const plan = await planChanges(spec, await targetOf(call, cluster), { prune: options.prune === true })
     const { changes, unlistedCount } = plan

@@ -1,5 +1,5 @@
 // Arguments and help of `streambus export` and `streambus apply`.
-import { type Definition, examples, lazy } from './define.ts'
+import { collect, type Definition, examples, lazy } from './define.ts'
 
 const REGISTRY_OPTION = [
   '--schema-registry <url>',
@@ -25,7 +25,7 @@ export function defineApply(definition: Definition): void {
   definition.program
     .command('apply')
     .description('create and update the resources that a YAML file declares')
-    .requiredOption('-f, --file <file>', 'the resource file, or - for standard input')
+    .requiredOption('-f, --file <file>', 'a resource file, or - for standard input (repeatable)', collect)
     .option('--dry-run', 'validate the file and print the plan without changing anything')
     .option('--prune', "also delete what the file's sections do not list")
     .option('-y, --yes', 'prune without asking for confirmation')

@@ -67,6 +67,14 @@ function fileWith(text: string): string {
   return file
 }
 
+test('--prune keeps the topics of every file', async () => {
+  const { apply, cli } = await started()
+  await apply('topics: { a: {}, old: {} }')
+  const file = fileWith('topics: { b: {} }')
+  expect(await apply('topics: { a: {} }', '-f', file, '-f', file, '--prune', '--yes')).toMatchObject({ exitCode: 0 })
+  expect(JSON.parse((await cli(['topic', 'list', '--json'])).stdout)).toMatchObject([{ name: 'a' }, { name: 'b' }])
+})
+
 test('apply is idempotent, and an export carries everything to a cluster with other defaults', async () => {
   const source = await started({ config: { ...OPEN, 'log.retention.ms': -1 } })
   const first = await source.apply(EVERYTHING)
