@@ -4,7 +4,7 @@ import { decodeText } from '@streambus/base'
 import type { Keystore } from '@streambus/base/keystore'
 import { parseJaas, readProperties } from '@streambus/broker/config'
 import type { ClientLogin, ClientSecurity, ClientTls } from '@streambus/wire-client'
-import { parsePairs, UsageError } from './usage-error.ts'
+import { describePair, lastValues, parsePairs, UsageError } from './usage-error.ts'
 
 export interface ClientSettings {
   readonly security: ClientSecurity
@@ -15,17 +15,34 @@ export interface ClientSettings {
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
+/** librdkafka's alternative names. They are replaced first, so that -X overrides the file under either name. */
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['sasl.mechanisms', 'sasl.mechanism'],
+  ['metadata.broker.list', 'bootstrap.servers']
+])
+const SECURITY_SETTING =
+  /^(sasl\.|ssl\.|(security\.protocol|enable\.ssl\.certificate\.verification|bootstrap\.servers)$)/
+
 type GetSetting = (...names: readonly string[]) => string
 
 /**
  * `pairs` (`-X key=value`) override the file. Both Java and librdkafka names are accepted; settings unrelated to
- * security are ignored. Rejects with UsageError.
+ * security are ignored, with a warning if they are in `pairs`. Rejects with UsageError.
  */
-export async function readClientSettings(file: string | undefined, pairs: readonly string[]): Promise<ClientSettings> {
-  const values = new Map<string, string>()
+export async function readClientSettings(
+  file: string | undefined,
+  pairs: readonly string[],
+  warn?: (message: string) => void
+): Promise<ClientSettings> {
   const text = file === undefined ? '' : fileText('--command-config', file)
-  for (const { name, text: value } of readProperties(file ?? '', text)) values.set(name, value)
-  for (const { name, value } of parsePairs(pairs, '-X')) values.set(name.trim(), value)
+  const pairOf = (name: string, value: string) => ({ name: ALIASES.get(name) ?? name, value })
+  const filePairs = readProperties(file ?? '', text).map(entry => pairOf(entry.name, entry.text))
+  const overrides = parsePairs(pairs, '-X').map(({ name, value }) => pairOf(name.trim(), value))
+  for (const [index, { name }] of overrides.entries()) {
+    if (!SECURITY_SETTING.test(name))
+      warn?.(`-X ${describePair(name, index)} is ignored: it is not a TLS or SASL setting`)
+  }
+  const values = new Map([...lastValues(filePairs, file ?? '', warn), ...lastValues(overrides, '-X', warn)])
   const identificationAlgorithm = values.get('ssl.endpoint.identification.algorithm')?.trim().toLowerCase()
   const get: GetSetting = (...names) =>
     names.map(name => values.get(name)?.trim() ?? '').find(value => value !== '') ?? ''
@@ -44,12 +61,12 @@ export async function readClientSettings(file: string | undefined, pairs: readon
         : null,
       login: protocol.startsWith('SASL_') ? login : null
     },
-    bootstrap: get('bootstrap.servers', 'metadata.broker.list') || null
+    bootstrap: get('bootstrap.servers') || null
   }
 }
 
 function loginOf(get: GetSetting): ClientLogin | null {
-  const name = get('sasl.mechanism', 'sasl.mechanisms').toUpperCase()
+  const name = get('sasl.mechanism').toUpperCase()
   if (name === '') return null
   const mechanism = MECHANISMS.find(each => each === name)
   if (mechanism === undefined)

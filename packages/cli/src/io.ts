@@ -48,3 +48,7 @@ export type Body<Options> = (call: Call<Options>) => Promise<number>
 export interface InternalOption {
   readonly internal?: boolean
 }
+
+export function warn({ stderr }: Io, message: string): void {
+  stderr.line(`streambus: warning: ${message}`)
+}

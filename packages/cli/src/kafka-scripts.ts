@@ -1,7 +1,7 @@
 // Emulates the programs that Compose files run in a Kafka image for health checks and topic creation.
 import { once } from 'node:events'
 import net from 'node:net'
-import { parseArgs } from 'node:util'
+import { type ParseArgsConfig, parseArgs } from 'node:util'
 import { readClientSettings } from './client-security.ts'
 import { withCluster } from './cluster.ts'
 import { reportError } from './errors.ts'
@@ -46,6 +46,16 @@ function throwUnsupported(feature: string): never {
   throw new UsageError(`${feature} cannot be used`)
 }
 
+/** Like `parseArgs`, which keeps only the last value of a repeated option, but rejects different values. */
+function parseOptions<Config extends ParseArgsConfig>(config: Config): ReturnType<typeof parseArgs<Config>> {
+  const { tokens = [], values } = parseArgs<ParseArgsConfig>({ ...config, tokens: true })
+  for (const token of tokens) {
+    if (token.kind === 'option' && typeof values[token.name] === 'string' && values[token.name] !== token.value)
+      throw new UsageError(`${token.rawName} is given twice with different values`)
+  }
+  return parseArgs(config)
+}
+
 interface ConnectionFlags {
   readonly 'bootstrap-server'?: string | undefined
   readonly 'command-config'?: string | undefined
@@ -74,7 +84,7 @@ function option(name: string, value: string | undefined): readonly string[] {
 async function topics(args: string[], io: Io): Promise<number> {
   const isDefault = (i: number): boolean =>
     /^--(partitions|replication-factor)$/.test(args[i] ?? '') && args[i + 1] === '-1'
-  const { values } = parseArgs({
+  const { values } = parseOptions({
     // Drop options set to -1, which selects the broker's default, because parseArgs would parse -1 as an option.
     args: args.filter((_, i) => !isDefault(i) && !isDefault(i - 1)),
     options: {
@@ -117,7 +127,7 @@ async function topics(args: string[], io: Io): Promise<number> {
 
 /** Lists the brokers, without their API versions. */
 async function listBrokers(args: string[], io: Io): Promise<number> {
-  const { values } = parseArgs({ args, options: CONNECTION_OPTIONS })
+  const { values } = parseOptions({ args, options: CONNECTION_OPTIONS })
   for (const { host, port, nodeId, rack } of (await metadataOf(values, io)).brokers) {
     io.stdout.line(`${host}:${port} (id: ${nodeId} rack: ${rack})`)
   }
@@ -126,7 +136,7 @@ async function listBrokers(args: string[], io: Io): Promise<number> {
 
 async function clusterId(args: string[], io: Io): Promise<number> {
   const options = { 'bootstrap-server': { ...STRING_OPTION, short: 'b' }, config: { ...STRING_OPTION, short: 'c' } }
-  const { values, positionals } = parseArgs({
+  const { values, positionals } = parseOptions({
     args,
     options: { ...CONNECTION_OPTIONS, ...options },
     allowPositionals: true
@@ -139,7 +149,7 @@ async function clusterId(args: string[], io: Io): Promise<number> {
 
 function quorum(args: string[], io: Io): Promise<number> {
   const options = { ...CONNECTION_OPTIONS, status: FLAG, replication: FLAG }
-  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const { values, positionals } = parseOptions({ args, options, allowPositionals: true })
   if (positionals.join() !== 'describe') throwUnsupported('commands other than describe')
   return runCli([...cliOptions(values), 'quorum', 'describe'], io)
 }
@@ -147,7 +157,7 @@ function quorum(args: string[], io: Io): Promise<number> {
 /** `cub kafka-ready BROKERS SECONDS`: waits until the cluster has that many brokers. */
 async function kafkaReady(args: string[], io: Io): Promise<number> {
   const options = { bootstrap_broker_list: { ...STRING_OPTION, short: 'b' }, config: { ...STRING_OPTION, short: 'c' } }
-  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const { values, positionals } = parseOptions({ args, options, allowPositionals: true })
   const [command, count, seconds] = positionals
   if (command !== 'kafka-ready' || !/^\d+,\d+$/.test(`${count},${seconds}`)) {
     throwUnsupported('commands other than kafka-ready BROKERS SECONDS')
@@ -174,7 +184,7 @@ async function kafkaReady(args: string[], io: Io): Promise<number> {
 /** Emulates `nc -z HOST PORT`, which checks that a TCP port is open. */
 async function portIsOpen(args: string[]): Promise<number> {
   const options = { z: FLAG, v: FLAG, n: FLAG, w: STRING_OPTION }
-  const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
+  const { values, positionals } = parseOptions({ args, options, allowPositionals: true })
   const [host = '', port = ''] = positionals
   if (values.z !== true || !/^\d+$/.test(port)) throwUnsupported('forms other than -z HOST PORT')
   const signal = AbortSignal.timeout(Number(values.w) * 1_000 || TIMEOUT_MS)

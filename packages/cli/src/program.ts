@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander'
 import { collect, type Definition, examples, milliseconds } from './definitions/define.ts'
 import { defineStart } from './definitions/start.ts'
+import { enforceStrictOptions } from './definitions/strict-options.ts'
 import { EXIT_CODE_HELP, ExitCode } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, CLIENT_OPTIONS } from './options/connection.ts'
@@ -17,6 +18,7 @@ export async function runCli(args: readonly string[], io: Io): Promise<number> {
   // A broker starts faster if the other commands are not loaded.
   if (args[0] === 'start') defineStart(definition)
   else (await import('./definitions/all.ts')).defineAll(definition)
+  enforceStrictOptions(definition.program, args)
   const exitCode = await runCommand(args, definition)
   // A short output is still buffered, so its write error appears only on flush.
   await io.stdout.flushed()
@@ -54,7 +56,8 @@ function withoutValues(message: string): string {
     .replace(/(too many arguments.* but got \d+):.*/, '$1.')
 }
 
-function buildProgram(io: Io): Command {
+/** The program with its global options, and without commands. */
+export function buildProgram(io: Io): Command {
   const envDefaults = brokerOf(io.env)
   const program = new Command('streambus')
     .description('A Kafka-compatible message broker, and a command-line client for StreamBus and Apache Kafka.')

@@ -21,11 +21,26 @@ export function parsePairs(pairs: readonly string[], option: string): { name: st
   })
 }
 
+/** Indexes settings by name. As in Kafka's tools the last value wins, because scripts append overrides. */
+export function lastValues(
+  pairs: readonly { readonly name: string; readonly value: string }[],
+  source: string,
+  warn?: (message: string) => void
+): Map<string, string> {
+  const values = new Map<string, string>()
+  for (const [index, { name, value }] of pairs.entries()) {
+    if ((values.get(name) ?? value) !== value)
+      warn?.(`setting ${describePair(name, index)} is set twice (${source}): the last value is used`)
+    values.set(name, value)
+  }
+  return values
+}
+
 /**
- * Identifies a malformed pair in an error: by its text if that is a plain setting name, and otherwise by its position,
+ * Identifies a pair in a message: by its text if that is a plain setting name, and otherwise by its position,
  * because the text may be a secret.
  */
-function describePair(pair: string, index: number): string {
+export function describePair(pair: string, index: number): string {
   const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
   return isName ? `'${pair}'` : `number ${index + 1}`
 }

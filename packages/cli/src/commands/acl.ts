@@ -66,6 +66,9 @@ function rulesOf({ args, options }: Call<AclAddOptions>): AclRule[] {
   if (resources.length === 0) {
     throw new UsageError('specify a resource: --topic, --group, --transactional-id, --subject or --cluster')
   }
+  const topicList = options.topic?.find(topic => topic.includes(','))
+  if (topicList !== undefined)
+    throw new UsageError(`--topic is '${topicList}', which matches no topic; repeat --topic for each topic`)
   const operations = operationArgs.flatMap(word => word.split(',')).map(operationOf)
   return resources.flatMap(({ type, name: resourceName }) =>
     operations.map((operation): AclRule => {

@@ -18,6 +18,7 @@ import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { parseByteRate } from '../options/settings.ts'
 import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
@@ -38,7 +39,8 @@ export interface ReassignOptions {
 export async function clusterReassign(call: Call<ReassignOptions>): Promise<number> {
   const { args, options } = call
   const { all = false, cancel = false, throttle } = options
-  const isOnlyThrottle = throttle !== undefined && args.length === 0 && !all
+  const needsTopics = cancel || (options.replicas ?? options.brokers) !== undefined
+  const isOnlyThrottle = throttle !== undefined && args.length === 0 && !all && !needsTopics
   if (all && args.length > 0) throw new UsageError('topic names and --all are mutually exclusive')
   if (args.length === 0 && !all && !isOnlyThrottle) throw new UsageError('specify topics, or --all')
   if (cancel && (options.replicas ?? options.brokers) !== undefined) {
@@ -149,13 +151,10 @@ async function cancelReassignments(
   return ExitCode.ok
 }
 
-const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1e3, m: 1e6, g: 1e9 }
-
 /** Parses --throttle into bytes per second. Returns null for `none`, which means no limit. */
 export function parseRate(text: string): number | null {
   if (text === 'none') return null
-  const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmg]?)b?(?:\/s)?$/i.exec(text.trim()) ?? []
-  const rate = Math.round(Number(digits) * (UNITS[unit.toLowerCase()] ?? 1))
-  if (digits !== '' && rate > 0) return rate
+  const rate = parseByteRate(text, '--throttle')
+  if (rate > 0) return rate
   throw new UsageError(`--throttle is '${text}'; expected bytes per second, such as 20MB, or none`)
 }

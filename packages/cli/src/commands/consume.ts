@@ -221,16 +221,17 @@ function createDeliverCallback(
 function choosePartitions({ name, partitions }: TopicMetadata, partitionArgs: readonly string[]): number[] {
   const allPartitions = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
   if (partitionArgs.length === 0) return allPartitions
-  return partitionArgs
+  const selected = partitionArgs
     .flatMap(text => text.split(','))
     .map(text => {
       const partition = parseInteger(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
       if (allPartitions.includes(partition)) return partition
       throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${allPartitions.length - 1}`)
     })
+  return [...new Set(selected)]
 }
 
-/** --timestamp overrides --offset and may be relative to `nowMs`. Throws UsageError. */
+/** --timestamp replaces the default of --offset, and may be relative to `nowMs`. Throws UsageError. */
 export function parseStart(offset: string, timestamp: string | undefined, nowMs: number): Start {
   if (timestamp !== undefined) return { kind: 'time', timestampMs: parseTime(timestamp, '--timestamp', nowMs) }
   if (offset === 'beginning' || offset === 'earliest') return { kind: 'beginning' }

@@ -4,7 +4,7 @@ import { printable } from '@streambus/admin/format'
 import { withCluster, withController } from '../cluster.ts'
 import type { Call } from '../io.ts'
 import { printList, printResult } from '../output/table.ts'
-import { parseInteger, parsePairs } from '../usage-error.ts'
+import { parseInteger, parsePairs, UsageError } from '../usage-error.ts'
 import { clientSoftware } from '../version.ts'
 
 export async function featureList(call: Call): Promise<number> {
@@ -24,6 +24,8 @@ export async function featureSet(call: Call<{ readonly dryRun?: boolean }>): Pro
   const updates = parsePairs(args, 'feature').map(({ name, value }) => {
     return { name: name.trim(), level: parseInteger(value.trim(), name, { min: 0, max: LEVEL_MAX }) }
   })
+  const conflict = updates.find(({ name, level }) => updates.some(each => each.name === name && each.level !== level))
+  if (conflict !== undefined) throw new UsageError(`${conflict.name} is given twice with different levels`)
   const validateOnly = options.dryRun ?? false
   const warning = await withController(call, cluster =>
     updateFeatures(cluster, clientSoftware(), updates, validateOnly)

@@ -228,6 +228,9 @@ function rejectConflictingOptions(options: ProduceOptions): void {
   if (nullText !== undefined && (format === 'json' || raw)) {
     throw new UsageError('--null cannot be combined with --format json, which has its own null, or with --raw')
   }
+  if (raw && keySeparator !== undefined) {
+    throw new UsageError('--raw and --key-separator are mutually exclusive: --raw sends a whole file as one value')
+  }
   if (raw && format !== 'raw') {
     throw new UsageError(`--raw and --format ${format} are mutually exclusive: --raw sends a whole file as one record`)
   }

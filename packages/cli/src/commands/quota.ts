@@ -14,7 +14,7 @@ import { check } from '@streambus/client'
 import { withCluster, withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { settingValue } from '../options/settings.ts'
+import { parseByteRate } from '../options/settings.ts'
 import { printList, printResult } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -58,14 +58,14 @@ export async function quotaSet(call: Call<QuotaSetOptions>): Promise<number> {
 
 function opsOf({ produce, fetch, requests, changes }: QuotaSetOptions) {
   const flags: readonly (readonly [key: string, option: string, text: string | undefined])[] = [
-    ['producer_byte_rate', '--produce', produce === undefined ? produce : settingValue('bytes', produce)],
-    ['consumer_byte_rate', '--fetch', fetch === undefined ? fetch : settingValue('bytes', fetch)],
+    ['producer_byte_rate', '--produce', produce],
+    ['consumer_byte_rate', '--fetch', fetch],
     ['request_percentage', '--requests', requests?.replace(/\s*%$/, '')],
     ['controller_mutation_rate', '--changes', changes]
   ]
   const ops = flags.flatMap(([key, option, text]) => {
     if (text === undefined) return []
-    const value = text.trim() === '' ? Number.NaN : Number(text)
+    const value = key.endsWith('_byte_rate') ? parseByteRate(text, option) : Number(text)
     if (Number.isFinite(value) && value > 0) return [{ key, value, remove: false }]
     throw new UsageError(`${option} is '${text}'; expected a number greater than 0`)
   })

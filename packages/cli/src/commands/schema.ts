@@ -57,7 +57,9 @@ export async function schemaRegister(call: Call<RegisterOptions>): Promise<numbe
   const schema = await readText(io, source)
   if (schema.trim() === '') throw new Error(`${file} is empty`)
   const registry = await SchemaRegistry.of(call)
-  const references = await Promise.all((options.reference ?? []).map(text => referenceOf(text, registry)))
+  const references = await Promise.all([...new Set(options.reference)].map(text => referenceOf(text, registry)))
+  const duplicate = references.find((each, i) => references.findIndex(other => other.name === each.name) !== i)
+  if (duplicate !== undefined) throw new UsageError(`--reference names ${duplicate.name} twice`)
   const body = { schemaType, schema, references }
   const name = encodeURIComponent(subject)
   if (options.dryRun) {

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call, Io } from '../io.ts'
+import { type Call, type Io, warn } from '../io.ts'
 import type { SharedOptions } from '../local-cluster/run.ts'
-import { parsePairs } from '../usage-error.ts'
+import { lastValues, parsePairs } from '../usage-error.ts'
 
 export interface StartOptions {
   readonly config?: string
@@ -26,7 +26,7 @@ export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
   if (options.withParent === true) stopWithParent()
   try {
-    const baseOptions = settingsFromFlags(options)
+    const baseOptions = settingsFromFlags(options, message => warn(io, message))
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
     const hook =
       file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, baseOptions, call)
@@ -86,13 +86,21 @@ async function startLocalCluster(count: number, runOptions: SharedOptions, io: I
 }
 
 /** Converts the flags into settings. */
-export function settingsFromFlags(options: StartOptions): RunOptions {
+export function settingsFromFlags(options: StartOptions, onWarning?: (message: string) => void): RunOptions {
   const flags: Record<string, string> = Object.create(null) as Record<string, string>
-  for (const { name, value } of parsePairs(options.set ?? [], '--set')) flags[name] = value
-  if (options.listeners !== undefined) flags['listeners'] = options.listeners
-  if (options.adminListener !== undefined) flags['admin.listener'] = options.adminListener
-  if (options.logDirs !== undefined) flags['log.dirs'] = options.logDirs
-  if (options.join !== undefined) flags['cluster.join'] = options.join
-  if (options.requireData === true) flags['log.dirs.require.data'] = 'true'
+  for (const [name, value] of lastValues(parsePairs(options.set ?? [], '--set'), '--set', onWarning))
+    flags[name] = value
+  const dedicatedFlags = [
+    ['--listeners', 'listeners', options.listeners],
+    ['--admin-listener', 'admin.listener', options.adminListener],
+    ['--log-dirs', 'log.dirs', options.logDirs],
+    ['--join', 'cluster.join', options.join],
+    ['--require-data', 'log.dirs.require.data', options.requireData === true ? 'true' : undefined]
+  ] as const
+  for (const [flag, name, value] of dedicatedFlags) {
+    if (value === undefined) continue
+    if ((flags[name] ?? value) !== value) onWarning?.(`${flag} overrides --set ${name}`)
+    flags[name] = value
+  }
   return options.config === undefined ? { flags } : { configFile: options.config, flags }
 }

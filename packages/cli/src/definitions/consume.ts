@@ -8,9 +8,11 @@ export function defineConsume(definition: Definition): void {
     .command('consume <topic>')
     .description('print the records of a topic; exits at the log end unless --follow is given')
     .option('-o, --offset <offset>', 'beginning, end, N (that offset), -N (the last N of each partition)', 'beginning')
-    .option(
-      '-t, --timestamp <time>',
-      'start at the first record at or after this time: 2026-11-01T12:00Z, 2h (ago), or Unix time in seconds or ms'
+    .addOption(
+      new Option(
+        '-t, --timestamp <time>',
+        'start at the first record at or after this time: 2026-11-01T12:00Z, 2h (ago), or Unix time in seconds or ms'
+      ).conflicts('offset')
     )
     .option('-p, --partition <n>', 'read only this partition (repeatable)', collect)
     .option('-g, --group <name>', 'join this consumer group: resume from its committed offsets, and commit')

@@ -1,6 +1,6 @@
 // Helpers to define commands: load a command's code only when it runs, and parse the values of options.
 import { type Command, InvalidArgumentError } from 'commander'
-import type { Body, Call, GlobalOptions, Io } from '../io.ts'
+import { type Body, type Call, type GlobalOptions, type Io, warn } from '../io.ts'
 
 const INTERVAL_MS_MIN = 100
 const INTERVAL_MS_MAX = 3_600_000
@@ -19,7 +19,7 @@ export interface Definition {
 
 /**
  * Returns an action that imports its handler only when the command runs, so that help and usage errors do not wait for
- * the network code to load. The files in this directory must import only commander and types.
+ * the network code to load. The files in this directory must import only commander, io.ts and types.
  */
 export function lazy<Options>(definition: Definition, load: () => Promise<Body<Options>>) {
   return (...actionArguments: unknown[]): void => {
@@ -51,7 +51,7 @@ async function clientOptions(
 ): Promise<Pick<GlobalOptions, 'security'> & { readonly bootstrap?: string }> {
   if (commandConfig === undefined && pairs.length === 0) return {}
   const { readClientSettings } = await import('../client-security.ts')
-  const { security, bootstrap } = await readClientSettings(commandConfig, pairs)
+  const { security, bootstrap } = await readClientSettings(commandConfig, pairs, message => warn(io, message))
   const hasExplicitBootstrap =
     program.getOptionValueSource('bootstrap') === 'cli' || io.env['STREAMBUS_BOOTSTRAP'] !== undefined
   return bootstrap === null || hasExplicitBootstrap ? { security } : { security, bootstrap }
@@ -75,7 +75,7 @@ The command prints the new settings and the topic's effective retention.`
 /** Option of commands that list topics. */
 export const INTERNAL_OPTION = ['--internal', 'include internal topics, such as __consumer_offsets'] as const
 
-/** Parser for repeatable options. */
+/** Parser for repeatable options. Any other option is rejected if it is repeated with another value. */
 export function collect(value: string, previous: readonly string[] = []): readonly string[] {
   return [...previous, value]
 }

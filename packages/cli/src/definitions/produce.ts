@@ -21,7 +21,7 @@ export function defineProduce(definition: Definition): void {
     .description('produce the lines of stdin or of files as records')
     .option('-f, --file <path>', "read this file instead of stdin; '-' is stdin (repeatable)", collect)
     .option('--raw', 'send each file as a single record')
-    .option('-k, --key <key>', 'the same key for every record')
+    .option('-k, --key <key>', 'the key of every record that has none in the input')
     .option('-K, --key-separator <text>', 'separator between key and value in each line (\\t is a tab)')
     .addOption(
       new Option(

@@ -1,5 +1,6 @@
 // Arguments and help of `streambus start`.
 import { Option } from 'commander'
+import { warn } from '../io.ts'
 import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
 const BROKERS_MAX = 9
@@ -25,6 +26,8 @@ export function defineStart(definition: Definition): void {
       integerOption('--brokers', 1, BROKERS_MAX)
     )
     .option('--apply <file>', 'create and update the resources of this file, as `streambus apply` does; never prunes')
+    // For `npm run cluster`, to which a user may append --brokers.
+    .addOption(new Option('--local-cluster').implies({ brokers: 3 }).hideHelp())
     .addOption(new Option('--with-parent').hideHelp())
     .option(
       '--secure',
@@ -34,6 +37,10 @@ export function defineStart(definition: Definition): void {
     .action(
       lazy(definition, async () => {
         definition.run.isOutputNeeded = false
+        for (const [name, replacement] of Object.entries({ bootstrap: 'listeners', admin: 'admin-listener' })) {
+          if (definition.program.getOptionValueSource(name) === 'cli')
+            warn(definition.io, `--${name} has no effect on a broker; use --${replacement}`)
+        }
         return (await import('../commands/start.ts')).start
       })
     )

@@ -1,7 +1,7 @@
 // Parses the resource and the NAME=VALUE settings of a command line, with units such as 3d or 5GB.
 import { type ConfigResource, ConfigResourceType } from '@streambus/admin'
 import { isSecret } from '@streambus/broker/config'
-import { settingInBaseUnit } from '@streambus/client'
+import { byteRateOf, settingInBaseUnit } from '@streambus/client'
 import { parseInteger, parsePairs, UsageError } from '../usage-error.ts'
 
 export interface SettingPair {
@@ -16,8 +16,17 @@ export function parseSettings(pairs: readonly string[], option: string): Setting
 
 /** Converts a value with a unit, such as 3d, to the setting's own unit. Throws UsageError. */
 export function settingValue(name: string, text: string): string {
+  return withUsageError(() => settingInBaseUnit(name, text))
+}
+
+/** Parses bytes per second, such as 20MB. Throws UsageError. */
+export function parseByteRate(text: string, option: string): number {
+  return withUsageError(() => byteRateOf(option, text))
+}
+
+function withUsageError<T>(parse: () => T): T {
   try {
-    return settingInBaseUnit(name, text)
+    return parse()
   } catch (error) {
     throw new UsageError((error as Error).message)
   }
