@@ -32,6 +32,22 @@ in the text and as \`missingBrokers\`; it does not change the exit code.
 
 **Without a metadata quorum**, commands that need the controller fail after a few seconds with \`NOT_CONTROLLER\`, and
 name the unreachable voters and the remedy. This diagnosis requires Describe permission on the cluster.
+
+## Input
+
+A value with two plausible readings is rejected, and the error names both.
+
+* **A repeated option.** Every value of an option marked as repeatable counts. Any other option may only be repeated
+  with the same value.
+* **A repeated setting.** In \`start --set\`, \`-X\` and properties files, the last value wins, with a warning.
+  Elsewhere it is an error.
+* **Durations.** \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\`, \`w\`, or ISO 8601 such as \`PT1H\`. Write months and
+  years in days.
+* **Sizes and rates.** Bytes, never bits. \`kB\`, \`MB\` and \`GB\` are powers of 1000; \`KiB\`, \`MiB\` and \`GiB\`
+  are powers of 1024.
+* **Numbers.** A point is the decimal separator: \`1.500GB\` is 1.5 GB. Do not group thousands.
+* **CSV records.** The first row determines the separator (comma, semicolon or tab) and the number of columns. It is a
+  header only if it is \`value\`, \`key,value\` or \`value,key\`. \`alice,\` is a key with an empty value.
 `
 
 export async function cliPage(help: Help): Promise<string> {

@@ -1,4 +1,5 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
+import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
 import { isSettingName, SETTINGS } from '../config/schema.ts'
@@ -40,8 +41,8 @@ function resultOf(
   if (operation.do === 'set') return operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
-  const currentItems = splitList(override ?? row.value ?? '')
-  const operandItems = splitList(operation.value)
+  const currentItems = splitList(canonicalValue(name, override ?? row.value ?? ''))
+  const operandItems = splitList(operation.value).map(item => canonicalValue(name, item))
   const result =
     operation.do === 'append'
       ? [...new Set([...currentItems, ...operandItems])]
@@ -68,9 +69,7 @@ function validateChanges(
 /** Normalizes a value before it is stored, such as COMPACT to compact, so that every broker version can parse it. */
 export function storedText(resource: 'topic' | 'broker' | 'group', name: string, text: string): string {
   const setting = settingOf(resource, name)
-  if (setting?.kind !== 'enum' && setting?.kind !== 'list') return text
-  const parsed = setting.parse(text)
-  return 'value' in parsed ? (setting.format(parsed.value) ?? text) : text
+  return setting?.kind === 'enum' || setting?.kind === 'list' ? canonicalValue(name, text) : text
 }
 
 function settingOf(resource: 'topic' | 'broker' | 'group', name: string): Setting<unknown> | null {

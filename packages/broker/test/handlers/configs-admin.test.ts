@@ -169,7 +169,7 @@ describe('IncrementalAlterConfigs', () => {
     expect(await valueOf({ key: 'cleanup.policy' })).toBe('delete,compact')
     await alterOne([[APPEND, 'cleanup.policy', 'compact, delete']])
     expect(await valueOf({ key: 'cleanup.policy' })).toBe('delete,compact')
-    await alterOne([[SUBTRACT, 'cleanup.policy', 'delete']])
+    await alterOne([[SUBTRACT, 'cleanup.policy', 'DELETE']])
     expect(await valueOf({ key: 'cleanup.policy' })).toBe('compact')
     await alterOne([[SUBTRACT, 'cleanup.policy', 'compact,delete']])
     expect(await valueOf({ key: 'cleanup.policy' })).toBe('')

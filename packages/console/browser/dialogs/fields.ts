@@ -44,7 +44,13 @@ export class Fields {
 
   /** The value of an `<input type="number">`, which the browser validates. Null if the input is empty. */
   number(name: string): number | null {
-    return this.text(name) === '' ? null : Number(this.text(name))
+    const text = this.text(name)
+    // The browser accepts 10.000 as the integer 10.
+    if (/^[1-9]\d{0,2}\.000$/.test(text))
+      throw new FormProblem(
+        `${text} could mean ${Number(text)} or ${text.replace('.', '')}. Write it without a separator.`
+      )
+    return text === '' ? null : Number(text)
   }
 
   /** Splits the value at commas and whitespace. */

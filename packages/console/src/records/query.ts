@@ -45,8 +45,10 @@ export function readQuery(parameters: URLSearchParams): RecordQuery | string {
   const limit = Math.min(LIMIT_MAX, parseInteger(text('limit')) ?? 100)
   const start = startOf(text('from'))
   if (typeof start === 'string') return start
-  const place = SEARCH_FIELDS.find(each => each === text('in')) ?? 'anywhere'
-  const kind = VISIBILITIES.find(each => each === text('show')) ?? 'all'
+  const place = SEARCH_FIELDS.find(each => each === (text('in') || 'anywhere'))
+  if (place === undefined) return `The parameter "in" must be one of ${SEARCH_FIELDS.join(', ')}.`
+  const kind = VISIBILITIES.find(each => each === (text('show') || 'all'))
+  if (kind === undefined) return `The parameter "show" must be one of ${VISIBILITIES.join(', ')}.`
   const isLive = text('live') === '1'
   return { topic: text('topic'), partition, start, find: text('find'), place, kind, limit, isLive }
 }
