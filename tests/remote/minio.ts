@@ -1,4 +1,4 @@
-// Starts a MinIO server on loopback, with a random password and one bucket.
+// Starts a MinIO server on loopback, with a random password, one bucket and the KMS key `test-key`.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -50,6 +50,8 @@ export async function startMinio({ port, parent = os.tmpdir(), region }: MinioOp
       MINIO_ROOT_USER: credentials.accessKeyId,
       MINIO_ROOT_PASSWORD: credentials.secretAccessKey,
       MINIO_SITE_REGION: region,
+      MINIO_DOMAIN: 'localhost',
+      MINIO_KMS_SECRET_KEY: `test-key:${randomBytes(32).toString('base64')}`,
       MINIO_UPDATE: 'off',
       MINIO_BROWSER: 'off',
       MINIO_CALLHOME_ENABLE: 'off'

@@ -11,6 +11,14 @@ export interface ByteRange {
   readonly length: number
 }
 
+/** What a versioned bucket does with noncurrent versions, the copies that it retains of deleted objects. */
+export interface Versioning {
+  /** Whether a lifecycle rule expires them; `unknown` if the rules cannot be read. */
+  readonly lifecycle: 'expires' | 'keeps' | 'unknown'
+  /** The days after which the rule expires them. */
+  readonly days: number | null
+}
+
 /** The objects below one prefix. Each method has a deadline and bounded retries, and rejects with StoreError. */
 export interface ObjectStore {
   /** The store's URL, which contains no secrets. */
@@ -23,6 +31,8 @@ export interface ObjectStore {
   list(prefix: string): AsyncIterable<StoredObject>
   /** Deletes the objects. A missing key is not an error. */
   delete(keys: readonly string[]): Promise<void>
+  /** Resolves with null unless an earlier `delete` has shown that the bucket is versioned. Never rejects. */
+  versioning?(): Promise<Versioning | null>
   /** Rejects the requests in flight and all later ones. */
   close(): void
 }

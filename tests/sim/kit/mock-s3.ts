@@ -9,6 +9,7 @@ import { buffer } from 'node:stream/consumers'
 export const MOCK_KEYS = { AWS_ACCESS_KEY_ID: 'mock-access-key', AWS_SECRET_ACCESS_KEY: 'mock-secret-key' }
 const PAGE_KEYS = 7
 const WRITER = 'x-amz-meta-streambus-writer'
+const SSE = 'x-amz-server-side-encryption'
 
 export interface MockRequest {
   readonly operation: 'put' | 'get' | 'list' | 'delete' | 'other'
@@ -75,7 +76,7 @@ export class MockS3 {
     const operation = method === 'put' || method === 'get' || method === 'delete' ? method : 'other'
     const request: MockRequest = {
       operation: query.has('list-type') ? 'list' : operation,
-      key: decodeURIComponent(pathname).replace(/^\/bucket\/?/, ''),
+      key: decodeURIComponent(pathname).replace(/^\/(bucket\/?)?/, ''),
       query,
       headers: incoming.headers,
       body: await buffer(incoming),
@@ -92,7 +93,7 @@ export class MockS3 {
     if (headers['content-md5'] !== createHash('md5').update(body).digest('base64')) return s3Error(400, 'BadDigest')
     if (headers['if-none-match'] === '*' && this.objects.has(key)) return s3Error(412, 'PreconditionFailed')
     this.objects.set(key, { bytes: body, writer: String(headers[WRITER]) })
-    return { status: 200, headers: { etag: '"etag"' } }
+    return { status: 200, headers: { etag: '"etag"', ...(headers[SSE] && { [SSE]: headers[SSE] }) } }
   }
 
   #get({ key, headers: { range } }: MockRequest): MockResponse {

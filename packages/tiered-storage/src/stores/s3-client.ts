@@ -1,20 +1,19 @@
 // Addresses a bucket, and sends requests to it with credentials and retries.
-import { readFile } from 'node:fs/promises'
 import { StoreError, type StoreOperation } from '../object-store.ts'
 import { type Attempt, type RequestOptions, RequestRunner, TransientError } from './requests.ts'
-import { CredentialSource, type Environment } from './s3-credentials.ts'
-import { errorCodeOf, networkError, otherRegionOf, responseError } from './s3-errors.ts'
+import type { Environment, S3Config } from './s3-config.ts'
+import { CredentialSource } from './s3-credentials.ts'
+import { errorCodeOf, networkError, otherRegionOf, responseError, storeTimeOf } from './s3-errors.ts'
 import { type HttpRequest, type HttpResponse, S3Http } from './s3-http.ts'
-import { parseEndpoint, type S3Location } from './store-url.ts'
+import type { Addressing, S3Location } from './store-url.ts'
 
-const DEFAULT_REGION = 'us-east-1'
 const METHODS = { put: 'PUT', get: 'GET', list: 'GET', delete: 'DELETE' } as const
 const CREDENTIALS_TIMEOUT_MS = 10_000
+/** A smaller correction of the signing time is not worth a retry, because S3 tolerates a skew of 15 minutes. */
+const MIN_CORRECTION_MS = 60_000
 
 export interface S3Options extends RequestOptions {
   readonly env: Environment
-  /** Replaces Node's trusted CAs. */
-  readonly ca?: Buffer | undefined
 }
 
 export interface S3Request extends Omit<HttpRequest, 'method'> {
@@ -23,56 +22,56 @@ export interface S3Request extends Omit<HttpRequest, 'method'> {
   readonly subject: string
   /** Checks that a 2xx response looks like S3's, because a web server at a wrong endpoint may also return 200. */
   readonly isExpected: (response: HttpResponse) => boolean
+  /** If true, an error response that is not retriable is returned, and does not count as a failed request. */
+  readonly isOptional?: boolean
 }
 
-/** Rejects with a `misconfigured` StoreError. */
-export async function readCaBundle(env: Environment): Promise<Buffer | undefined> {
-  const file = env['AWS_CA_BUNDLE']
-  if (!file) return undefined
-  return readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new StoreError('misconfigured', `AWS_CA_BUNDLE names ${file}, which cannot be read (${code})`)
-  })
-}
-
-/** A bucket's endpoint and base path. A custom endpoint uses path-style URLs, which need no wildcard DNS name. */
-export function bucketAddress(bucket: string, region: string, customEndpoint?: URL): { endpoint: URL; path: string } {
-  if (customEndpoint !== undefined)
-    return { endpoint: customEndpoint, path: `${customEndpoint.pathname.replace(/\/+$/, '')}/${bucket}` }
-  const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`
-  // A bucket name with dots needs a path-style URL, because AWS's wildcard certificate would not match its host name.
-  if (/^[a-z\d-]{3,63}$/.test(bucket)) return { endpoint: new URL(`https://${bucket}.${host}`), path: '' }
-  return { endpoint: new URL(`https://${host}`), path: `/${bucket}` }
+/** A bucket's endpoint and base path. Throws a `misconfigured` StoreError. */
+export function bucketAddress(
+  bucket: string,
+  region: string,
+  customEndpoint?: URL,
+  addressing?: Addressing
+): { endpoint: URL; path: string } {
+  const endpoint =
+    customEndpoint ?? new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`)
+  const path = endpoint.pathname.replace(/\/+$/, '')
+  // A custom endpoint may have no wildcard DNS name, and AWS's wildcard certificate does not match a bucket with dots.
+  const defaultAddressing = customEndpoint === undefined && /^[a-z\d-]{3,63}$/.test(bucket) ? 'virtual' : 'path'
+  if ((addressing ?? defaultAddressing) === 'path') return { endpoint, path: `${path}/${bucket}` }
+  // Parsing fails if the endpoint is an IP address.
+  const virtualHost = URL.parse(`${endpoint.protocol}//${bucket}.${endpoint.host}`)
+  if (virtualHost?.host.startsWith(bucket)) return { endpoint: virtualHost, path }
+  const problem = 'virtual-host addressing needs an endpoint with a DNS name, and a lowercase bucket name'
+  throw new StoreError('misconfigured', `${problem}. Put addressing=path in the URL`)
 }
 
 export class S3Client {
   readonly #location: S3Location
   readonly #clock: S3Options['clock']
-  readonly #endpoint: URL | undefined
+  readonly #config: S3Config
   readonly #credentials: CredentialSource
   readonly #requests: RequestRunner
   readonly #http: S3Http
-  readonly #isRegionConfigured: boolean
   #region: string
+  /** How far the store's clock is ahead of this machine's. It is 0 until the store rejects a request's time. */
+  #skewMs = 0
 
   /** Throws a `misconfigured` StoreError. */
-  constructor(location: S3Location, options: S3Options) {
-    const { env, clock, ca } = options
-    const variable = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].find(name => env[name])
-    const region = location.region || env['AWS_REGION'] || env['AWS_DEFAULT_REGION']
-    if (region && !/^[\w-]+$/.test(region))
-      throw new StoreError('misconfigured', 'AWS_REGION or AWS_DEFAULT_REGION must be a region such as eu-west-1')
+  constructor(location: S3Location, config: S3Config, options: S3Options) {
+    const { env, clock } = options
+    const { agent, region } = config
+    const storeClock = { monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() + this.#skewMs }
     this.#location = location
+    this.#config = config
     this.#clock = clock
-    this.#endpoint =
-      location.endpoint ?? (variable === undefined ? undefined : parseEndpoint(env[variable] ?? '', variable))
-    this.#isRegionConfigured = Boolean(region)
-    this.#region = region || DEFAULT_REGION
-    this.#credentials = new CredentialSource(env, clock)
+    this.#region = region
+    this.#credentials = new CredentialSource({ env, profile: location.profile, agent, clock: storeClock })
     this.#requests = new RequestRunner(location.url, options)
-    this.#http = new S3Http({ isTls: this.#endpoint?.protocol !== 'http:', ca, env, clock })
+    this.#http = new S3Http(this.#address().endpoint.protocol === 'https:', agent, clock)
   }
 
-  /** The request's path is relative to the bucket. Resolves with a 2xx response. */
+  /** The request's path is relative to the bucket. Resolves with a 2xx response, unless the request is optional. */
   send(request: S3Request): Promise<HttpResponse> {
     return this.#requests.run(request.operation, attempt => this.#attempt(request, attempt))
   }
@@ -82,6 +81,10 @@ export class S3Client {
     this.#http.close()
   }
 
+  #address(): ReturnType<typeof bucketAddress> {
+    return bucketAddress(this.#location.bucket, this.#region, this.#config.endpoint, this.#config.addressing)
+  }
+
   async #attempt(request: S3Request, attempt: Attempt): Promise<HttpResponse> {
     const { operation } = request
     const errorPrefix = `cannot ${operation} ${request.subject} in ${this.#location.url}`
@@ -89,9 +92,9 @@ export class S3Client {
     attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
-    const region = this.#region
-    const { endpoint, path } = bucketAddress(this.#location.bucket, region, this.#endpoint)
-    const target = { endpoint, region, credentials, operation, errorPrefix, wallMs: this.#clock.wallMs() }
+    const [region, skewMs, wallMs] = [this.#region, this.#skewMs, this.#clock.wallMs()]
+    const { endpoint, path } = this.#address()
+    const target = { endpoint, region, credentials, operation, errorPrefix, wallMs, signingMs: wallMs + skewMs }
     const fullPath = `${path}${request.path}`.replace(/^\?/, '/?')
     const httpRequest = { ...request, method: METHODS[operation], path: fullPath }
     const response = await this.#http.send(target, httpRequest, attempt, errorPrefix).catch((error: Error) => {
@@ -99,13 +102,22 @@ export class S3Client {
     })
     if (response.status < 300 && request.isExpected(response)) return response
     const error = responseError(response, target)
-    throw this.#prepareRetry(response, region) ? new TransientError(error.message) : error
+    if (this.#prepareRetry(response, region, skewMs)) throw new TransientError(error.message)
+    if (request.isOptional === true && !(error instanceof TransientError)) return response
+    throw error
   }
 
-  /** Switches to the bucket's region or discards expired credentials. Returns true if a retry can then succeed. */
-  #prepareRetry(response: HttpResponse, usedRegion: string): boolean {
-    if (errorCodeOf(response) === 'ExpiredToken') return this.#credentials.discard()
-    const region = this.#isRegionConfigured ? undefined : otherRegionOf(response, usedRegion)
+  /** Corrects the credentials, the signing time or the region. Returns true if a retry can then succeed. */
+  #prepareRetry(response: HttpResponse, usedRegion: string, usedSkewMs: number): boolean {
+    const code = errorCodeOf(response)
+    if (code === 'ExpiredToken') return this.#credentials.discard()
+    if (code === 'RequestTimeTooSkewed') {
+      const skewMs = storeTimeOf(response) - this.#clock.wallMs()
+      const isCorrection = Math.abs(skewMs - usedSkewMs) >= MIN_CORRECTION_MS
+      if (isCorrection) this.#skewMs = skewMs
+      return isCorrection
+    }
+    const region = this.#config.isRegionFixed ? undefined : otherRegionOf(response, usedRegion)
     this.#region = region ?? this.#region
     return region !== undefined
   }

@@ -16,7 +16,7 @@ export class AccessDenied extends StoreError {}
 export class NotImplemented extends StoreError {}
 
 const PERMISSIONS: Readonly<Record<StoreOperation, string>> = {
-  put: 's3:PutObject on the prefix',
+  put: 's3:PutObject on the prefix. If the bucket policy requires encryption, put sse= in the URL',
   get: 's3:GetObject on the prefix',
   list: 's3:ListBucket on the bucket',
   delete: 's3:DeleteObject on the prefix'
@@ -26,8 +26,11 @@ const ERRORS_BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
   ['NoSuchKey', ['not-found', 'the object does not exist']],
   ['NoSuchBucket', ['misconfigured', 'the bucket does not exist. Create it, or correct the bucket or the endpoint']],
   ['InvalidBucketName', ['misconfigured', 'the bucket name is invalid. Correct the URL']],
-  ['InvalidAccessKeyId', ['denied', 'the access key is unknown. Check AWS_ACCESS_KEY_ID and the endpoint']],
-  ['SignatureDoesNotMatch', ['denied', 'the secret key is wrong. Check AWS_SECRET_ACCESS_KEY']],
+  [
+    'InvalidAccessKeyId',
+    ['denied', 'the access key is unknown. Check the endpoint, and AWS_ACCESS_KEY_ID or the profile']
+  ],
+  ['SignatureDoesNotMatch', ['denied', 'the secret key is wrong. Check AWS_SECRET_ACCESS_KEY or the profile']],
   ['ExpiredToken', ['denied', 'the session token has expired. Renew the credentials']],
   ['InvalidToken', ['denied', 'the session token is invalid. Check AWS_SESSION_TOKEN']],
   ['InvalidTokenId', ['denied', 'the session token is invalid. Check AWS_SESSION_TOKEN']],
@@ -51,7 +54,7 @@ export function xmlText(xml: string, name: string): string | undefined {
 }
 
 export function errorCodeOf({ body, status }: HttpResponse): string | undefined {
-  return /<Error[ >].*?<Code>([\w.]{1,64})</s.exec(body.toString('utf8', 0, 4096))?.[1] ?? CODE_BY_STATUS[status]
+  return /<Error[ >].*?<Code>([\w.:]{1,64})</s.exec(body.toString('utf8', 0, 4096))?.[1] ?? CODE_BY_STATUS[status]
 }
 
 /** The bucket's actual region, if the request failed because it used the wrong region. */
@@ -64,6 +67,12 @@ export function otherRegionOf(response: HttpResponse, region: string): string | 
     xmlText(text, 'Region')
   ]
   return candidates.map(name => String(name ?? '')).find(name => /^[\w-]{1,64}$/.test(name) && name !== region)
+}
+
+/** The store's time according to an error response; NaN if the response has none. */
+export function storeTimeOf({ headers, body }: HttpResponse): number {
+  // Prefer the body, because a proxy may have set the Date header.
+  return Date.parse(xmlText(body.toString('utf8', 0, 4096), 'ServerTime') ?? headers.date ?? '')
 }
 
 export function responseError(response: HttpResponse, request: FailedRequest): StoreError {
@@ -79,13 +88,15 @@ export function responseError(response: HttpResponse, request: FailedRequest): S
   const [kind, text] = ERRORS_BY_CODE.get(code ?? '') ?? []
   if (kind !== undefined) return new StoreError(kind, describe(text ?? ''))
   if (code === 'RequestTimeTooSkewed') return configError(skewOf(response, request.wallMs))
-  if (status === 503 || status === 429 || code === 'SlowDown')
+  if (status === 503 || status === 429 || code === 'SlowDown' || code === 'KMS.ThrottlingException')
     return new TransientError(describe('the store is throttling requests or is overloaded'), true)
   const detail = messageOf(response, request)
   if (status === 501)
     return new NotImplemented('misconfigured', describe(`the store does not support the request${detail}`))
   if (status >= 500 || status === 408 || TRANSIENT_CODES.test(code ?? ''))
     return new TransientError(describe(`the store failed${detail}`))
+  if (/^kms[.:]/i.test(code ?? ''))
+    return configError(`the KMS key is unusable${detail}. Check sse-kms-key-id, and the key's state and policy`)
   if (code === undefined) {
     const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
     return configError(`${endpoint.origin} did not respond as an S3 API. ${remedy}`)
@@ -115,8 +126,8 @@ export function networkError(error: NodeJS.ErrnoException, { errorPrefix, endpoi
   return new TransientError(describe(`${problem}. Check the endpoint, and that the store is running`))
 }
 
-function skewOf({ headers }: HttpResponse, wallMs: number): string {
-  const seconds = Math.round((wallMs - Date.parse(headers.date ?? '')) / 1000)
+function skewOf(response: HttpResponse, wallMs: number): string {
+  const seconds = Math.round((wallMs - storeTimeOf(response)) / 1000)
   const skew = Number.isNaN(seconds)
     ? 'differs from'
     : `is ${Math.abs(seconds)} s ${seconds > 0 ? 'ahead of' : 'behind'}`

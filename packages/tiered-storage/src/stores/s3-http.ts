@@ -4,7 +4,8 @@ import https from 'node:https'
 import aws4 from 'aws4'
 import type { ByteRange } from '../object-store.ts'
 import { type Attempt, type RequestOptions, TransientError } from './requests.ts'
-import type { Credentials, Environment } from './s3-credentials.ts'
+import type { AgentOptions } from './s3-config.ts'
+import type { Credentials } from './s3-credentials.ts'
 
 /** How long the first attempt waits for an unresponsive store. It doubles with each retry. */
 const IDLE_TIMEOUT_MS = 2_000
@@ -36,6 +37,8 @@ export interface S3Target {
   readonly endpoint: URL
   readonly region: string
   readonly credentials: Credentials
+  /** The time in the signature, which is corrected for clock skew. */
+  readonly signingMs: number
 }
 
 export class S3Http {
@@ -45,9 +48,7 @@ export class S3Http {
   /** A retry gets a new connection, because the pooled ones may lead to the same failing server. */
   readonly #retryAgent: http.Agent
 
-  constructor(options: { isTls: boolean; ca: Buffer | undefined; env: Environment; clock: RequestOptions['clock'] }) {
-    const { isTls, ca, env, clock } = options
-    const agentOptions = { ...(ca && { ca }), ...(env['NODE_USE_ENV_PROXY'] === '1' && { proxyEnv: env }) }
+  constructor(isTls: boolean, agentOptions: AgentOptions, clock: RequestOptions['clock']) {
     this.#clock = clock
     this.#transport = isTls ? https : http
     this.#pool = new this.#transport.Agent({ ...agentOptions, keepAlive: true, timeout: IDLE_CONNECTION_MS })
@@ -93,7 +94,7 @@ export class S3Http {
   }
 
   #sign(
-    { endpoint, region, credentials }: S3Target,
+    { endpoint, region, credentials, signingMs }: S3Target,
     { method, path, body, range, headers: extraHeaders }: HttpRequest
   ) {
     const headers = {
@@ -101,7 +102,7 @@ export class S3Http {
       // The signature covers Content-MD5, which covers the body, so a second hash would add nothing.
       ...(body && { 'Content-Length': String(sizeOf(body)), 'X-Amz-Content-Sha256': 'UNSIGNED-PAYLOAD' }),
       ...(range && { Range: `bytes=${range.start}-${range.start + range.length - 1}` }),
-      'X-Amz-Date': new Date(this.#clock.wallMs()).toISOString().replace(/[:-]|\.\d+/g, ''),
+      'X-Amz-Date': new Date(signingMs).toISOString().replace(/[:-]|\.\d+/g, ''),
       'User-Agent': 'streambus'
     }
     const signedRequest = aws4.sign({ service: 's3', host: endpoint.host, region, method, path, headers }, credentials)

@@ -1,45 +1,56 @@
-// An object store in a bucket of S3 or a compatible service. It uses only what all of them support: single PUTs with
+// An object store in a bucket of S3 or a compatible service. It needs only what all of them support: single PUTs with
 // Content-MD5, ranged GETs, ListObjectsV2 and single DELETEs.
 import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type ByteRange, type ObjectStore, type StoredObject, StoreError } from '../object-store.ts'
+import { type ByteRange, type ObjectStore, type StoredObject, StoreError, type Versioning } from '../object-store.ts'
 import { checkKey, isKey } from './requests.ts'
-import { readCaBundle, S3Client, type S3Options } from './s3-client.ts'
+import { S3Client, type S3Options } from './s3-client.ts'
+import { resolveS3Config } from './s3-config.ts'
 import { AccessDenied, errorCodeOf, NotImplemented, xmlText } from './s3-errors.ts'
 import type { HttpResponse } from './s3-http.ts'
-import { encodePath, type S3Location } from './store-url.ts'
+import { UNKNOWN_LIFECYCLE, versioningOf } from './s3-lifecycle.ts'
+import { type Encryption, encodePath, type S3Location } from './store-url.ts'
 
 /** Hashing this much blocks the event loop for about 1 ms. */
 const HASH_SLICE_BYTES = 512 * 1024
 const CONCURRENT_DELETES = 8
 /** Holds a random id per `put`, so that a retry after a lost response can recognize its own object. */
 const WRITER_HEADER = 'x-amz-meta-streambus-writer'
+const SSE_HEADER = 'x-amz-server-side-encryption'
 
 export async function openS3Store(location: S3Location, options: S3Options): Promise<ObjectStore> {
-  return new S3Store(location, new S3Client(location, { ...options, ca: await readCaBundle(options.env) }))
+  return new S3Store(location, new S3Client(location, await resolveS3Config(location, options.env), options))
 }
 
 class S3Store implements ObjectStore {
   readonly url: string
   readonly #prefix: string
   readonly #client: S3Client
+  readonly #encryption: Encryption | undefined
+  /** True once a DELETE has created a delete marker. A bucket never becomes unversioned again. */
+  #isVersioned = false
 
-  constructor({ url, prefix }: S3Location, client: S3Client) {
+  constructor({ url, prefix, encryption }: S3Location, client: S3Client) {
     this.url = url
     this.#prefix = prefix
     this.#client = client
+    this.#encryption = encryption
   }
 
   async put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
+    // A bucket with Object Lock rejects a PUT without a checksum.
     const headers = { 'Content-MD5': await md5(parts), 'Content-Type': 'application/octet-stream' }
     const send = async (extraHeaders?: Record<string, string>): Promise<void> => {
-      await this.#client.send({
+      const { headers: responseHeaders } = await this.#client.send({
         ...this.#locate(key),
         operation: 'put',
-        headers: { ...headers, ...extraHeaders },
+        headers: { ...headers, ...(this.#encryption && encryptionHeaders(this.#encryption)), ...extraHeaders },
         body: parts,
         isExpected: response => response.headers.etag !== undefined && errorCodeOf(response) === undefined
       })
+      if (this.#encryption === undefined || responseHeaders[SSE_HEADER] === this.#encryption.algorithm) return
+      const remedy = 'Enable this kind of encryption in the store, or remove sse from the URL'
+      throw new StoreError('misconfigured', `${this.url} did not confirm the encryption of ${key}. ${remedy}`)
     }
     if (options?.ifAbsent !== true) return send()
     // Check for the object first, because some stores ignore or do not implement If-None-Match.
@@ -83,7 +94,12 @@ class S3Store implements ObjectStore {
     const deleteRemaining = async (): Promise<void> => {
       for (let key = remainingKeys.pop(); key !== undefined && errors.length === 0; key = remainingKeys.pop()) {
         try {
-          await this.#client.send({ ...this.#locate(key), operation: 'delete', isExpected: isNotHtml })
+          const { headers } = await this.#client.send({
+            ...this.#locate(key),
+            operation: 'delete',
+            isExpected: isNotHtml
+          })
+          this.#isVersioned ||= headers['x-amz-delete-marker'] === 'true'
         } catch (error) {
           if (!isKind(error, 'not-found')) errors.push(error)
         }
@@ -91,6 +107,22 @@ class S3Store implements ObjectStore {
     }
     await Promise.all(Array.from({ length: CONCURRENT_DELETES }, deleteRemaining))
     if (errors.length > 0) throw errors[0]
+  }
+
+  async versioning(): Promise<Versioning | null> {
+    if (!this.#isVersioned) return null
+    return this.#client
+      .send({
+        operation: 'get',
+        subject: 'the lifecycle rules',
+        path: '?lifecycle',
+        isExpected: isNotHtml,
+        isOptional: true
+      })
+      .then(
+        response => versioningOf(response, this.#prefix),
+        () => UNKNOWN_LIFECYCLE
+      )
   }
 
   close(): void {
@@ -145,6 +177,14 @@ class S3Store implements ObjectStore {
       if (!key.startsWith(this.#prefix)) throw new StoreError('misconfigured', `${this.url} ignores the list prefix`)
       return { key: key.slice(this.#prefix.length), sizeBytes: Number(xmlText(entry, 'Size')) }
     })
+  }
+}
+
+function encryptionHeaders({ algorithm, kmsKeyId, bucketKey }: Encryption): Record<string, string> {
+  return {
+    [SSE_HEADER]: algorithm,
+    ...(kmsKeyId && { [`${SSE_HEADER}-aws-kms-key-id`]: kmsKeyId }),
+    ...(bucketKey && { [`${SSE_HEADER}-bucket-key-enabled`]: bucketKey })
   }
 }
 

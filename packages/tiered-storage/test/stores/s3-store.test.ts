@@ -4,14 +4,14 @@ import { MOCK_KEYS, type MockResponse, MockS3, s3Error } from '../../../../tests
 import { listAll } from '../../../../tests/sim/kit/sim-store.ts'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { probeStore } from '../../src/probe.ts'
-import type { Environment } from '../../src/stores/s3-credentials.ts'
+import type { Environment } from '../../src/stores/s3-config.ts'
 import { openS3Store } from '../../src/stores/s3-store.ts'
 import { parseStoreUrl, type S3Location } from '../../src/stores/store-url.ts'
 
 const BYTES = [Buffer.from('bytes')]
 
 /** Deadlines follow the manual clock, and backoffs, which are shorter than any deadline, are skipped. */
-async function opened(env: Environment = { ...MOCK_KEYS, AWS_REGION: 'us-east-1' }) {
+async function opened(env: Environment = { ...MOCK_KEYS, AWS_REGION: 'us-east-1' }, parameters = '') {
   const mock = await new MockS3().start()
   const manual = new ManualClock()
   const clock = {
@@ -24,7 +24,7 @@ async function opened(env: Environment = { ...MOCK_KEYS, AWS_REGION: 'us-east-1'
     }
   }
   const outcomes: string[] = []
-  const location = parseStoreUrl(mock.url('p')) as S3Location
+  const location = parseStoreUrl(`${mock.url('p')}${parameters}`) as S3Location
   const store = await openS3Store(location, { clock, env, onRequest: ({ outcome }) => void outcomes.push(outcome) })
   onTestFinished(() => {
     store.close()
@@ -39,7 +39,7 @@ test.each<[string, MockResponse]>([
   ['the access key is unknown', s3Error(403, 'InvalidAccessKeyId')],
   ['the secret key is wrong', s3Error(403, 'SignatureDoesNotMatch')],
   ['the session token has expired', s3Error(400, 'ExpiredToken')],
-  ['Synchronize both with NTP', s3Error(403, 'RequestTimeTooSkewed')],
+  ['Synchronize both with NTP', { ...s3Error(403, 'RequestTimeTooSkewed'), headers: { date: '' } }],
   ['Put region=eu-west-1', { status: 301, headers: { 'x-amz-bucket-region': 'eu-west-1' } }],
   ['Put region=eu-west-2', s3Error(400, 'AuthorizationHeaderMalformed', '', '<Region>eu-west-2</Region>')],
   ['did not respond as an S3 API', { status: 404, body: 'no such page' }],
@@ -181,6 +181,76 @@ test('container credentials are cached, and refreshed before they expire', async
   expect([await token(), await token()]).toEqual(['token-1', 'token-1'])
   manual.advance(3_400_000)
   await expect.poll(token).toBe('token-2')
+})
+
+test.each(['Date', 'ServerTime'])("the signing time follows the store's clock in %s", async field => {
+  const { store, mock, manual, outcomes } = await opened()
+  for (const skewHours of [2, -2, 0]) {
+    const now = new Date(manual.wallMs() + skewHours * 3_600_000)
+    const body = field === 'Date' ? '' : `<ServerTime>${now.toISOString()}</ServerTime>`
+    const rejection = {
+      ...s3Error(403, 'RequestTimeTooSkewed', '', body),
+      headers: field === 'Date' ? { date: now.toUTCString() } : {}
+    }
+    mock.intercept = ({ headers }) =>
+      headers['x-amz-date'] === now.toISOString().replace(/[:-]|\.\d+/g, '') ? undefined : rejection
+    await Promise.all([store.put('a', BYTES), store.put('b', BYTES)])
+    await store.get('a')
+    expect(outcomes.splice(0).sort()).toEqual(['ok', 'ok', 'ok', 'unavailable', 'unavailable'])
+  }
+})
+
+const SSE = 'x-amz-server-side-encryption'
+
+test.each([
+  ['&sse=AES256', { [SSE]: 'AES256' }],
+  [
+    '&sse=aws:kms&sse-kms-key-id=alias/a&sse-bucket-key=true',
+    { [SSE]: 'aws:kms', [`${SSE}-aws-kms-key-id`]: 'alias/a', [`${SSE}-bucket-key-enabled`]: 'true' }
+  ]
+])(
+  '%s adds its headers to every PUT and to no other request, and the store must confirm it',
+  async (query, expected) => {
+    const { store, mock, respondOnce } = await opened(MOCK_KEYS, query)
+    await probeStore(store, 'x')
+    await store.put('a', BYTES, { ifAbsent: true })
+    for (const { operation, headers } of mock.requests) {
+      const sent = Object.fromEntries(Object.entries(headers).filter(([name]) => name.startsWith(SSE)))
+      expect(sent).toEqual(operation === 'put' ? expected : {})
+    }
+    respondOnce({ status: 200, headers: { etag: 'e' } })
+    await expect(store.put('a', BYTES)).rejects.toThrow('did not confirm the encryption')
+  }
+)
+
+function rule(days: number, filter = '', more = ''): string {
+  const expiration = `<NoncurrentVersionExpiration><NoncurrentDays>${days}</NoncurrentDays>${more}</NoncurrentVersionExpiration>`
+  return `<Rule><Status>Enabled</Status><Filter>${filter}</Filter>${expiration}</Rule>`
+}
+
+test.each<[string, MockResponse | string, string, number | null]>([
+  ['no rules', s3Error(404, 'NoSuchLifecycleConfiguration'), 'keeps', null],
+  ['unreadable rules', s3Error(403, 'AccessDenied'), 'unknown', null],
+  ['no lifecycle API', { status: 200, body: '<ListBucketResult/>' }, 'unknown', null],
+  ['two rules', rule(30) + rule(7, '<Prefix>p/</Prefix>'), 'expires', 7],
+  ['a rule for a part of the prefix', rule(7, '<Prefix>p/cuts/</Prefix>'), 'keeps', null],
+  ['a rule for a tag', rule(7, '<Tag><Key>k</Key></Tag>'), 'keeps', null],
+  ['a rule that keeps a version', rule(7, '', '<NewerNoncurrentVersions>1</NewerNoncurrentVersions>'), 'keeps', null],
+  ['a disabled rule', rule(7).replace('Enabled', 'Disabled'), 'keeps', null],
+  ['a transition rule', rule(7).replaceAll('Expiration', 'Transition'), 'keeps', null]
+])('a versioned bucket with %s is reported without a failed request', async (_, rules, lifecycle, days) => {
+  const { store, respondOnce, outcomes } = await opened()
+  await store.delete(['a'])
+  expect(await store.versioning?.()).toBeNull()
+  respondOnce(
+    { status: 204, headers: { 'x-amz-delete-marker': 'true' } },
+    typeof rules === 'string'
+      ? { status: 200, body: `<LifecycleConfiguration>${rules}</LifecycleConfiguration>` }
+      : rules
+  )
+  await store.delete(['a'])
+  expect(await store.versioning?.()).toEqual({ lifecycle, days })
+  expect(outcomes).toEqual(['ok', 'ok', 'ok'])
 })
 
 test('missing credentials are named before any request is sent', async () => {
