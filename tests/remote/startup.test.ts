@@ -61,3 +61,16 @@ test('a broker starts without a usable store, and doctor names the cause', async
   const { doctor } = await started(mock.url('a'))
   await expect.poll(doctor).toContain('Grant s3:PutObject')
 })
+
+test('a broker accepts the options in its URL, and doctor reports a versioned bucket', async () => {
+  const mock = await new MockS3().start()
+  onTestFinished(() => mock.stop())
+  mock.intercept = request => {
+    if (request.query.has('lifecycle')) return s3Error(404, 'NoSuchLifecycleConfiguration')
+    if (request.operation !== 'delete') return undefined
+    return { ...mock.respond(request), headers: { 'x-amz-delete-marker': 'true' } }
+  }
+  for (const [name, value] of Object.entries(MOCK_KEYS)) vi.stubEnv(name, value)
+  const { doctor } = await started(`${mock.url('a')}&addressing=path&sse=aws:kms&sse-kms-key-id=k&sse-bucket-key=true`)
+  await expect.poll(doctor).toContain('stay as noncurrent versions forever')
+})
