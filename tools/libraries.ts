@@ -21,6 +21,8 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   ],
   aws4: ['packages/tiered-storage/src/stores/', 'tests/remote/'],
   '@aws-sdk/credential-provider-node': ['packages/tiered-storage/src/stores/'],
+  '@aws-sdk/credential-provider-ini': ['packages/tiered-storage/src/stores/'],
+  '@smithy/core': ['packages/tiered-storage/src/stores/'],
   'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
   level: ['packages/broker/src/http/history/level-backend.ts'],
   jose: ['packages/broker/', 'tests/compat/'],

@@ -94,7 +94,13 @@ export interface AdminFacts {
 export interface RemoteFacts {
   /** The object store's URL; null if the ACLs hide it. */
   readonly url: string | null
-  readonly brokers: readonly { readonly id: number; readonly state: string; readonly problem: string | null }[]
+  readonly brokers: readonly {
+    readonly id: number
+    readonly state: string
+    readonly problem: string | null
+    /** Present if the broker has found that the bucket is versioned. */
+    readonly versioning?: { readonly lifecycle: string; readonly days: number | null }
+  }[]
   readonly missingBrokers: readonly number[]
 }
 

@@ -9,6 +9,7 @@ import { checkAdvertised } from './check-listeners.ts'
 import { checkAdminIdentity, checkBootstrap, checkHealth, checkOpenPorts, checkScope } from './check-ports.ts'
 import { checkRequests, checkRuntime } from './check-runtime.ts'
 import { checkDisks, checkPartitions, checkRemote } from './check-storage.ts'
+import { checkVersioning } from './check-versioning.ts'
 import type { DoctorFacts } from './facts.ts'
 import type { Finding, State } from './finding.ts'
 
@@ -22,6 +23,7 @@ const CHECKS: readonly ((facts: DoctorFacts) => Finding[])[] = [
   checkPartitions,
   checkDisks,
   checkRemote,
+  checkVersioning,
   checkLimits,
   checkRuntime,
   checkRequests,

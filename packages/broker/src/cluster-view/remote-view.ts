@@ -28,6 +28,8 @@ export interface StoreView {
   readonly url: string | null
   /** The error of the last check, which may contain the URL. */
   readonly problem: string | null
+  /** Present if the bucket is versioned: whether a lifecycle rule expires deleted objects, and after how many days. */
+  readonly versioning?: { readonly lifecycle: string; readonly days: number | null } | undefined
   /** The interval of the continuous backup; 0 if it is off, and null if the broker has no store URL. */
   readonly backupIntervalMs: number | null
   readonly cacheBytes: number

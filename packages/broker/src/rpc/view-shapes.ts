@@ -234,6 +234,7 @@ export const brokerReport = struct({
       state: string,
       url: nullable(string),
       problem: nullable(string),
+      versioning: optional(struct({ lifecycle: string, days: maybeNumber })),
       backupIntervalMs: maybeNumber,
       cacheBytes: number,
       requests: array(struct({ operation: string, count: number, failed: number, bytes: number })),

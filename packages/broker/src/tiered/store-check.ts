@@ -1,7 +1,7 @@
 // Checks at startup, and then periodically, that the object store belongs to this cluster and permits all operations.
 import type { Clock } from '@streambus/base'
 import { Sleeper } from '@streambus/base/scheduling'
-import { probeStore, type StoreError, type StoreRequest } from '@streambus/tiered-storage'
+import { probeStore, type StoreError, type StoreRequest, type Versioning } from '@streambus/tiered-storage'
 import { ConfigErrors } from '../config/errors.ts'
 import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
 
@@ -32,6 +32,8 @@ export interface StoreCheckOptions {
 }
 
 export class StoreCheck {
+  /** The result of the last successful probe; undefined unless the bucket is versioned. */
+  versioning: Versioning | undefined
   readonly #options: StoreCheckOptions
   readonly #sleeper: Sleeper
   #nextProbeMs = Number.NEGATIVE_INFINITY
@@ -88,6 +90,7 @@ export class StoreCheck {
       if (clock.monotonicMs() < this.#nextProbeMs) return undefined
       delayMs = FAILED_PROBE_INTERVAL_MS
       await probeStore(store, `broker-${nodeId}`)
+      if (store.versioning) this.versioning = (await store.versioning()) ?? undefined
       this.#lastSuccessMs = clock.monotonicMs()
       this.#nextProbeMs = this.#lastSuccessMs + PROBE_INTERVAL_MS
       return null

@@ -2,19 +2,20 @@
 import { boolean, int, LONG_MAX, long, string } from '../setting.ts'
 
 const dynamic = 'cluster'
-const S3_URL = /s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?!.*%40)(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?/
+const S3_PARAMETERS = ['endpoint', 'region', 'profile', 'addressing', 'sse', 'sse-kms-key-id', 'sse-bucket-key']
+const PARAMETER = `(?:${S3_PARAMETERS.join('|')})=`
+const S3_URL = new RegExp(String.raw`s3://[\w.-]+(?:/[^\s?#@]*)?(?:\?(?!.*%40)(?:${PARAMETER}[^\s?#@&]+(?:&|$))+)?`)
 const FILE_URL = /file:\/\/[^/?#@]*\/[^?#]+/
 /** Match the parts of an invalid URL that may be secrets, which its error message must not quote. */
 const USER_INFO = /(?<=\/\/)[^/].*(?:@|%40)|^[^/]*@/s
-const UNKNOWN_PARAMETERS = /([?&](?!region=|endpoint=)|(?<=\?.*)\?).+/s
+const UNKNOWN_PARAMETERS = new RegExp(String.raw`([?&](?!${PARAMETER})|(?<=\?.*)\?).+`, 's')
 
 export const REMOTE_SETTINGS = {
   'remote.storage.url': string({
     default: '',
     pattern: new RegExp(`^(?:${S3_URL.source}|${FILE_URL.source})?$`, 'i'),
     redact: text => text.replace(USER_INFO, '***@').replace(UNKNOWN_PARAMETERS, '$1***'),
-    allowed:
-      'empty, file:///path or s3://bucket/prefix with the optional parameters endpoint and region, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+    allowed: `empty, file:///path or s3://bucket/prefix with the optional parameters ${S3_PARAMETERS.join(', ')}, but without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
   }),
   'remote.backup.interval.ms': long({

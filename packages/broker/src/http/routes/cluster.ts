@@ -109,11 +109,12 @@ function describeStatus(status: RemoteStatus): object {
       last_cut_age_ms: ageMs,
       overdue: isOverdue
     },
-    brokers: status.brokers.map(({ id, state, url, problem, uploadLag, cacheBytes, requests }) => ({
+    brokers: status.brokers.map(({ id, state, url, problem, versioning, uploadLag, cacheBytes, requests }) => ({
       id,
       state,
       url,
       problem,
+      ...(versioning && { versioning }),
       ...describeLag(uploadLag),
       cache_bytes: cacheBytes,
       requests: Object.fromEntries(requests.map(({ operation, ...counts }) => [operation, counts]))

@@ -53,6 +53,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     source: {
       store: () => ({
         ...probe.view,
+        ...(storeCheck.versioning && { versioning: storeCheck.versioning }),
         backupIntervalMs: settings()['remote.backup.interval.ms'],
         cacheBytes: reader.cachedBytes
       }),
