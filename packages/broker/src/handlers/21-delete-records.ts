@@ -8,6 +8,7 @@ import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
 const NO_WATERMARK = -1
@@ -16,11 +17,13 @@ const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number]
 type PartitionResponse = ResponseOf<typeof deleteRecordsApi>['topics'][number]['partitions'][number]
 
-export interface DeleteRecordsDependencies {
+export interface DeleteRecordsDependencies extends Services<'isUpToDate'> {
   readonly clock: Clock
   readonly partitions: Pick<ReplicaManager, 'leader'>
   /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
   readonly isOnlyCompacted: (topic: string, index: number) => boolean
+  /** Whether the topic has deletion protection in this broker's metadata. */
+  readonly isProtected: (topic: string) => boolean
   readonly controller: TrimController
 }
 
@@ -36,10 +39,15 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
   return handler(deleteRecordsApi, async (request, { access }) => {
     const { clock } = dependencies
     const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
-    const allowedTopics = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
+    const authorizedTopics = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
+    // Catch up with the controller, because this broker's metadata may lack a protection that was already acknowledged.
+    const isStale = authorizedTopics.size > 0 && (await dependencies.isUpToDate?.()) === false
+    const allowedTopics = new Set(
+      [...authorizedTopics].filter(({ name }) => !isStale && !dependencies.isProtected(name))
+    )
     const commitWait = untilAllCommitted(
       leadersAwaitingCommit(dependencies, allowedTopics),
-      Math.max(0, request.timeoutMs)
+      Math.max(0, deadlineMs - clock.monotonicMs())
     )
     const uncommittedLeaders = (await commitWait) ?? NO_PARTITIONS
     const trims = trimsOf(dependencies, allowedTopics, uncommittedLeaders)
@@ -69,7 +77,10 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
     const deletions = request.topics.flatMap((topicRequest, topic) => {
       if (allowedTopics.has(topicRequest))
         return topicRequest.partitions.map((partition, position) => deletion(topic, position, partition))
-      topics[topic]?.partitions.push(...topicRequest.partitions.map(unauthorizedResponse))
+      const rejection = isStale ? Errors.REQUEST_TIMED_OUT : Errors.POLICY_VIOLATION
+      const { code: errorCode } = authorizedTopics.has(topicRequest) ? rejection : Errors.TOPIC_AUTHORIZATION_FAILED
+      for (const { partitionIndex } of topicRequest.partitions)
+        topics[topic]?.partitions.push({ partitionIndex, lowWatermark: NO_WATERMARK, errorCode })
       return []
     })
     await runInLockstep(clock, deletions)
@@ -136,10 +147,6 @@ function waitForLogStartReplication(
       }
     })
   })
-}
-
-function unauthorizedResponse({ partitionIndex }: PartitionRequest): PartitionResponse {
-  return { partitionIndex, lowWatermark: NO_WATERMARK, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
 }
 
 function* deleteFromPartition(

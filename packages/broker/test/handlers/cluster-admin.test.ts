@@ -227,6 +227,7 @@ describe('DeleteRecords', () => {
           return (name === 'unknown' ? undefined : partitions.get(index)) ?? 'UNKNOWN_TOPIC_OR_PARTITION'
         }
       },
+      isProtected: () => false,
       isOnlyCompacted: name => name === 'compacted'
     })
     const body = wanted.map(([partitionIndex, offset]) => ({ partitionIndex, offset }))

@@ -131,6 +131,7 @@ test.each([-1, 3])('DeleteRecords to %d includes earlier writes', async offset =
     controller: null as never,
     clock: plane.clock,
     partitions: plane.partitions,
+    isProtected: () => false,
     isOnlyCompacted: () => false
   })
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]

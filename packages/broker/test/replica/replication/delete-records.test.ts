@@ -39,6 +39,7 @@ async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {})
       clock,
       controller: null as never,
       partitions: { leader: () => leader },
+      isProtected: () => false,
       isOnlyCompacted: () => false
     })
     const request = { topics: [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }], timeoutMs: TIMEOUT_MS }
