@@ -35,6 +35,15 @@ export async function confirmChange(
   return false
 }
 
+/**
+ * Whether to ask a question that scripts must never get. A script may inherit a terminal, so any sign of one counts:
+ * a redirected stream, --json, or the variable CI.
+ */
+export function isInteractive({ io, options }: Call<{ readonly yes?: boolean }>): boolean {
+  const isTerminal = io.stdin.isTTY === true && io.stdout.isTty && io.stderr.isTty
+  return isTerminal && !options.yes && !options.json && !io.env['CI']
+}
+
 /** Reads the first line of stdin; on a terminal, prompts without echo. Throws UsageError. */
 export async function readPassword({ stdin, stderr }: Io, question: string): Promise<string> {
   const isTerminal = stdin.isTTY === true

@@ -1,4 +1,6 @@
 // Compares a config with its desired value, and decides whether the edit can delete records.
+
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { ConfigChange, Configs } from '../requests/configs.ts'
 
 export interface ConfigEdit extends ConfigChange {
@@ -32,6 +34,8 @@ export function dataLossWarnings({ name, before, value: after }: ConfigEdit): st
   }
   if (name === 'remote.storage.enable' && before === 'true' && normalizeValue(after ?? '') !== 'true')
     return [`disabling ${name} deletes the records that are only in the object store`]
+  if (name === DELETION_PROTECTION && before === 'true' && normalizeValue(after ?? '') !== 'true')
+    return ['clients can delete the topic and its records again']
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
   if (after === null) return [`the default of ${name} may delete records`]
   return addedPolicies(before, after).map(policy => `${name} ${policy} removes records that are kept now`)

@@ -1,6 +1,10 @@
 // Warns of topic configurations that lose data, or reduce durability or availability.
+
+import { hasDeletionProtection } from '@streambus/protocol'
 import { counted } from '../format.ts'
 import { addedPolicies, dataLossWarnings } from './config-diff.ts'
+
+export const CLEANUP_PAUSE = 'streambus.cleanup.paused.until'
 
 /** Effective values by configuration name. */
 export type EffectiveConfigValues = ReadonlyMap<string, string | null>
@@ -12,7 +16,9 @@ export function configWarnings(
   replicationFactor: number
 ): string[] {
   const isChanged = (name: string): boolean => before === null || before.get(name) !== after.get(name)
-  const warnings = before === null ? [] : topicDataLoss(before, after)
+  const warnings = before === null ? [] : lossCauses(before, after).map(({ warning }) => warning)
+  if (before !== null && hasDeletionProtection(before) && !hasDeletionProtection(after))
+    warnings.push('Deletion protection ends: clients can delete the topic and its records.')
   const minIsr = Number(after.get('min.insync.replicas') ?? Number.NaN)
   if (isChanged('min.insync.replicas') && replicationFactor > 1) {
     const previousMinIsr =
@@ -36,22 +42,49 @@ export function minIsrWarning(minIsr: number, replicationFactor: number): string
   return `Reduced availability: with ${setup}, writes with acks=all fail while any replica is down.`
 }
 
-const DATA_LOSS_BY_CONFIG = {
-  'retention.ms': 'records older than retention.ms will be deleted, whether or not they were consumed',
-  'retention.bytes': 'partitions larger than retention.bytes will lose their oldest records',
-  'remote.storage.enable': 'records that are only in the object store will be deleted'
+/** One reason why a change removes records. */
+export interface LossCause {
+  readonly kind: (typeof DATA_LOSS_BY_CONFIG)[number][0] | 'compaction' | 'deletion' | 'unknown'
+  /** The new value of a retention setting. */
+  readonly limit?: number
+  readonly warning: string
 }
 
-function topicDataLoss(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {
-  const warnings: string[] = []
-  for (const [name, consequence] of Object.entries(DATA_LOSS_BY_CONFIG)) {
+export const TOPIC_DELETION: LossCause = {
+  kind: 'deletion',
+  warning: 'Data loss: all records of the topic, and the offsets that groups have committed for it, are deleted.'
+}
+
+const DATA_LOSS_BY_CONFIG = [
+  ['retention.ms', 'records older than retention.ms will be deleted, whether or not they were consumed'],
+  ['retention.bytes', 'partitions larger than retention.bytes will lose their oldest records'],
+  ['remote.storage.enable', 'records that are only in the object store will be deleted']
+] as const
+
+/** Decides, for the console and the CLI, whether a change of a topic's effective settings removes records. */
+export function lossCauses(current: EffectiveConfigValues, after: EffectiveConfigValues): LossCause[] {
+  // Ending a cleanup pause has the same effect as setting the cleanup policy for the first time.
+  const endsPause = Boolean(current.get(CLEANUP_PAUSE)) && !after.get(CLEANUP_PAUSE)
+  const before = endsPause ? new Map(current).set('cleanup.policy', '') : current
+  const causes: LossCause[] = []
+  for (const [name, consequence] of DATA_LOSS_BY_CONFIG) {
     const edit = { name, before: enforcedValue(before, name), value: enforcedValue(after, name) }
-    if (dataLossWarnings(edit).length > 0) warnings.push(`Data loss: ${consequence}.`)
+    const limit = name.startsWith('retention.') && { limit: Number(edit.value) }
+    if (dataLossWarnings(edit).length > 0) causes.push({ kind: name, ...limit, warning: `Data loss: ${consequence}.` })
   }
-  if (addedPolicies(before.get('cleanup.policy') ?? null, after.get('cleanup.policy') ?? '').includes('compact')) {
-    warnings.push('Data loss: compaction keeps only the latest record of each key. Records without a key are rejected.')
-  }
-  return warnings
+  return [
+    ...causes,
+    ...compactionWarnings(before, after).map((warning): LossCause => ({ kind: 'compaction', warning }))
+  ]
+}
+
+function compactionWarnings(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {
+  const policy = after.get('cleanup.policy') ?? ''
+  if (addedPolicies(before.get('cleanup.policy') ?? null, policy).includes('compact'))
+    return ['Data loss: compaction keeps only the latest record of each key. Records without a key are rejected.']
+  return Object.entries({ 'min.compaction.lag.ms': 'overwritten records', 'delete.retention.ms': 'tombstones' })
+    .filter(([name]) => policy.includes('compact') && Number(after.get(name)) < Number(before.get(name)))
+    .map(([name, records]) => `Data loss: with a lower ${name}, compaction removes ${records} sooner.`)
 }
 
 /** Retention is unlimited (−1) unless the cleanup policy includes `delete`. */

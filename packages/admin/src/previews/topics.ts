@@ -1,5 +1,5 @@
 // Plans the creation, configuration, expansion and deletion of a topic.
-import { deleteTopicsApi } from '@streambus/protocol'
+import { deleteTopicsApi, hasDeletionProtection, protectedTopicMessage } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { counted } from '../format.ts'
@@ -16,7 +16,7 @@ import {
 } from './context.ts'
 import { originalReplicas } from './reassignments.ts'
 import { measure } from './replica-sizes.ts'
-import { configWarnings, type EffectiveConfigValues } from './topic-warnings.ts'
+import { configWarnings, type EffectiveConfigValues, TOPIC_DELETION } from './topic-warnings.ts'
 
 export async function planCreateTopic(context: TaskContext, requestedChange: ChangeOf<'create-topic'>): Promise<Plan> {
   const { topic: name } = requestedChange
@@ -123,14 +123,13 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
   }
   const topic = requireTopic(context, change.topic)
   const { id: topicId, name, partitions } = topic
+  if (hasDeletionProtection(context.topicRules.overridesOf(topic)))
+    throw new ChangeRejected(`POLICY_VIOLATION: ${protectedTopicMessage(name)}.`)
   const partitionsToDelete = partitions.map(({ index, leader }) => ({ topicId, index, leader, copies: 1 }))
   return {
     change,
     differences: [{ name: 'Topic', before: `${name}, ${counted(partitions.length, 'partition')}`, after: null }],
-    warnings: [
-      ...internalWarnings(context, topic),
-      'Data loss: all records of the topic, and the offsets that groups have committed for it, are deleted permanently.'
-    ],
+    warnings: [...internalWarnings(context, topic), TOPIC_DELETION.warning],
     confirmation: name,
     ...(context.isPreview && {
       volume: { action: 'delete', ...(await measure(context.replicaSizes, partitionsToDelete)) }

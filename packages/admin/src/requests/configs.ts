@@ -146,7 +146,7 @@ export type Configs = ReadonlyMap<string, ConfigValue>
 /** Matches replication throttle configs. Reassignment tools manage them, so they are not exported or pruned. */
 export const THROTTLE_CONFIG = /\.replication\.throttled\./
 const DEFAULT_SOURCE = 5
-const RESOURCES_PER_REQUEST = 200
+export const RESOURCES_PER_REQUEST = 200
 
 export function configsOf(
   kind: ConfigKind,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { configWarnings } from '../../src/previews/topic-warnings.ts'
+import { CLEANUP_PAUSE, configWarnings } from '../../src/previews/topic-warnings.ts'
 
 const tiering = (value: string) => new Map([['remote.storage.enable', value]])
 
@@ -8,4 +8,11 @@ test('disabling tiered storage warns of data loss, and enabling it does not', ()
     expect.stringMatching(/^Data loss: .*object store/)
   ])
   expect(configWarnings(tiering('false'), tiering('true'), 3)).toEqual([])
+})
+
+test('ending a cleanup pause warns of data loss, and extending it does not', () => {
+  const paused = (until: string) =>
+    new Map(Object.entries({ 'cleanup.policy': 'delete', 'retention.ms': '1000', [CLEANUP_PAUSE]: until }))
+  expect(configWarnings(paused('1h'), paused(''), 3)).toEqual([expect.stringContaining('records older')])
+  expect(configWarnings(paused('1h'), paused('2h'), 3)).toEqual([])
 })

@@ -10,6 +10,7 @@ import {
   sourceName
 } from '@streambus/admin'
 import { withCluster, withController } from '../cluster.ts'
+import { confirmConfigUpdate, type DataLossOptions } from '../data-loss.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { parseResource, parseSettings, settingText } from '../options/settings.ts'
@@ -43,12 +44,13 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
 }
 
 /** Changes settings of a topic, group or broker, either all of them or none. */
-export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
+export async function configSet(call: Call<DataLossOptions>): Promise<number> {
   const { io, args, options } = call
   const [kind = '', name = '', ...pairs] = args
   const resource = parseResource(kind, name)
   const settings = parseSettings(pairs, 'setting')
   const validateOnly = options.dryRun ?? false
+  if (!(await confirmConfigUpdate(call, { ...resource, changes: settings }))) return ExitCode.failure
   const retention = await withController(call, async cluster => {
     await alterConfigs(cluster, { ...resource, changes: settings }, validateOnly)
     // The change has succeeded, so a failure to describe it is not an error.
@@ -67,12 +69,13 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
   return ExitCode.ok
 }
 
-export async function configDelete(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
+export async function configDelete(call: Call<DataLossOptions>): Promise<number> {
   const { args, options } = call
   const [kind = '', name = '', ...settings] = args
   const resource = parseResource(kind, name)
   const changes = settings.map(setting => ({ name: setting, value: null }))
   const validateOnly = options.dryRun ?? false
+  if (!(await confirmConfigUpdate(call, { ...resource, changes }))) return ExitCode.failure
   await withController(call, cluster => alterConfigs(cluster, { ...resource, changes }, validateOnly))
   const subject = configResourceText(resource)
   const text = `${subject}: ${validateOnly ? 'valid (dry run)' : 'reset to default'}: ${settings.join(', ')}`

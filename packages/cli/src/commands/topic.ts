@@ -11,6 +11,7 @@ import {
 import { check } from '@streambus/client'
 import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
 import { withCluster, withController } from '../cluster.ts'
+import { confirmConfigUpdate, confirmTopicDeletion, type DataLossOptions } from '../data-loss.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, InternalOption } from '../io.ts'
 import { parseSettings, settingText } from '../options/settings.ts'
@@ -110,11 +111,10 @@ function printCreated(
   }
 }
 
-interface TopicAlterOptions {
+interface TopicAlterOptions extends DataLossOptions {
   readonly partitions?: number
   readonly config?: readonly string[]
   readonly deleteConfig?: readonly string[]
-  readonly dryRun?: boolean
 }
 
 /** Changes the settings first, and then adds the partitions. */
@@ -130,10 +130,12 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   if (changes.length === 0 && partitions === undefined) {
     throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
   }
+  const update = { type: ConfigResourceType.topic, name, changes }
+  if (!(await confirmConfigUpdate(call, update))) return ExitCode.failure
   const appliedChanges: string[] = []
   const retention = await withController(call, async cluster => {
     if (changes.length > 0) {
-      await alterConfigs(cluster, { type: ConfigResourceType.topic, name, changes }, validateOnly)
+      await alterConfigs(cluster, update, validateOnly)
       appliedChanges.push(`${changes.length} setting(s)`)
     }
     if (partitions !== undefined) {
@@ -160,8 +162,9 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
 }
 
 /** Deletes the named topics, prints the results, then throws the first error. */
-export async function topicDelete(call: Call<{ readonly ifExists?: boolean }>): Promise<number> {
+export async function topicDelete(call: Call<DataLossOptions & { readonly ifExists?: boolean }>): Promise<number> {
   const { io, args, options } = call
+  if (!(await confirmTopicDeletion(call, args))) return ExitCode.failure
   const responses = await withController(call, cluster => deleteTopics(viaController(cluster), args, options.timeout))
   const isTolerated = (code: number): boolean =>
     options.ifExists === true && code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code
