@@ -43,7 +43,11 @@ export {
 } from './groups/offset-stores.ts'
 export { type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
 export { planReset, type ResetPlan, type ResetRow, type ResetTarget, resetGroup } from './groups/reset-plan.ts'
+export { changesCleanup } from './previews/cleanup-configs.ts'
 export { type ConfigEdit, dataLossWarnings, diffConfig } from './previews/config-diff.ts'
+export type { ProposedChanges } from './previews/data-loss.ts'
+export { dataLossReport } from './previews/data-loss-report.ts'
+export { protectedTopics } from './previews/protected-topics.ts'
 export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
 export {
   alterConfigs,
@@ -53,6 +57,7 @@ export {
   type ConfigResource,
   ConfigResourceType,
   type Configs,
+  type ConfigUpdate,
   configResourceText,
   configsOf,
   configuredGroups,

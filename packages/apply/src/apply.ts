@@ -27,7 +27,7 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
     const existingTopics = await readTopics(target)
     const declaredNames = new Set(topics.map(({ name }) => name))
     await planTopics(plan, topics, existingTopics)
-    planTopicDeletions(
+    await planTopicDeletions(
       plan,
       [...existingTopics.values()].filter(({ name }) => !declaredNames.has(name)),
       file

@@ -13,6 +13,7 @@ import {
   THROTTLE_CONFIG
 } from '@streambus/admin'
 import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -66,6 +67,9 @@ export function editsOf(
     const edit = diffConfig(current, name, value, needsOverride)
     if (edit !== null) edits.push(edit)
   }
+  const isProtectionDeclared = config.has(DELETION_PROTECTION) || defaults.has(DELETION_PROTECTION)
+  if (plan.options.prune === true && !isProtectionDeclared && current.get(DELETION_PROTECTION)?.value === 'true')
+    plan.notes.add(`${DELETION_PROTECTION} is not pruned: to remove it from a topic, set it to false`)
   const undeclaredConfigs = [...current].filter(
     ([name, { isOwn, value }]) =>
       isOwn &&
@@ -73,6 +77,7 @@ export function editsOf(
       !config.has(name) &&
       !defaults.has(name) &&
       name !== neverPruned &&
+      !(name === DELETION_PROTECTION && value === 'true') &&
       !THROTTLE_CONFIG.test(name)
   )
   return [
@@ -112,6 +117,7 @@ export async function planConfigs(
     const locate = (message: string): string => positionOf(desired, message)
     return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLossWarnings) } }]
   })
+  for (const { name, edits } of items) plan.updates.push({ type: ConfigResourceType[kind], name, changes: edits })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
     const responses = await incrementalAlterConfigs(plan.target, updates, validateOnly)

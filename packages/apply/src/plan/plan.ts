@@ -1,5 +1,5 @@
 // A plan: the changes that bring a cluster to the state of a file, and the requests that make them.
-import type { ResourceResult } from '@streambus/admin'
+import type { ConfigUpdate, ResourceResult } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
 import type { Located, Problem } from '../spec.ts'
@@ -60,6 +60,9 @@ export class Plan {
   readonly changingDefaults = new Set<string>()
   /** Changed settings against which the broker validates group settings. The resource is '' for the brokers. */
   readonly changingGroupLimits: { readonly resource: string; readonly name: string }[] = []
+  /** The config changes and topic deletions, from which the CLI estimates the loss of data. */
+  readonly updates: ConfigUpdate[] = []
+  deletedTopics: readonly string[] = []
   /** The number of resources and overrides that only pruning would delete. */
   unlistedCount = 0
   /** Whether pruning has found anything to delete. */

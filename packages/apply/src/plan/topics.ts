@@ -1,7 +1,15 @@
 // Plans the creation, growth, configuration and deletion of topics.
-import { type Configs, configsOf, createPartitions, createTopics, deleteTopics, type Topic } from '@streambus/admin'
+import {
+  type Configs,
+  configsOf,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  protectedTopics,
+  type Topic
+} from '@streambus/admin'
 import { isAuthorized } from '@streambus/admin/acl'
-import { Errors } from '@streambus/protocol'
+import { Errors, protectedTopicMessage } from '@streambus/protocol'
 import type { TopicSpec } from '../spec.ts'
 import { editsOf, planConfigs, positionOf } from './configs.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
@@ -84,7 +92,7 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
 }
 
 /** Never deletes topics that begin with `__` or `_confluent`, which belong to the broker or its tools. */
-export function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): void {
+export async function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): Promise<void> {
   const items = plan.pruned(undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
     const { name, authorizedOperations } = topic
     // Check the permission here, because DeleteTopics has no validateOnly flag.
@@ -92,6 +100,10 @@ export function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[
       plan.errors.push({ at, message: `not authorized to delete topic ${name}` })
     return { name, at, change: { ...change('delete', 'topic', name), warnings: ['all its records are deleted'] } }
   })
+  plan.deletedTopics = items.map(({ name }) => name)
+  const onUnknown = (name: string): void => void plan.notes.add(`cannot check whether topic ${name} is protected`)
+  for (const name of await protectedTopics(plan.target, plan.deletedTopics, onUnknown))
+    plan.errors.push({ at, message: protectedTopicMessage(name) })
   plan.add(items, async batch => {
     const names = batch.map(({ name }) => name)
     const responses = await deleteTopics(plan.target, names)

@@ -30,8 +30,8 @@ const SCHEMA_VALIDATION_OPTIONS = {
 } as const
 
 /**
- * Every topic setting of Kafka 4.3, remote.copy.lag.* of Kafka 4.4, flush.policy, and the settings for schemas and dead
- * letters. Settings that have no effect here are still stored and returned by DescribeConfigs.
+ * Every topic setting of Kafka 4.3, remote.copy.lag.* of Kafka 4.4, flush.policy, and the settings for schemas, dead
+ * letters and deletion protection. Settings that have no effect here are still stored and returned by DescribeConfigs.
  */
 export const TOPIC_SETTINGS = {
   'cleanup.policy': inheritFrom('log.cleanup.policy'),
@@ -139,6 +139,12 @@ export const TOPIC_SETTINGS = {
       { name: 'log.roll.ms', unitMs: 1 },
       { name: 'log.roll.hours', unitMs: HOUR_MS }
     ]
+  ),
+  'streambus.deletion.protection': topicOnly(
+    boolean({
+      default: false,
+      doc: 'Rejects the deletion of the topic, and DeleteRecords, with POLICY_VIOLATION. Retention and compaction still apply.'
+    })
   ),
   'streambus.key.schema.validation': topicOnly(
     oneOf({

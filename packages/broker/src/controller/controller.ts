@@ -18,6 +18,7 @@ import { AutoCreation } from './auto-creation.ts'
 import { isAvailable } from './cluster-commands.ts'
 import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
+import { checkProtection, protectionError } from './deletion-protection.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
@@ -209,9 +210,11 @@ export class Controller {
 
   /** A deleted topic's id is never reused. */
   deleteTopic(topicId: string): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
-    return this.#queue.run(
+    return this.#queue.run<{ readonly errorCode: number }>(
       'delete_topic',
       () => {
+        const violation = protectionError(this.#state.topicById(topicId))
+        if (violation !== null) return { records: [], respond: () => violation }
         const topicExists = this.#state.topicById(topicId) !== undefined
         const errorCode = topicExists ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
         return { records: topicExists ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
@@ -298,7 +301,8 @@ export class Controller {
     // Exclude defaults that the controller itself stored on the topic. AlterConfigs does not reset them, and they
     // become overrides only when a user sets them.
     const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
-    const changes = this.#options.configChanges(alteration, currentConfigs)
+    const requested = this.#options.configChanges(alteration, currentConfigs)
+    const changes = 'errorCode' in requested ? requested : checkProtection(this.#state, alteration, requested)
     if ('errorCode' in changes) return changes
     const records = [...changes]
       .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
@@ -318,6 +322,8 @@ export class Controller {
       return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return apiError('INVALID_CONFIG', problem)
+    const configs = checkProtection(this.#state, topic, topic.configs)
+    if ('errorCode' in configs) return configs
     const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
@@ -328,7 +334,7 @@ export class Controller {
       records: [
         { type: 'topic', name: topic.name, id },
         ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
-        ...this.#newConfigs(topic, replicas)
+        ...this.#newConfigs({ ...topic, configs }, replicas)
       ]
     }
   }

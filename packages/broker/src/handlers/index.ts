@@ -1,4 +1,6 @@
 // Creates all request handlers with the parts of the broker that they need.
+
+import { hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettings } from '../config/topic.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
@@ -108,6 +110,7 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
     offsetForLeaderEpochHandler(services),
     deleteRecordsHandler({
       ...services,
+      isProtected: topic => hasDeletionProtection(services.image.topicByName(topic)?.configs),
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
     })
   ]

@@ -125,12 +125,18 @@ test('defaults are those of Kafka', () => {
   expect(ours).toEqual(KAFKA_DEFAULTS)
 })
 
-test('the topic settings are those of Kafka, flush.policy, and those for schemas and dead letters', () => {
+test('the topic settings are those of Kafka, flush.policy, and those for schemas, dead letters and protection', () => {
   const schemas = ['confluent', 'streambus'].flatMap(owner =>
     ['key', 'value'].map(field => `${owner}.${field}.schema.validation`)
   )
   expect(TOPIC_SETTING_NAMES).toEqual(
-    [...KAFKA_TOPIC_SETTINGS, 'flush.policy', 'errors.deadletterqueue.group.enable', ...schemas].sort()
+    [
+      ...KAFKA_TOPIC_SETTINGS,
+      'flush.policy',
+      'errors.deadletterqueue.group.enable',
+      'streambus.deletion.protection',
+      ...schemas
+    ].sort()
   )
 })
 

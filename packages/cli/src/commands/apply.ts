@@ -4,6 +4,7 @@ import { printable } from '@streambus/admin/format'
 import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { withController } from '../cluster.ts'
+import { printDataLoss } from '../data-loss.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -35,9 +36,10 @@ export async function apply(call: Call<ApplyOptions>): Promise<number> {
       io.stderr.line('nothing was changed')
       return finish(false, ExitCode.failure)
     }
+    const losesData = await printDataLoss(call, cluster, plan)
     if (options.dryRun) return finish(false, ExitCode.ok)
-    const question = `Apply this plan (${summaryOf(changes)})? Deletions cannot be undone.`
-    if (plan.isPruning && options.yes !== true && !(await confirm(io, question))) {
+    const question = `Apply this plan (${summaryOf(changes)})?`
+    if ((plan.isPruning || losesData) && options.yes !== true && !(await confirm(io, question))) {
       io.stderr.line('nothing was changed')
       return finish(false, ExitCode.failure)
     }

@@ -28,7 +28,7 @@ export function defineApply(definition: Definition): void {
     .requiredOption('-f, --file <file>', 'the resource file, or - for standard input')
     .option('--dry-run', 'validate the file and print the plan without changing anything')
     .option('--prune', "also delete what the file's sections do not list")
-    .option('-y, --yes', 'prune without asking for confirmation')
+    .option('-y, --yes', 'do not ask before pruning or removing records')
     .option('--principal <name>', 'with --prune: your principal, if it is not your SASL username')
     .option(...REGISTRY_OPTION)
     .action(lazy(definition, async () => (await import('../commands/apply.ts')).apply))

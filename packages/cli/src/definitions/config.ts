@@ -1,5 +1,5 @@
 // Arguments and help of the `streambus config` commands.
-import { type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
+import { DATA_LOSS_OPTION, type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
 
 const HELP = `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
 means all brokers. Group settings apply to share groups and to the consumer protocol (KIP-848).`
@@ -21,6 +21,7 @@ export function defineConfig(definition: Definition): void {
     .command('set <kind> <name> <setting=value...>')
     .description('change settings')
     .option('--dry-run', 'validate without changing anything')
+    .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/config.ts')).configSet))
     .addHelpText(
       'after',
@@ -31,6 +32,7 @@ export function defineConfig(definition: Definition): void {
     .command('delete <kind> <name> <setting...>')
     .description('reset settings to their defaults')
     .option('--dry-run', 'validate without changing anything')
+    .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/config.ts')).configDelete))
     .addHelpText('after', `${examples([['streambus config delete topic orders retention.ms', '']])}\n\n${HELP}`)
 }

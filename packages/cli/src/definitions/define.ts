@@ -105,3 +105,5 @@ export function withWatch(command: Command): Command {
       integerOption('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
     )
 }
+
+export const DATA_LOSS_OPTION = ['-y, --yes', 'on a terminal, do not ask before records are removed'] as const

@@ -1,6 +1,15 @@
 // Arguments and help of the `streambus topic` commands.
 import type { Command } from 'commander'
-import { collect, type Definition, examples, INTERNAL_OPTION, integerOption, lazy, SETTINGS_HELP } from './define.ts'
+import {
+  collect,
+  DATA_LOSS_OPTION,
+  type Definition,
+  examples,
+  INTERNAL_OPTION,
+  integerOption,
+  lazy,
+  SETTINGS_HELP
+} from './define.ts'
 
 const PARTITIONS_MAX = 100_000
 
@@ -60,8 +69,9 @@ function defineDelete(definition: Definition, topic: Command): void {
     .command('delete <name...>')
     .description('delete topics and all their records')
     .option('--if-exists', 'do not fail if a topic does not exist')
+    .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicDelete))
-    .addHelpText('after', examples([['streambus topic delete orders clicks', 'cannot be undone']]))
+    .addHelpText('after', examples([['streambus topic delete orders clicks', 'on a terminal, prompts first']]))
 }
 
 function defineAlter(definition: Definition, topic: Command): void {
@@ -72,6 +82,7 @@ function defineAlter(definition: Definition, topic: Command): void {
     .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
     .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
     .option('--dry-run', 'validate without changing anything')
+    .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicAlter))
     .addHelpText(
       'after',

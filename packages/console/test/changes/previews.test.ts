@@ -47,6 +47,14 @@ test.each<[AdminChange, string]>([
   expect((await admin.preview(change)).body.warnings).toContainEqual(expect.stringContaining(warning))
 })
 
+test('a protected topic has no deletion preview, and removing the protection has a warning', async () => {
+  await cli(broker, ['topic', 'create', 'ledger', '-c', 'streambus.deletion.protection=true'])
+  const { status, body } = await admin.preview({ kind: 'delete-topic', topic: 'ledger' })
+  expect([status, JSON.stringify(body)]).toEqual([422, expect.stringContaining('is protected from deletion')])
+  const removal = await admin.preview(configure('streambus.deletion.protection', 'false', 'ledger'))
+  expect(removal.body.warnings).toEqual([expect.stringContaining('Deletion protection ends')])
+})
+
 test('longer retention has no warning', async () => {
   expect((await admin.preview(configure('retention.ms', '-1'))).body).toMatchObject({
     differences: [{ name: 'retention.ms', before: '604800000 (default)', after: '-1' }],

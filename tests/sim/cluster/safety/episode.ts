@@ -58,6 +58,7 @@ function operatorSteps({ cluster, random, model, operator, topic }: Scene): Step
     [2, 'configs', () => operator.setMinIsr(topic)],
     [1, 'configs', () => operator.setClusterMinIsr()],
     [2, 'configs', () => operator.setFlushPolicy(topic)],
+    [3, 'protection', () => operator.protect(topic)],
     [1, 'membership', () => operator.join()],
     [2, 'membership', () => operator.leave(random.pick(cluster.ids))]
   ]

@@ -7,6 +7,7 @@ import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION, metadataLevelOf } from '../parts.ts'
 import type { Context } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
+import { Protection } from './protection.ts'
 import { drawTiering } from './store-faults.ts'
 import { Tasks } from './tasks.ts'
 
@@ -19,6 +20,7 @@ const OVERLAPPING_MAX = 3
 export class Operator {
   readonly #context: Context
   readonly #admin: Admin
+  readonly #protection: Protection
   readonly #deletedIds: string[] = []
   readonly tasks = new Tasks()
   #topicCount = 0
@@ -29,6 +31,7 @@ export class Operator {
   constructor(context: Context) {
     this.#context = context
     this.#admin = new Admin(context.cluster.session())
+    this.#protection = new Protection(context, this.#admin)
   }
 
   createTopic(): void {
@@ -48,7 +51,7 @@ export class Operator {
       topic.isDeleted = true
       for (const ledger of topic.partitions)
         ledger.isAbandoned = this.#context.oracle.historyOf(ledger).isAbandoned = true
-      const error = await this.#admin.deleteTopic(ref)
+      const error = await this.#protection.deleteTopic(ref)
       holds(error === 'NONE', 'REJECTED', () => `the deletion of ${ref.name} is rejected with ${error}`)
       this.#context.model.topics.delete(ref.id)
       this.#deletedIds.push(ref.id)
@@ -117,6 +120,10 @@ export class Operator {
       oracle.historyOf(ledger).isUncleanAllowed ||= type === 'unclean'
       cluster.trace.add(`${type} election: ${await this.#admin.elect(ledger, type)}`)
     })
+  }
+
+  protect(topic: TopicModel): void {
+    this.#startAlone(topic, 'protect topic', '', () => this.#protection.protectAndCheck(topic))
   }
 
   raiseVersion(): void {

@@ -25,6 +25,7 @@ export const FEATURES = [
   'consumers',
   'topics',
   'configs',
+  'protection',
   'membership',
   'old-version',
   'restore'

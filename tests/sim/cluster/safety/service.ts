@@ -6,6 +6,7 @@ import { readReplica } from '../../../safety/read-replica.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
+import { isProtected } from './protection.ts'
 import type { Workload } from './workload.ts'
 
 /** Checks are retried, because backoffs, retransmissions and preferred leader elections continue after a fault. */
@@ -75,7 +76,9 @@ async function writeProblem({ cluster, model, oracle, plan }: Context, workload:
 }
 
 /** Checks that DeleteRecords completes promptly, even for a retry that has nothing left to delete. */
-async function deletionProblem({ cluster, oracle, plan }: Context, ledger: PartitionLedger): Promise<string | null> {
+async function deletionProblem(context: Context, ledger: PartitionLedger): Promise<string | null> {
+  if (isProtected(context, ledger.topic)) return null
+  const { cluster, oracle, plan } = context
   const history = oracle.historyOf(ledger)
   const { endOffset, label } = history
   const { restarts } = oracle.traffic
