@@ -23,7 +23,10 @@ const SEGMENTS_PER_CHECK_MAX = 100
  */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
 
-export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
+export interface RetentionLimits extends Pick<LogConfig, 'retentionBytes' | 'retentionMs'> {
+  /** True for the local retention of a tiered log, which a future timestamp must not delay (KAFKA-20609). */
+  readonly isLocal?: boolean
+}
 
 /** The lower of two retention limits. A negative limit means unlimited. Returns −1 if both are unlimited. */
 export function shorterLimit(a: number, b: number): number {
@@ -140,16 +143,20 @@ export function countExpired(input: RetentionInput): number {
     const isBelowStart = segment.endOffset <= input.logStartOffset && isWorthRolling
     // As in Kafka, a segment is deleted only if the remaining log still has at least retention.bytes.
     const exceedsSize = config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
-    if (!isBelowStart && !exceedsSize && !isTooOld(segment, input)) break
+    if (!isBelowStart && !exceedsSize && !isTooOld(segment, segments[count + 1], input)) break
     excessBytes -= segment.sizeBytes
     count++
   }
   return count
 }
 
-function isTooOld(segment: RetainedSegment, input: RetentionInput): boolean {
+function isTooOld(segment: RetainedSegment, next: RetainedSegment | undefined, input: RetentionInput): boolean {
   if (input.config.retentionMs < 0) return false
-  const newestTimestampMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.writtenMs
+  let newestTimestampMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.writtenMs
+  if (input.config.isLocal === true && newestTimestampMs > (next?.createdMs ?? input.nowMs)) {
+    // Use the time of the roll, or of the last append. A follower knows only when it created its active segment.
+    newestTimestampMs = next?.createdMs ?? Math.max(segment.lastAppendMs ?? -1, segment.createdMs)
+  }
   return (
     input.nowMs - newestTimestampMs + skippedSinceAppend(input.skips, segment.lastAppendMs, newestTimestampMs) >
     input.config.retentionMs

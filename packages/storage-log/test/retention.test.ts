@@ -203,3 +203,16 @@ test('a segment rolls when segment.ms has elapsed, and not before', () => {
   append(log, { timestamps: [1601] })
   expect(log.segmentCount).toBe(3)
 })
+
+test('a future timestamp delays total retention, but not the local retention of a tiered log', () => {
+  const segments = [0, 1].map(index => {
+    const times = { maxTimestampMs: HOUR_MS, createdMs: index * 100, writtenMs: 0, lastAppendMs: index * 100 + 50 }
+    return { baseOffset: index, endOffset: index + 1, sizeBytes: 1, ...times }
+  })
+  const countAt = (nowMs: number, isLocal: boolean): number => {
+    const config = { retentionMs: 1_000, retentionBytes: -1, isLocal }
+    return countExpired({ segments, config, logStartOffset: 0, deletableEndOffset: 2, nowMs })
+  }
+  expect([1_100, 1_101, 1_151].map(nowMs => countAt(nowMs, true))).toEqual([0, 1, 2])
+  expect(countAt(HOUR_MS, false)).toBe(0)
+})
