@@ -90,17 +90,22 @@ export type RemoteStatus = KnownStatus | { readonly url: string; readonly unknow
 
 type StatusField = readonly [name: string, value: string]
 
-/** Resolves with null, and skips the admin port, if no reachable broker reports a `remote.storage.url`. */
+/** Resolves with null, and skips the admin port, if no broker has a `remote.storage.url` and no topic is tiered. */
 export type RemoteStatusReader = (cluster: ClusterClient, state: ClusterState) => Promise<RemoteStatus | null>
 
 export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader {
   // Cache each broker's response, so that --watch does not repeat a request that the ACLs deny.
   const urls = new Map<number, string>()
-  return async (cluster, { brokers, unreachable }) => {
+  let isTiered: boolean | undefined
+  return async (cluster, { brokers, unreachable, partitions }) => {
     const uncachedBrokers = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
     await Promise.allSettled(uncachedBrokers.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
     const url = [...urls.values()].find(each => each !== '')
-    return url === undefined ? null : readStatus(call, cluster, url)
+    if (url !== undefined) return readStatus(call, cluster, url)
+    // A restored cluster that was started without the setting cannot read its tiered records.
+    const [id] = urls.keys()
+    if (id !== undefined) isTiered ??= await hasTieredTopic(cluster, id, partitions).catch(() => undefined)
+    return isTiered === true ? readStatus(call, cluster, 'unknown') : null
   }
 }
 
@@ -126,6 +131,20 @@ async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === STORE_URL_SETTING)?.value ?? ''
 }
 
+async function hasTieredTopic(
+  cluster: ClusterClient,
+  id: number,
+  partitions: ClusterState['partitions']
+): Promise<boolean> {
+  const resources = Array.from(new Set(partitions.map(({ topic }) => topic)), resourceName => ({
+    resourceType: ConfigResourceType.topic,
+    resourceName,
+    configurationKeys: ['remote.storage.enable']
+  }))
+  const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources })
+  return results.some(({ configs }) => configs.some(({ value }) => value?.toLowerCase() === 'true'))
+}
+
 export function remoteStatusFields(status: RemoteStatus | null): StatusField[] {
   if (status === null) return []
   const store: StatusField = ['object store', status.url]
@@ -148,7 +167,7 @@ export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
   const findings = Array.from(
     Map.groupBy(failingBrokers, ({ state }) => state),
     ([state, brokers]): ClusterFinding => ({
-      problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} cannot use the object store (${state})`,
+      problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} ${state === 'unreadable' ? 'cannot read all tiered records' : `cannot use the object store (${state})`}`,
       wayOut: printable(brokers[0]?.problem ?? 'the broker log has the cause (event remote_store_unusable)')
     })
   )

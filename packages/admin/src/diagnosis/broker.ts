@@ -59,6 +59,10 @@ const TEXTS = {
   'coordinator-unavailable': ['Broker # cannot serve some of its groups', 'Look for groups_not_loaded in its log.'],
   'access-not-enforced': ['Broker # does not enforce access control', 'Configure it like the other brokers.'],
   'remote-store-unavailable': ['The object store is unavailable', 'Run `streambus doctor` to see the store’s error.'],
+  'tiered-records-unreadable': [
+    'Tiered records cannot be read',
+    'Run `streambus doctor` to see the segment and its repair.'
+  ],
   'backup-overdue': ['The continuous backup is overdue', 'Look for backup_cut_failed in the active controller’s log.'],
   'metadata-version-unsafe': ['metadata.version is too low', 'Raise it with `streambus feature set`.']
 } as const
@@ -76,6 +80,7 @@ const CHECK_CAUSES: Readonly<Record<string, readonly [cause: Cause, isCritical?:
   'access warning': ['access-not-enforced'],
   'cluster warning': ['metadata-version-unsafe'],
   'remote degraded': ['remote-store-unavailable'],
+  'tiered degraded': ['tiered-records-unreadable', true],
   'remote warning': ['backup-overdue']
 }
 

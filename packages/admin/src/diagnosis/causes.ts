@@ -101,6 +101,7 @@ const HOLD_SECONDS: Readonly<Record<string, number>> = {
   'clock-skew': 20,
   'replica-lagging': 20,
   'remote-store-unavailable': 20,
+  'tiered-records-unreadable': 20,
   'queue-jobs-failing': 30,
   'under-replicated': 30,
   'coordinator-unavailable': 30,

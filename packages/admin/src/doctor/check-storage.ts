@@ -222,7 +222,7 @@ export function checkRemote({ admin }: DoctorFacts): Finding[] {
   return remote.value === null ? [] : checkStoreProbes(remote.value)
 }
 
-function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Finding[] {
+function checkStoreProbes({ url, segments = 0, brokers, missingBrokers }: RemoteFacts): Finding[] {
   const findings = [...Map.groupBy(brokers, ({ state, problem }) => `${state} ${problem}`).values()].map(group => {
     const { state, problem } = group[0] as RemoteFacts['brokers'][number]
     const brokerNames = brokerListText(group.map(({ id }) => id))
@@ -230,8 +230,10 @@ function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Findin
     if (state === 'checking')
       return skipped(STORE_CHECK, `the probe of ${brokerNames} has not finished`, 'run doctor again')
     const message = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
-    // Only a warning: the cluster metadata keeps the store's id even if `remote.storage.url` was removed on purpose.
-    if (state === 'unconfigured') return warning(STORE_CHECK, message, 'set remote.storage.url and restart the broker')
+    if (state === 'unreadable') return failed(STORE_CHECK, message, 'repair it; a broker checks again within a minute')
+    // Without remote segments it is only a warning, because `remote.storage.url` may have been removed on purpose.
+    if (state === 'unconfigured')
+      return (segments > 0 ? failed : warning)(STORE_CHECK, message, 'set remote.storage.url and restart the broker')
     return failed(STORE_CHECK, message, STORE_REMEDY)
   })
   if (missingBrokers.length === 0) return findings

@@ -94,6 +94,8 @@ export interface AdminFacts {
 export interface RemoteFacts {
   /** The object store's URL; null if the ACLs hide it. */
   readonly url: string | null
+  /** The number of remote segments. */
+  readonly segments?: number
   readonly brokers: readonly { readonly id: number; readonly state: string; readonly problem: string | null }[]
   readonly missingBrokers: readonly number[]
 }

@@ -22,7 +22,7 @@ export interface RequestCounts {
 }
 
 export interface StoreView {
-  /** `usable`, `checking`, `unconfigured`, or the kind of the StoreError that the last check failed with. */
+  /** `usable`, `checking`, `unconfigured`, `unreadable`, or the kind of the StoreError of the last check. */
   readonly state: string
   /** Null if the broker has no store URL, or the ACLs hide it from the caller. */
   readonly url: string | null
@@ -93,6 +93,14 @@ export const UNCONFIGURED: StoreView = {
   backupIntervalMs: null,
   cacheBytes: 0,
   requests: []
+}
+
+/** A store that passes its check has the state `unreadable` while a remote segment has a problem. */
+export function withUnreadable<View extends Pick<StoreView, 'state' | 'problem'>>(
+  view: View,
+  problem: string | null
+): View {
+  return problem === null || view.problem !== null ? view : { ...view, state: 'unreadable', problem }
 }
 
 /** Null if neither this broker nor the cluster's metadata has an object store. */

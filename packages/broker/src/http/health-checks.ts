@@ -51,7 +51,7 @@ export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
   ]
 }
 
-/** Runs the checks that do not write to the disk. The object store's problems have the name `remote`. */
+/** Runs the checks that do not write to the disk. The object store's problems are named `remote` or `tiered`. */
 export async function passiveChecks(sources: Omit<HealthSources, 'heap'>): Promise<(CheckResult & { name: string })[]> {
   const checks = brokerChecks({ ...sources, heap: heapUsage }).filter(({ name }) => name !== 'storage')
   const results = await Promise.all(checks.map(async check => ({ name: check.name, ...(await check.run()) })))
@@ -206,7 +206,7 @@ const BACKUP_ABANDONED_MS = 24 * 3_600_000
  */
 export function remoteProblems(
   view: Pick<BrokerView, 'remote' | 'cluster' | 'brokerId' | 'startedWallMs'>
-): CheckResult[] {
+): (CheckResult & { readonly name?: string })[] {
   const remote = view.remote()
   if (remote === null) return []
   const { state, problem, backupIntervalMs } = remote.store()
@@ -216,6 +216,8 @@ export function remoteProblems(
     if (remote.size().segments > 0) return [{ state: 'degraded', message }]
     return ageMs !== null && ageMs < BACKUP_ABANDONED_MS ? [{ state: 'warning', message }] : []
   }
+  if (state === 'unreadable')
+    return [{ name: 'tiered', state: 'degraded', message: 'tiered records cannot be read. Run `streambus doctor`' }]
   if (problem !== null) {
     const message = `the object store is unusable (${state}): uploads, cuts and remote reads fail. See the broker log`
     return [{ state: 'degraded', message }]

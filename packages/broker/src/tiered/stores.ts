@@ -1,10 +1,13 @@
 // Opens the cluster's object store and verifies its owner. Also opens the stores that the cluster was restored from.
 import type { Prng } from '@streambus/base'
 import {
+  CUTS_PREFIX,
+  encodeOwner,
   type ObjectStore,
   type OpenStore,
   type Owner,
   readOwner,
+  SEGMENTS_PREFIX,
   StoreError,
   writeOwner
 } from '@streambus/tiered-storage'
@@ -29,6 +32,8 @@ export interface VerifiedStore {
 
 export interface StoresOptions extends StaleCopyOptions {
   readonly url: string
+  /** `remote.storage.origin.url`, where restored segments are looked for first. */
+  readonly originUrl?: string
   /** The cluster id, which is available here before a new cluster's metadata has it. */
   readonly clusterId: string
   readonly openStore: OpenStore
@@ -122,7 +127,8 @@ export class Stores {
   async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
     if (origin === undefined) return read((await this.#checkOwner()).store)
     const errors: StoreError[] = []
-    for (const url of urlsOf(origin)) {
+    const { originUrl = '' } = this.#options
+    for (const url of new Set([...(originUrl === '' ? [] : [originUrl]), ...urlsOf(origin)])) {
       try {
         return await read(await this.open(url))
       } catch (error) {
@@ -149,7 +155,7 @@ export class Stores {
   async #verifyOwner(): Promise<VerifiedStore> {
     const { controller, clusterId, isActiveController } = this.#options
     const store = await this.open()
-    const owner = (await readOwner(store)) ?? (await this.#claim(store))
+    const owner = await this.#readOrClaim(store)
     this.#unwrittenId = undefined
     const { storeId } = owner
     const currentId = controller.image.remote.store?.storeId
@@ -161,6 +167,25 @@ export class Stores {
     if (!store.url.startsWith('file:')) return { store, storeId }
     this.#wasMounted = true
     return { store: mountedStore(store, storeId, () => this.#expireOwnerCheck()), storeId }
+  }
+
+  /** If `cluster.json` is missing or corrupt and the store cannot be claimed, the error has the file's content. */
+  async #readOrClaim(store: ObjectStore): Promise<Owner> {
+    const { controller, clusterId } = this.#options
+    const failWithRepair = (cause: StoreError): never => {
+      const storeId = controller.image.remote.store?.storeId
+      if (storeId === undefined) throw cause
+      const content = encodeOwner({ clusterId, storeId }).toString().trim()
+      const repair = `If this is the cluster's store and only cluster.json is lost, write that object again: ${content}`
+      throw new StoreError(cause.kind, `${cause.message}. ${repair}`, { cause })
+    }
+    const owner = await readOwner(store).catch((error: StoreError) =>
+      error.kind === 'corrupt' ? failWithRepair(error) : Promise.reject(error)
+    )
+    if (owner !== null) return owner
+    return this.#wasMounted || hasOwnSegments(controller.image)
+      ? this.#claim(store).catch(failWithRepair)
+      : this.#claim(store)
   }
 
   #expireOwnerCheck(): void {
@@ -175,6 +200,7 @@ export class Stores {
     const { controller, prng, clusterId } = this.#options
     if (this.#wasMounted) throw notMountedError(store)
     let storeId = controller.image.remote.store?.storeId
+    if (storeId === undefined && this.#options.isActiveController()) await requireUnused(store)
     if (storeId === undefined || storeId !== this.#unwrittenId) {
       storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
       await this.#commitStoreId(store, storeId)
@@ -196,6 +222,17 @@ export class Stores {
     const rejection = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
     if (image.remote.store?.storeId !== storeId)
       throw new UnclaimedStore('unavailable', `${url} was not claimed: ${rejection?.errorMessage ?? 'retrying'}`)
+  }
+}
+
+/** Rejects if another cluster has lost its `cluster.json` here. A new owner's collector would delete all its data. */
+async function requireUnused(store: ObjectStore): Promise<void> {
+  for (const prefix of [CUTS_PREFIX, SEGMENTS_PREFIX]) {
+    for await (const { key } of store.list(prefix))
+      throw new StoreError(
+        'misconfigured',
+        `${store.url} has objects of another cluster, such as ${key}. Use an unused prefix`
+      )
   }
 }
 

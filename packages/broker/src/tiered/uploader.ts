@@ -3,6 +3,7 @@
 import { BufferPool, skippedMs } from '@streambus/base'
 import { runSliced, Sleeper } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
+import { type StoreError, segmentKey } from '@streambus/tiered-storage'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
@@ -11,6 +12,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
+import type { SuspectSegment } from './segment-check.ts'
 import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
 import type { VerifiedStore } from './stores.ts'
 import { TransferQueue } from './transfer-queue.ts'
@@ -27,6 +29,7 @@ export interface UploaderOptions extends TransferHost {
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<ReplicaManager, 'leaderships'>
   readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
+  readonly suspectSegment: SuspectSegment
   readonly settings: () => ConfigValues
   readonly retentionNowMs: () => number
 }
@@ -175,7 +178,10 @@ export class Uploader {
     const segment = this.#firstWithOrigin(leadership, replica.remote)
     if (segment === undefined || leadership.endedBy !== null) return false
     this.#chargeRateLimit(segment.sizeBytes)
-    await copySegment(this.#options, store, replica, segment)
+    await copySegment(this.#options, store, replica, segment).catch((error: StoreError) => {
+      this.#options.suspectSegment(segmentKey(replica, segment), error.kind)
+      throw error
+    })
     onStored()
     const change = { kind: 'copied', storeId: store.storeId, offset: segment.baseOffset + 1 } as const
     if ((await this.#commits.commit(leadership, () => change)) !== 'NONE') return false

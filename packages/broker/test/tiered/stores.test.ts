@@ -102,3 +102,11 @@ test.for([false, true])('a put fails if the store is unmounted during it; remoun
   })
   await expect(store.put('packs/a', [Buffer.from('a')])).rejects.toThrow(/mount/i)
 })
+
+test.for(['cuts/1', 'segments/1'])('a new cluster rejects a prefix with %s but no cluster.json', async key => {
+  const store = new SimStore(nodeClock)
+  store.objects.set(`${URL}/${key}`, Buffer.from('x'))
+  const controller = { image: { clusterId: 'c', remote: { store: null, all: () => [] } } } as never
+  const { stores } = controllerWith({ segments: [] }, { controller, openStore: async url => store.open(url) })
+  await expect(stores.own()).rejects.toThrow('has objects of another cluster')
+})

@@ -52,7 +52,7 @@ export function backendOf(url: string | null): string {
 function setStoreGauges(cells: Cells, remote: RemoteView, startedWallMs: number): void {
   const { url, state, cacheBytes, backupIntervalMs } = remote.store()
   const backend = backendOf(url)
-  cells.remoteStoreUsable.child(backend).set(state === 'usable' ? 1 : 0)
+  cells.remoteStoreUsable.child(backend).set(state === 'usable' || state === 'unreadable' ? 1 : 0)
   if (url !== null) cells.remoteCacheSize.child(backend).set(cacheBytes)
   if (backupIntervalMs === null || backupIntervalMs === 0) return
   cells.backupInterval.child(backend).set(backupIntervalMs / 1000)

@@ -1,11 +1,12 @@
 // Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
 import type { StoreRequest } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
-import { versionProblem } from '../../cluster-view/remote-view.ts'
+import { versionProblem, withUnreadable } from '../../cluster-view/remote-view.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import { RemoteMonitor } from '../../observability/metrics/remote.ts'
 import { ContinuousBackup } from '../../tiered/backup/continuous-backup.ts'
 import { RemoteReader } from '../../tiered/remote-reader.ts'
+import { SegmentCheck } from '../../tiered/segment-check.ts'
 import { StoreCheck } from '../../tiered/store-check.ts'
 import { Stores } from '../../tiered/stores.ts'
 import { uploadLagOf } from '../../tiered/upload-lag.ts'
@@ -32,19 +33,28 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   const stores = new Stores({
     ...context,
     url,
+    originUrl: config.values['remote.storage.origin.url'],
     openStore: storeUrl => open(storeUrl, { onRequest }),
     versionProblem: () => versionProblem(context.controller.image.protocolVersion)
   })
+  const segmentCheck = new SegmentCheck({ image: context.controller.image, stores, clock })
+  const { suspect: suspectSegment } = segmentCheck
   const reader = new RemoteReader({
     stores,
-    probe,
+    probe: {
+      cacheRead: isHit => probe.cacheRead(isHit),
+      downloadFailed(partition, key, error) {
+        probe.downloadFailed(partition, key, error)
+        suspectSegment(key, error.kind)
+      }
+    },
     clock,
     bytesMax: config.values['remote.fetch.cache.bytes'],
     bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
   })
-  const uploader = new Uploader({ ...context, stores, probe })
+  const uploader = new Uploader({ ...context, stores, probe, suspectSegment })
   const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
-  const backup = new ContinuousBackup({ ...context, stores, probe })
+  const backup = new ContinuousBackup({ ...context, stores, probe, suspectSegment })
   context.peers.serve(backup.services())
   return {
     stores,
@@ -52,7 +62,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     uploader,
     source: {
       store: () => ({
-        ...probe.view,
+        ...withUnreadable(probe.view, segmentCheck.problem),
         backupIntervalMs: settings()['remote.backup.interval.ms'],
         cacheBytes: reader.cachedBytes
       }),
@@ -61,11 +71,13 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     check: () => storeCheck.atStartup(),
     start() {
       storeCheck.start()
+      segmentCheck.start()
       uploader.start()
       backup.start()
     },
     stop() {
       storeCheck.stop()
+      segmentCheck.stop()
       uploader.stop()
       backup.stop()
       reader.stop()

@@ -6,6 +6,7 @@ import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { RemoteProbe } from '../remote-probe.ts'
+import type { SuspectSegment } from '../segment-check.ts'
 import type { VerifiedStore } from '../stores.ts'
 import type { BackupRpcs } from './backup-source.ts'
 
@@ -23,6 +24,7 @@ export interface ControllerTerm extends VerifiedStore {
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: RemoteProbe
+  readonly suspectSegment: SuspectSegment
   readonly settings: () => ConfigValues
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly controller: Pick<Commands, 'image' | 'execute'>
