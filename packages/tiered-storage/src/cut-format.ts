@@ -6,6 +6,7 @@
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
 import { Packr } from 'msgpackr'
 import { CUTS_PREFIX, PACKS_PREFIX } from './keys.ts'
+import { leasedCutKey } from './lease.ts'
 import { type ObjectStore, StoreError } from './object-store.ts'
 
 /** A byte range of a backup object with whole batches of one partition. At most 64 MiB, unless it is one batch. */
@@ -47,6 +48,8 @@ export interface CutTopic {
   readonly name: string
   readonly topicId: string
   readonly segmentBytes: number
+  /** True if the topic's records are left out. Each partition is then empty, and starts at its end offset. */
+  readonly isExcluded?: boolean
   readonly partitions: readonly CutPartition[]
 }
 
@@ -111,12 +114,19 @@ export function isPackKey(key: string): boolean {
 
 /** Lists the restore points by number and Raft term, so clock skew cannot reorder them. Rejects with StoreError. */
 export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
+  return (await listCutsAndLeases(store)).cuts
+}
+
+/** Like `listCuts`, and also lists the keys of the leases. */
+export async function listCutsAndLeases(store: ObjectStore): Promise<{ cuts: ListedCut[]; leaseKeys: string[] }> {
   const cuts: ListedCut[] = []
+  const leaseKeys: string[] = []
   for await (const { key } of store.list(CUTS_PREFIX)) {
     const match = CUT_KEY.exec(key)
     if (match !== null) cuts.push({ key, sequence: Number(match[1]), term: Number(match[2]), atMs: Number(match[3]) })
+    else if (leasedCutKey(key) !== null) leaseKeys.push(key)
   }
-  return cuts
+  return { cuts, leaseKeys }
 }
 
 /** Downloads an extent and verifies its CRC. Rejects with StoreError. */
@@ -176,9 +186,7 @@ export function* decodeCutInSteps(bytes: Uint8Array): Generator<void, Cut> {
 }
 
 function* valuesOf({ clusterId, storeId, atMs, brokerIds, metadata, topics }: Cut): Generator {
-  const topicHeaders = topics.map(({ name, topicId, segmentBytes, partitions }) => {
-    return { name, topicId, segmentBytes, partitionCount: partitions.length }
-  })
+  const topicHeaders = topics.map(({ partitions, ...topic }) => ({ ...topic, partitionCount: partitions.length }))
   yield { clusterId, storeId, atMs, brokerIds, metadataBytes: metadata.length, topics: topicHeaders } satisfies Head
   for (let position = 0; position < metadata.length; position += METADATA_BYTES_PER_FRAME)
     yield Buffer.from(metadata.subarray(position, position + METADATA_BYTES_PER_FRAME))

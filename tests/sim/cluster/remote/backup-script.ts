@@ -1,4 +1,5 @@
 // Helpers for scripts with the continuous backup.
+import { leasedCutKey } from '@streambus/tiered-storage'
 import type { PartitionRef } from '../../../safety/session.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
@@ -13,7 +14,8 @@ export async function nextCut(cluster: SimCluster, timeoutMs = 45_000): Promise<
   const sinceMs = cluster.newProcess().wallMs()
   const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
   await cluster.until(() => (isTaken() ? null : 'there is no new cut'), timeoutMs)
-  return new StoredCut(cluster.store, STORE_URL, keysOf(cluster, 'cuts/').at(-1) ?? '')
+  const key = keysOf(cluster, 'cuts/').findLast(each => leasedCutKey(each) === null)
+  return new StoredCut(cluster.store, STORE_URL, key ?? '')
 }
 
 export function activeController(cluster: SimCluster): number {

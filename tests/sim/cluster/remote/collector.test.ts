@@ -98,6 +98,8 @@ test('a large prefix is listed rarely, and its trimmed segments are deleted rega
       await orders.write('abcde')
       await orders.uploaded('0-2 2-4')
       const [trimmed = ''] = keysOf(cluster, 'segments/')
+      // The claim of the prefix has listed it too.
+      cluster.store.requests.length = 0
       for (let count = 0; count < 20_000; count++) plant(cluster, `segments/other/${count}`)
       await cluster.sleep(MINUTE_MS)
       await cluster.admin.deleteRecords(orders, 2)
@@ -284,3 +286,25 @@ test("a controller that is paused during a listing deletes none of its successor
     store.faultOf = () => null
     expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
   }))
+
+test("a daily cut keeps a deleted topic's objects, also while the backup is off, until the setting is removed", () =>
+  withCollector(
+    async cluster => {
+      const set = async (name: string, value: string) =>
+        expect(await cluster.admin.setConfig(null, name, value)).toBe('NONE')
+      const orders = await TieredPartition.create(cluster, [1, 2])
+      await orders.write('abcde')
+      await orders.uploaded('0-2 2-4')
+      await set('remote.backup.interval.ms', '2000')
+      await nextCut(cluster)
+      const daily = storedCuts(cluster.store, STORE_URL)[0]!
+      await cluster.admin.deleteTopic(orders.topic)
+      await gone(cluster, [(await nextCut(cluster)).key])
+      await set('remote.backup.interval.ms', '0')
+      await cluster.sleep(30_000)
+      expect(daily.values(orders)).toHaveLength(5)
+      await set('remote.backup.daily.cuts', '0')
+      await gone(cluster, [daily.key, ...keysOf(cluster, 'segments/'), ...keysOf(cluster, 'packs/')])
+    },
+    { 'remote.backup.daily.cuts': '1', 'remote.backup.interval.ms': '0', 'remote.backup.retention.ms': '5000' }
+  ))

@@ -319,7 +319,9 @@ test('a broker that stalls during the hold delays commits for at most two second
     const ledger = new PartitionLedger(await createPartition(cluster, 'orders', [controller]), false)
     const producer = new TransactionalProducer(cluster.session(), 'a')
     await producer.write(ledger, 1)
-    const slow = cluster.ids.find(id => id !== controller) ?? -1
+    // The stalled broker never begins its hold, so it must not coordinate `a`, which hashes to partition 2.
+    const coordinator = cluster.image.topicByName('__transaction_state')?.partitions[2]?.leader
+    const slow = cluster.ids.find(id => id !== controller && id !== coordinator) ?? -1
     await createPartition(cluster, 'slow', [slow])
     await nextCut(cluster)
     const { hold } = cluster.machine(slow).running!.coordinators.transactions

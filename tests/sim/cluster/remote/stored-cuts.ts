@@ -9,7 +9,14 @@ import {
   readRecords,
   walkBatches
 } from '@streambus/protocol/records'
-import { type Cut, type CutPartition, decodeCut, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import {
+  type Cut,
+  type CutPartition,
+  decodeCut,
+  leasedCutKey,
+  segmentKey,
+  verifySegmentObject
+} from '@streambus/tiered-storage'
 import type { ReadRecord, ReplicaView } from '../../../safety/read-replica.ts'
 import { labelOf, type PartitionRef } from '../../../safety/session.ts'
 import type { SimStore } from '../../kit/sim-store.ts'
@@ -18,7 +25,10 @@ import { RecordCodec, RemoteTable } from '../parts.ts'
 
 /** Oldest first. */
 export function storedCuts(store: SimStore, url: string): StoredCut[] {
-  return store.keys(url, 'cuts/').map(key => new StoredCut(store, url, key))
+  return store
+    .keys(url, 'cuts/')
+    .filter(key => leasedCutKey(key) === null)
+    .map(key => new StoredCut(store, url, key))
 }
 
 /** Every method throws Violation if an object is missing or corrupt, or the cut breaks a rule of its format. */

@@ -19,6 +19,7 @@ import { type RemoteLog, type RemoteSegment, segmentIndexAt } from '../../metada
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 import type { Cutter } from './cutter.ts'
+import { Leases, longLivedCuts } from './kept-cuts.ts'
 import { isInRuns } from './segment-runs.ts'
 
 /**
@@ -39,6 +40,7 @@ export class StoreGarbageCollector {
   readonly #cutter: Cutter
   readonly #segments: UnlistedSegments
   readonly #packListings: ListingSchedule
+  readonly #leases: Leases
   readonly #graceUntilMs: number
 
   constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter) {
@@ -47,6 +49,7 @@ export class StoreGarbageCollector {
     this.#cutter = cutter
     this.#segments = new UnlistedSegments(term)
     this.#packListings = new ListingSchedule(term.clock)
+    this.#leases = new Leases(term.clock)
     this.#graceUntilMs = term.clock.monotonicMs() + GRACE_MS
   }
 
@@ -58,10 +61,17 @@ export class StoreGarbageCollector {
     if (this.#packListings.isDue) await this.#listPacks()
     // Decide this before listing the restore points, so that the listing includes a previous controller's late PUT.
     const mayDelete = catalog.hasOwnCut || clock.monotonicMs() >= this.#graceUntilMs
-    const lateKeys = await catalog.refresh()
+    // A restore may lease the newest restore point after the listing, so only earlier ones expire in this pass.
+    const newestKey = catalog.cuts.at(-1)?.key ?? ''
+    const { lateKeys, leaseKeys } = await catalog.refresh()
+    const leases = this.#leases.update(leaseKeys)
     const corruptKeys = await catalog.readAll()
     if (!mayDelete) return
-    const expiredKeys = [...lateKeys, ...((await this.#expireAll()) ?? this.#expiredKeys(corruptKeys))]
+    const keptKeys = new Set([...leases.cutKeys, ...this.#longLivedKeys(corruptKeys)])
+    const expiredCutKeys =
+      (keptKeys.size === 0 ? await this.#expireAll() : null) ??
+      this.#expiredKeys(corruptKeys).filter(key => key < newestKey && !keptKeys.has(key))
+    const expiredKeys = [...lateKeys, ...expiredCutKeys, ...leases.expiredKeys]
     await this.#delete(new Map(expiredKeys.map(key => [key, 0])), key => catalog.remove([key]))
     const retainedCorruptKey = corruptKeys.find(key => !expiredKeys.includes(key))
     if (retainedCorruptKey !== undefined)
@@ -88,6 +98,13 @@ export class StoreGarbageCollector {
     const rejection = await recordCutExpiry(controller, storeId, lastCutMs)
     if (rejection !== null) throw new Error(`the expiry of the last cut was not recorded: ${rejection.errorMessage}`)
     return keys
+  }
+
+  /** The daily and weekly restore points. A corrupt one is not kept, because it stops garbage collection. */
+  #longLivedKeys(corruptKeys: readonly string[]): string[] {
+    const { 'remote.backup.daily.cuts': daily, 'remote.backup.weekly.cuts': weekly } = this.#term.settings()
+    const cuts = this.#catalog.cuts.filter(({ key }) => !corruptKeys.includes(key))
+    return longLivedCuts(cuts, { daily, weekly }).map(({ key }) => key)
   }
 
   #expiredKeys(corruptKeys: readonly string[]): string[] {
@@ -184,14 +201,28 @@ class UnlistedSegments {
     const { clock, store } = this.#term
     await slicedResult(clock, this.#findDropped(), SLICE_MS)
     if (!this.#listings.isDue) return
+    const foundSegments = new Set<RemoteSegment>()
     let count = 0
     for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
       count++
       const segment = parseSegmentKey(key)
-      if (segment !== null && this.#committedSegmentFor(segment)?.nonce !== segment.nonce)
-        this.sizes.set(key, sizeBytes)
+      if (segment === null) continue
+      const committed = this.#committedSegmentFor(segment)
+      if (committed?.nonce !== segment.nonce) this.sizes.set(key, sizeBytes)
+      else if (sizeBytes >= committed.sizeBytes + committed.indexBytes) foundSegments.add(committed)
     }
     this.#listings.scheduleNext(count)
+    await slicedResult(clock, this.#reportMissing(foundSegments), SLICE_MS)
+  }
+
+  /** Reports the segments that were committed before the listing, and that are missing or truncated in it. */
+  *#reportMissing(foundSegments: ReadonlySet<RemoteSegment>): Generator<void, void> {
+    for (const { log, ...partition } of this.#logs) {
+      for (const segment of log.segments)
+        if (segment.origin === undefined && !foundSegments.has(segment))
+          this.#term.suspectSegment(segmentKey(partition, segment), 'not-found')
+      yield
+    }
   }
 
   /**

@@ -5,7 +5,7 @@ import {
   type Cut,
   decodeCutInSteps,
   type ListedCut,
-  listCuts,
+  listCutsAndLeases,
   type PartitionId,
   StoreError
 } from '@streambus/tiered-storage'
@@ -86,19 +86,19 @@ export class CutCatalog {
   }
 
   /**
-   * Lists the restore points in the store. Resolves with the keys of those that an earlier controller stored late, and
-   * that sort before this term's newest. They must be deleted, because garbage collection never protected their
-   * objects. Rejects with StoreError.
+   * Lists the restore points and leases in the store. `lateKeys` are the restore points that an earlier controller
+   * stored late, and that sort before this term's newest. They must be deleted, because garbage collection never
+   * protected their objects. Rejects with StoreError.
    */
-  async refresh(): Promise<string[]> {
+  async refresh(): Promise<{ readonly lateKeys: string[]; readonly leaseKeys: string[] }> {
     const previousCuts = this.cuts
-    const listedCuts = await listCuts(this.#term.store)
+    const { cuts: listedCuts, leaseKeys } = await listCutsAndLeases(this.#term.store)
     const keys = new Set(listedCuts.map(({ key }) => key))
     this.remove(previousCuts.map(({ key }) => key).filter(key => !keys.has(key)))
     const newestKey = this.hasOwnCut ? (this.cuts.at(-1)?.key ?? '') : ''
     const newCuts = listedCuts.filter(({ key }) => !this.#entries.has(key))
     for (const cut of newCuts) if (cut.key > newestKey) this.#addStored(cut)
-    return newCuts.map(({ key }) => key).filter(key => key < newestKey)
+    return { lateKeys: newCuts.map(({ key }) => key).filter(key => key < newestKey), leaseKeys }
   }
 
   /** Downloads the newest restore point. Null if missing or corrupt, forcing a full upload. Rejects with StoreError. */
