@@ -1,14 +1,16 @@
-// Checks the settings of tiered topics against the state of the cluster, when the controller changes them.
+// Checks the settings of tiered topics and backups against the state of the cluster, when the controller changes them.
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { ConfigValues } from '../config/schema.ts'
-import { topicValues } from '../config/topic.ts'
+import { isExcludedFromBackup, topicValues } from '../config/topic.ts'
 import { tieringProblem } from '../config/topic-tiering.ts'
 import type { ConfigAlteration } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
+import { metadataLevelOf, REMOTE_STORAGE_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 
 const ENABLE_SETTING = 'remote.storage.enable'
+const BACKUP_SETTING = 'streambus.backup.enable'
+const LONG_LIVED_SETTINGS = ['remote.backup.daily.cuts', 'remote.backup.weekly.cuts']
 const NO_STORE = 'there is no object store: set remote.storage.url on all brokers'
 
 type Configs = ReadonlyMap<string, string>
@@ -24,6 +26,16 @@ export class TieringPolicy {
 
   /** Returns why the new or existing topic `name` cannot have these config overrides, or null if it can. */
   topicProblem(name: string, configs: Configs): string | null {
+    return this.#backupProblem(name, configs) ?? this.#tieringProblem(name, configs)
+  }
+
+  #backupProblem(name: string, configs: Configs): string | null {
+    if (isInternal(name) && isExcludedFromBackup(configs))
+      return `${name} is internal and cannot be left out of backups`
+    return configs.has(BACKUP_SETTING) ? this.#versionProblem(BACKUP_SETTING, TOPIC_RECOVERY_VERSION) : null
+  }
+
+  #tieringProblem(name: string, configs: Configs): string | null {
     const currentConfigs = this.#image.topicByName(name)?.configs
     if (!configs.has(ENABLE_SETTING) && currentConfigs?.has(ENABLE_SETTING) !== true) return null
     const values = topicValues(configs, this.#settings())
@@ -45,14 +57,21 @@ export class TieringPolicy {
   }
 
   #enableProblem(name: string): string | null {
-    if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) return `${name} is internal and cannot be tiered`
+    if (isInternal(name)) return `${name} is internal and cannot be tiered`
     if (this.#settings()['remote.storage.url'] === '') return `${ENABLE_SETTING} is true, but ${NO_STORE}`
-    if (this.#image.protocolVersion >= REMOTE_STORAGE_VERSION) return null
-    const level = metadataLevelOf(REMOTE_STORAGE_VERSION)
-    return `${ENABLE_SETTING} requires metadata.version ${level}: upgrade all brokers, then raise the version`
+    return this.#versionProblem(ENABLE_SETTING, REMOTE_STORAGE_VERSION)
+  }
+
+  #versionProblem(setting: string, version: number): string | null {
+    if (this.#image.protocolVersion >= version) return null
+    const level = metadataLevelOf(version)
+    return `${setting} requires metadata.version ${level}: upgrade all brokers, then raise the version`
   }
 
   #brokerProblem(changes: ReadonlyMap<string, string | null>): string | null {
+    const longLived = LONG_LIVED_SETTINGS.find(name => typeof changes.get(name) === 'string')
+    const versionProblem = longLived === undefined ? null : this.#versionProblem(longLived, TOPIC_RECOVERY_VERSION)
+    if (versionProblem !== null) return versionProblem
     const settingName = 'remote.log.storage.system.enable'
     if (changes.get(settingName)?.trim().toLowerCase() === 'true' && this.#settings()['remote.storage.url'] === '')
       return `${settingName} is true, but ${NO_STORE}`
@@ -67,4 +86,8 @@ export class TieringPolicy {
     }
     return null
   }
+}
+
+function isInternal(topic: string): boolean {
+  return INTERNAL_TOPICS.has(topic) || topic === SCHEMAS_TOPIC
 }

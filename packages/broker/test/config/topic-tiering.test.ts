@@ -73,3 +73,12 @@ test('a copy lag that follows an unlimited local retention does not stop the upl
 test('a broker whose static default is compaction does not compact a tiered topic', () => {
   expect(topicSettings(tiered(), { ...BROKER, 'log.cleanup.policy': ['compact'] }).isCompacted).toBe(false)
 })
+
+test('the backup settings need metadata.version 29, and internal topics are never excluded', () => {
+  const excluded = new Map([['streambus.backup.enable', 'FALSE']])
+  expect(policy().topicProblem('t', excluded)).toContain('requires metadata.version 29')
+  expect(policy({}, 4).topicProblem('t', excluded)).toBeNull()
+  expect(policy({}, 4).topicProblem('_schemas', excluded)).toContain('is internal')
+  const daily = new Map([['remote.backup.daily.cuts', '7']])
+  expect(policy().alterationProblem({ resource: 'broker' } as never, daily)).toContain('requires metadata.version 29')
+})

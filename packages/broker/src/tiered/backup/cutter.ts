@@ -5,6 +5,7 @@ import { slicedResult } from '@streambus/base/scheduling'
 import {
   type Cut,
   type CutPartition,
+  type CutTopic,
   cutKey,
   encodeCutInSteps,
   type ListedCut,
@@ -19,7 +20,13 @@ import { PackRecycler, type PackUsage } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
-import { type CutEnds, type PartitionSnapshot, type PartitionWithEnd, readEnds } from './read-ends.ts'
+import {
+  type CutEnds,
+  type ExcludedPartition,
+  type PartitionSnapshot,
+  type PartitionWithEnd,
+  readEnds
+} from './read-ends.ts'
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
 /** An attempt starts no upload round after this time, so its reads end while the logs are protected from cleanup. */
@@ -45,6 +52,8 @@ export class Cutter {
   #backups: Map<string, PartitionBackup[]> | null = null
   /** The restore point being stored. A failed PUT may still take effect, so retries write the same object. */
   #pendingCut: PendingCut | null = null
+  /** The end offsets in the previous restore point, by topic id and partition index. */
+  #lastEnds: ReadonlyMap<string, readonly number[]> = new Map()
   #segments: SegmentRuns | null = null
   /** The keys of the data objects that are being uploaded. */
   readonly uploadingKeys = new Set<string>()
@@ -105,7 +114,11 @@ export class Cutter {
 
   async #runAttempt(): Promise<number> {
     const term = this.#term
-    this.#backups ??= backupsOf(await this.#catalog.readNewest())
+    if (this.#backups === null) {
+      const { topics = [] } = (await this.#catalog.readNewest()) ?? {}
+      this.#backups = backupsOf(topics)
+      this.#lastEnds = endsOf(topics)
+    }
     this.#pendingCut ??= await this.#prepare().finally(() => {
       this.#segments = null
     })
@@ -142,6 +155,7 @@ export class Cutter {
       )
     )
     const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
+    this.#lastEnds = endsOf(cut.topics)
     const name = { sequence: this.#catalog.nextSequence, term: term.number, atMs: cut.atMs }
     const listedCut = { ...name, key: cutKey(name) }
     const parts = await slicedResult(clock, encodeCutInSteps(cut), SLICE_MS)
@@ -251,22 +265,36 @@ export class Cutter {
     })
   }
 
-  *#cutOf({ atMs, brokerIds, records, partitions }: CutEnds): Generator<void, Cut> {
-    const { image, storeId, settingsOf } = this.#term
-    const topics = Array.from(
+  *#cutOf({ atMs, brokerIds, records, partitions, excluded }: CutEnds): Generator<void, Cut> {
+    const { image, storeId } = this.#term
+    const topics = [
+      ...this.#topicsOf(partitions, each => this.#cutPartitionOf(each)),
+      ...this.#topicsOf(excluded, each => this.#emptyPartitionOf(each)).map(topic => ({ ...topic, isExcluded: true }))
+    ]
+    yield
+    const metadata = yield* new RecordCodec().encodeInSteps(records)
+    return { clusterId: image.clusterId, storeId, atMs, brokerIds, metadata, topics }
+  }
+
+  #topicsOf<T extends PartitionSnapshot>(
+    partitions: readonly T[],
+    entryOf: (partition: T) => CutPartition
+  ): CutTopic[] {
+    return Array.from(
       Map.groupBy(partitions, ({ topic }) => topic),
       ([topic, topicPartitions]) => ({
         name: topic.name,
         topicId: topic.id,
-        segmentBytes: settingsOf(topic).log.segmentBytes,
-        partitions: topicPartitions
-          .toSorted((a, b) => a.index - b.index)
-          .map(partition => this.#cutPartitionOf(partition))
+        segmentBytes: this.#term.settingsOf(topic).log.segmentBytes,
+        partitions: topicPartitions.toSorted((a, b) => a.index - b.index).map(entryOf)
       })
     )
-    yield
-    const metadata = yield* new RecordCodec().encodeInSteps(records)
-    return { clusterId: image.clusterId, storeId, atMs, brokerIds, metadata, topics }
+  }
+
+  /** The restored log starts at the end offset, so that no group's committed offset refers to a new record. */
+  #emptyPartitionOf({ topicId, index, leaderEpoch, end }: ExcludedPartition): CutPartition {
+    const endOffset = end?.endOffset ?? this.#lastEnds.get(topicId)?.[index] ?? 0
+    return { startOffset: endOffset, endOffset, leaderEpoch, extents: [] }
   }
 
   #cutPartitionOf(partition: PartitionWithEnd): CutPartition {
@@ -285,8 +313,13 @@ interface PlannedRange {
   nextOffset: number
 }
 
-function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {
-  const topics = cut?.topics ?? []
+function endsOf(topics: readonly CutTopic[]): Map<string, number[]> {
+  return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.map(({ endOffset }) => endOffset)]))
+}
+
+/** An excluded topic has no backup state, so it is uploaded in full once it is included again. */
+function backupsOf(allTopics: readonly CutTopic[]): Map<string, PartitionBackup[]> {
+  const topics = allTopics.filter(({ isExcluded }) => isExcluded !== true)
   return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.map(each => new PartitionBackup(each))]))
 }
 

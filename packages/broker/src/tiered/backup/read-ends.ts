@@ -2,6 +2,7 @@
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
 import { waitAtMost } from '@streambus/base/scheduling'
+import { isExcludedFromBackup } from '../../config/topic.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
@@ -13,10 +14,14 @@ import type { PartitionBackup } from './partition-backup.ts'
 /** The timeout for checking a leader. A slower broker would pause transaction commits for too long. */
 const PING_TIMEOUT_MS = 1_000
 const PARTITIONS_PER_RPC = 2_000
+/** The backup state of an excluded partition, whose retention need not wait for an upload. */
+const NOTHING_TO_UPLOAD = { keptOffset: Number.MAX_SAFE_INTEGER, leaderEpoch: -1 }
 
 /** A partition as the metadata had it at one moment. */
 export interface PartitionSnapshot extends PartitionLeader<TopicImage> {
   readonly uncleanEpoch: number
+  /** Whether the backup leaves out the topic's records. */
+  readonly isExcluded: boolean
   readonly remote: RemoteLog | undefined
 }
 
@@ -24,12 +29,18 @@ export interface PartitionWithEnd extends PartitionSnapshot {
   readonly end: PartitionEnd
 }
 
+/** A partition whose records are left out. It has no `end` while it has no leader. */
+export interface ExcludedPartition extends PartitionSnapshot {
+  readonly end?: PartitionEnd
+}
+
 export interface CutEnds {
   readonly atMs: number
   readonly brokerIds: readonly number[]
   readonly records: readonly MetadataRecord[]
-  /** All partitions except those of `__transaction_state`, because no transaction is open after a restore. */
+  /** The partitions to upload. Omits `__transaction_state`, because no transaction is open after a restore. */
   readonly partitions: readonly PartitionWithEnd[]
+  readonly excluded: readonly ExcludedPartition[]
 }
 
 export interface ReadEndsOptions {
@@ -45,7 +56,11 @@ type PendingCommits = ReadonlyMap<string, readonly PendingCommit[]>
 
 /** Rejects if a partition has no leader or a leader does not respond, so that commits are not paused needlessly. */
 export async function checkLeaders({ image, clock, call }: ControllerTerm): Promise<void> {
-  const leaders = new Set(partitionsOf(image).map(({ leaderId }) => leaderId))
+  const leaders = new Set(
+    partitionsOf(image)
+      .filter(hasLeader)
+      .map(({ leaderId }) => leaderId)
+  )
   await allSettled(
     Array.from(leaders, async leader => {
       if ((await waitAtMost(clock, PING_TIMEOUT_MS, call(leader, 'pinEnds', '', []))) === undefined)
@@ -59,12 +74,13 @@ export async function readEnds(options: ReadEndsOptions): Promise<CutEnds> {
   const { term } = options
   const atMs = Math.floor(term.clock.wallMs())
   const { metadata, ends } = await takeCut(cutRequests(options), partitionsOf(term.image))
-  return { atMs, ...metadata, partitions: ends }
+  const excluded = [...metadata.excluded, ...ends.filter(({ isExcluded }) => isExcluded)]
+  return { atMs, ...metadata, partitions: ends.filter(({ isExcluded }) => !isExcluded), excluded }
 }
 
 function cutRequests(
   options: ReadEndsOptions
-): CutRequests<PartitionSnapshot, PartitionWithEnd, Pick<CutEnds, 'records' | 'brokerIds'>> {
+): CutRequests<PartitionSnapshot, PartitionWithEnd, Pick<CutEnds, 'records' | 'brokerIds' | 'excluded'>> {
   const { term, attemptId } = options
   const { image, clock, call } = term
   const timeoutError = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
@@ -94,11 +110,13 @@ function cutRequests(
     },
     async readMetadata() {
       if (isReleased) throw timeoutError
-      const records = [...image.records()]
       const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
       const partitions = partitionsOf(image)
+      const excludedIds = new Set(partitions.filter(({ isExcluded }) => isExcluded).map(({ topicId }) => topicId))
+      const records = image.records().filter(each => each.type !== 'remote-log' || !excludedIds.has(each.topicId))
+      const excluded = partitions.filter(partition => !hasLeader(partition))
       options.onMetadata()
-      return { metadata: { records, brokerIds }, partitions }
+      return { metadata: { records, brokerIds, excluded }, partitions: partitions.filter(hasLeader) }
     },
     async currentTopics() {
       await term.confirm()
@@ -129,7 +147,7 @@ async function pinEnds(
   const queryOf = (partition: PartitionSnapshot): EndQuery => {
     const { topic, index, leaderEpoch } = partition
     const committingProducerIds = pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
-    const { keptOffset, leaderEpoch: lastEpoch } = backupOf(partition)
+    const { keptOffset, leaderEpoch: lastEpoch } = partition.isExcluded ? NOTHING_TO_UPLOAD : backupOf(partition)
     return { topicId: topic.id, index, leaderEpoch, committingProducerIds, keptOffset, lastEpoch }
   }
   const requests: Promise<PartitionWithEnd[]>[] = []
@@ -145,16 +163,22 @@ async function pinEnds(
   return (await Promise.all(requests)).flat()
 }
 
-/** Throws if a partition has no leader. */
+function hasLeader({ leaderId }: PartitionSnapshot): boolean {
+  return leaderId >= 0
+}
+
+/** Throws if a partition whose records are backed up has no leader. */
 function partitionsOf(image: MetadataImage): PartitionSnapshot[] {
   const partitions = Array.from(image.topics()).flatMap(topic =>
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
       const remote = image.remote.logOf(topic.id, index)
-      return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, remote }
+      const isExcluded = isExcludedFromBackup(topic.configs)
+      return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, remote, isExcluded }
     })
   )
-  const [first, ...others] = partitions.filter(({ leaderId }) => leaderId < 0)
+  const [first, ...others] = partitions.filter(partition => !hasLeader(partition) && !partition.isExcluded)
   if (first === undefined) return partitions
   const subject = others.length === 0 ? `${nameOf(first)} has` : `${nameOf(first)} and ${others.length} more have`
-  throw new Error(`${subject} no leader: start a broker that has a replica, or delete the topic`)
+  const remedy = 'start a broker that has a replica, delete the topic, or set streambus.backup.enable=false on it'
+  throw new Error(`${subject} no leader: ${remedy}`)
 }
