@@ -78,7 +78,7 @@ test('wrong arguments and a prefix without a cluster are usage errors', async ()
     [[], 'requires target directories'],
     [[...target, '--at', 'cut-4-1'], 'does not exist'],
     [[...target, '--at', '2025-01-01'], 'is before every cut'],
-    [[...target, '--verify'], 'writes nothing'],
+    [[...target, '--verify'], 'restores nothing'],
     [[...target, '--drop-user', 'ann'], 'has no user ann'],
     [['--list', '--at', '1h'], '--at cannot be combined']
   ] as const)

@@ -21,7 +21,9 @@ export interface CopiedMetadata {
    * Reads the remote logs, and whether the broker used an object store. Null if the directories were written by a
    * release that predates cluster support.
    */
-  readRemote(directories: readonly string[]): Promise<{ hadStore: boolean; logs: readonly PartitionRemoteLog[] } | null>
+  readRemote(
+    directories: readonly string[]
+  ): Promise<{ hadStore: boolean; logs: readonly PartitionRemoteLog[]; excludedTopics?: readonly string[] } | null>
   /** Adds `url` to each segment's `origin`, the list of object stores that may contain the segment. */
   withOrigin(logs: readonly PartitionRemoteLog[], url: string): readonly PartitionRemoteLog[]
   readonly urlsOf: UrlsOfOrigin

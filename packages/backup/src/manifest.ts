@@ -24,6 +24,8 @@ export interface BrokerManifest extends ManifestBase {
   }[]
   /** Partitions whose older records are only in the object store; undefined if there are none. */
   readonly tieredPartitions?: readonly string[]
+  /** Topics whose records are left out; undefined if there are none. */
+  readonly excludedTopics?: readonly string[]
 }
 
 /** Version 2: the metadata and the batches of a whole cluster. Checksums are CRC-32. */
@@ -37,6 +39,8 @@ export interface SavedTopic {
   readonly name: string
   readonly topicId: string
   readonly segmentBytes: number
+  /** True if the topic's records are left out of the backup. */
+  readonly isExcluded?: boolean
   /** Ordered by partition index. */
   readonly partitions: readonly SavedPartition[]
 }

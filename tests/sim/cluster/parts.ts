@@ -4,6 +4,7 @@
 import '../../../packages/broker/src/server/wiring/remote.ts'
 import '@streambus/schema-registry'
 
+export { withLeasedCut } from '../../../packages/backup/src/bucket/leased-cut.ts'
 export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'

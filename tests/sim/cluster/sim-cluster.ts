@@ -41,6 +41,7 @@ export interface SimClusterOptions {
   /** The number of brokers. Their ids start at 1. */
   readonly brokers: number
   readonly seed?: number
+  readonly wallStartMs?: number
   readonly settings?: Readonly<Record<string, string>>
   /** Upper bounds of the latency of the network and of an fsync. Default: 1. */
   readonly delayMsMax?: number
@@ -80,6 +81,7 @@ export class SimCluster {
     this.random = new Random(seed)
     this.diskMsMax = diskMsMax
     const timeline = new Timeline(this.random.fork('ties'))
+    timeline.wallStartMs = options.wallStartMs ?? timeline.wallStartMs
     this.#timeline = timeline
     this.trace = new Trace(timeline, linesMax)
     this.tcp = new SimTcp(

@@ -31,7 +31,7 @@ export class ProcessClock implements Clock {
   }
 
   wallMs(): number {
-    return 1_700_000_000_000 + this.#timeline.nowMs
+    return this.#timeline.wallStartMs + this.#timeline.nowMs
   }
 
   after(delayMs: number, run: () => void): Timer {

@@ -13,6 +13,8 @@ interface Event {
 
 /** A heap of pending events. One step is one event; nothing happens between steps. */
 export class Timeline {
+  /** The wall-clock time at which the simulation begins. */
+  wallStartMs = 1_700_000_000_000
   readonly #tieBreaker: Random | null
   readonly #heap: Event[] = []
   #order = 0

@@ -1,7 +1,7 @@
 // Reconciles the remote logs in a broker's restored metadata with its local logs, and with the objects that the store
 // still has.
 import fs from 'node:fs'
-import type { PartitionRemoteLog } from '@streambus/tiered-storage'
+import { type PartitionRemoteLog, readOwner, SEGMENTS_PREFIX } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { BackupUsageError } from '../errors.ts'
 import type { CopiedMetadata, OnBytes } from '../host.ts'
@@ -29,6 +29,8 @@ export interface ReconciledRemoteLogs {
 /** Resolves with the canonical URL. Rejects with BackupUsageError unless the store belongs to this cluster. */
 export function requireStoreOf(url: string, clusterId: string): Promise<string> {
   return withStore(url, async store => {
+    // Accept a store that has lost its cluster.json. Each segment is looked up by its unique key later.
+    if ((await readOwner(store)) === null) for await (const _ of store.list(SEGMENTS_PREFIX)) return store.url
     const owner = await requireOwner(store)
     if (owner.clusterId === clusterId) return store.url
     throw new BackupUsageError(`${store.url} belongs to cluster ${owner.clusterId}, and the backup to ${clusterId}`)

@@ -6,7 +6,8 @@ import { clusterIdOf } from '../log-directories.ts'
 import { type BrokerManifest, writeManifest } from '../manifest.ts'
 import { makePrivate, requireDiskSpace, requireOutside } from '../target-directory.ts'
 import { LogsCopy, verifyLogDirs } from './copy-logs.ts'
-import { tieredPartitionsIn } from './tiered-copy.ts'
+import { emptyPartition } from './excluded-topics.ts'
+import { omissionsOf } from './tiered-copy.ts'
 import { cutTransactions } from './transaction-cut.ts'
 
 export interface BrokerBackupOptions extends TaskHost {
@@ -41,10 +42,12 @@ export async function backupBroker(
     const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
     cut?.abortOpenTransactions(() => onBytes(0))
     const logDirs = directoryPairs.map(({ from, to }) => ({ name: path.basename(to), path: from }))
-    const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
+    const omissions = await omissionsOf(targets, `${target}/scratch`, metadata)
     const clusterId = clusterIdOf(directories[0] as string) ?? ''
-    const tieredFields = tieredPartitions.length > 0 && { tieredPartitions }
-    const manifest = { createdAt, clusterId, ...totals, logDirs, ...tieredFields }
+    let { bytes } = totals
+    for (const partition of copy.partitions)
+      if (omissions.excludedTopics?.includes(partition.topic)) bytes -= emptyPartition(partition, clock)
+    const manifest = { createdAt, clusterId, ...totals, bytes, logDirs, ...omissions }
     writeManifest(target, manifest)
     return { manifest, damage }
   })

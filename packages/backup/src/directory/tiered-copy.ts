@@ -10,20 +10,28 @@ import { nameOfLog } from '../restore/saved-cluster.ts'
 /** The value of --remote-storage-url that restores only the local segments. */
 export const NO_STORE = 'none'
 
-/** The partitions with remote segments. Reads a scratch copy, because opening the metadata log may change its files. */
-export async function tieredPartitionsIn(
+/**
+ * The partitions with remote segments, and the topics to leave out. Reads a scratch copy, because opening the metadata
+ * log may change its files.
+ */
+export async function omissionsOf(
   directories: readonly string[],
   scratchDirectory: string,
   metadata: CopiedMetadata
-): Promise<string[]> {
+): Promise<Pick<BrokerManifest, 'tieredPartitions' | 'excludedTopics'>> {
   const logDir = directories.find(directory => fs.existsSync(`${directory}/${METADATA_DIRECTORY}`))
-  if (logDir === undefined) return []
+  if (logDir === undefined) return {}
   try {
     for (const name of fs.readdirSync(logDir).filter(each => each === METADATA_DIRECTORY || each.startsWith('meta.')))
       fs.cpSync(`${logDir}/${name}`, `${scratchDirectory}/${name}`, { recursive: true })
     const remoteMetadata = await readRemote([scratchDirectory], metadata)
     const names = (remoteMetadata?.logs ?? []).filter(({ log }) => log.segments.length > 0).map(nameOfLog)
-    return names.filter(name => directories.some(directory => fs.existsSync(`${directory}/${name}`)))
+    const tieredPartitions = names.filter(name => directories.some(directory => fs.existsSync(`${directory}/${name}`)))
+    const { excludedTopics = [] } = remoteMetadata ?? {}
+    return {
+      ...(tieredPartitions.length > 0 && { tieredPartitions }),
+      ...(excludedTopics.length > 0 && { excludedTopics })
+    }
   } finally {
     fs.rmSync(scratchDirectory, { recursive: true, force: true })
   }

@@ -55,8 +55,9 @@ export class Copier {
   async targets(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
     const targets = await mapConcurrently([...groupByLeader(partitions)], async ([leaderId, leaderPartitions]) => {
       const bounds = await this.#options.source.bounds(leaderId, leaderPartitions)
-      return bounds.map(({ logStartOffset, highWatermark }, index): CopyTarget => {
+      return bounds.map(({ highWatermark, ...log }, index): CopyTarget => {
         const partition = leaderPartitions[index] as SourcePartition
+        const logStartOffset = partition.topic.isExcluded ? highWatermark : log.logStartOffset
         const copy = this.#copyOf(partition)
         const isOutOfRange = copy.nextOffset <= logStartOffset || copy.nextOffset > highWatermark
         if (isOutOfRange || logStartOffset < copy.startOffset) copy.restartAt(logStartOffset)

@@ -95,10 +95,11 @@ async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promis
   return { metadata, atMs, targets }
 }
 
+/** Omits the offline partitions of excluded topics, which must not prevent a backup. */
 function partitionsOf({ topics }: ClusterMetadata): SourcePartition[] {
-  return topics.flatMap(topic =>
-    topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader }))
-  )
+  return topics
+    .flatMap(topic => topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader })))
+    .filter(({ topic, leaderId }) => leaderId >= 0 || !topic.isExcluded)
 }
 
 /** No transaction is open after a restore, so the coordinators' state is not copied. */

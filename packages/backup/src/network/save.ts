@@ -28,10 +28,11 @@ export async function saveCluster(options: CutOptions): Promise<ClusterManifest>
   }
   disk.syncDirectory(directory)
   replaceWhole(disk, `${backup}/${METADATA_FILE}`, metadata.records)
-  const topics = metadata.topics.map(({ name, topicId, segmentBytes, partitions }) => ({
+  const topics = metadata.topics.map(({ name, topicId, segmentBytes, isExcluded, partitions }) => ({
     name,
     topicId,
     segmentBytes,
+    ...(isExcluded && { isExcluded }),
     partitions: partitions.map(({ leaderEpoch }, index) =>
       manifestEntryOf(copies.get(partitionPath(backup, topicId, index)), leaderEpoch)
     )

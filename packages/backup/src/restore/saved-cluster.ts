@@ -8,6 +8,8 @@ export interface SavedLog extends Omit<SavedPartition, 'checksum'> {
   readonly topicId: string
   readonly index: number
   readonly segmentBytes: number
+  /** True if the topic's records are left out of the backup. */
+  readonly isExcluded?: boolean
   /** The producers whose committed transaction has no marker in this log yet. A restore writes the markers. */
   readonly unmarkedProducerIds?: readonly number[]
 }

@@ -89,6 +89,7 @@ export class ModelCluster implements BackupSource {
       const topics = [...Map.groupBy(this.#partitions, ({ name }) => name)].map(([name, partitions], at) => ({
         name,
         topicId: Buffer.alloc(16, at + 1).toString('base64url'),
+        isExcluded: false,
         isCompacted: !PLAIN.includes(name),
         deleteRetentionMs: this.#deleteRetentionMs,
         segmentBytes: 2_000,

@@ -140,6 +140,12 @@ export const TOPIC_SETTINGS = {
       { name: 'log.roll.hours', unitMs: HOUR_MS }
     ]
   ),
+  'streambus.backup.enable': topicOnly(
+    boolean({
+      default: true,
+      doc: "false: the continuous backup and `streambus backup` leave out this topic's records, and a restore creates it empty."
+    })
+  ),
   'streambus.key.schema.validation': topicOnly(
     oneOf({
       ...SCHEMA_VALIDATION_OPTIONS,

@@ -20,7 +20,7 @@ export function tieringOf(values: TopicValues): TieringSettings | null {
   if (!values['remote.storage.enable'] || values['remote.log.copy.disable']) return null
   const [copyLagMs, copyLagBytes] = [copyLag(values, 'ms'), copyLag(values, 'bytes')]
   return {
-    local: { retentionMs: localLimit(values, 'ms'), retentionBytes: localLimit(values, 'bytes') },
+    local: { retentionMs: localLimit(values, 'ms'), retentionBytes: localLimit(values, 'bytes'), isLocal: true },
     copyLagMs: Number.isFinite(Math.min(copyLagMs, copyLagBytes)) ? copyLagMs : 0,
     copyLagBytes
   }

@@ -52,6 +52,11 @@ export interface TopicConfigProblem {
   readonly message: string
 }
 
+/** Whether backups leave out the records of a topic with these settings. */
+export function isExcludedFromBackup(configs: ReadonlyMap<string, string>): boolean {
+  return configs.get('streambus.backup.enable')?.trim().toLowerCase() === 'false'
+}
+
 /** Which replicas of a topic may lead; see ElectionRule. */
 export function electionRule(
   configs: ReadonlyMap<string, string>,

@@ -4,7 +4,7 @@ import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors, exportMetadataApi } from '@streambus/protocol'
 import { isLoggableSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'
-import { topicSettings } from '../config/topic.ts'
+import { isExcludedFromBackup, topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
@@ -34,7 +34,8 @@ export function exportMetadataHandler(
       const { isCompacted, log } = topicSettings(configs, values)
       const { deleteRetentionMs, segmentBytes } = log
       const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
-      return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
+      const isExcluded = isExcludedFromBackup(configs)
+      return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders, isExcluded }
     })
     return {
       errorCode: Errors.NONE.code,

@@ -38,5 +38,5 @@ export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluste
     reject(['dropUser'], 'requires a backup made with --cluster, or an object store')
   }
   if (options.list === true) reject([...TARGET_OPTIONS, 'at', 'verify'], 'cannot be combined with --list')
-  if (options.verify === true) reject(TARGET_OPTIONS, 'cannot be combined with --verify, which writes nothing')
+  if (options.verify === true) reject(TARGET_OPTIONS, 'cannot be combined with --verify, which restores nothing')
 }

@@ -18,6 +18,7 @@ import { ADMIN } from '@streambus/broker/secure'
 import type { Call, Io } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
+import { excludedTopicsOf, printExcludedTopics } from './excluded-topics.ts'
 import type { RestoreOptions } from './restore-options.ts'
 
 const CORRUPTION_LINES_MAX = 20
@@ -43,7 +44,7 @@ function remoteSummary({ remoteLogs }: Pick<RestorePlan, 'remoteLogs'>): RemoteS
 /** The fields of the JSON output that describe the restored backup. */
 function summaryOf({ location, createdAt, logs, cut }: SavedCluster, plan: RestorePlan): object {
   const cutFields = cut !== undefined && { cut: cut.name, ...remoteSummary(plan) }
-  return { backup: location, createdAt, partitions: logs.length, ...cutFields }
+  return { backup: location, createdAt, partitions: logs.length, excludedTopics: excludedTopicsOf(logs), ...cutFields }
 }
 
 export function printCorruption({ stdout }: Io, corruptions: readonly string[]): void {
@@ -82,6 +83,7 @@ export function printClusterCheck(
     const remoteText = remoteSegments > 0 ? `, and ${remoteSegments} remote segments, ${formatBytes(remoteBytes)}` : ''
     const summary = `${logs.length} partitions as of ${createdAt}, ${formatBytes(bytes)}${remoteText}`
     io.stdout.line(`${location}${cut === undefined ? '' : `, cut ${cut.name}`}: ${summary}`)
+    printExcludedTopics(io, excludedTopicsOf(logs))
     printCorruption(io, damage)
     if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
     else if (cut !== undefined) io.stdout.line(cut.alternatives)
@@ -118,6 +120,7 @@ export function printClusterRestore(
   io.stdout.line(
     `${roots.join(', ')}: ${brokersText}; ${saved.logs.length} partitions as of ${timeText}, ${formatBytes(bytes)}`
   )
+  printExcludedTopics(io, excludedTopicsOf(saved.logs))
   printSkipped(io, skipped)
   printCorruption(io, damage.slice(0, CORRUPTION_LINES_MAX))
   if (damage.length > CORRUPTION_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
@@ -185,6 +188,7 @@ export function printBrokerRestore(
       backup: source,
       createdAt,
       ...copied,
+      excludedTopics: manifest.excludedTopics,
       logDirs: targets,
       damage,
       ...cluster,
@@ -193,6 +197,7 @@ export function printBrokerRestore(
   } else {
     const contentsText = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
     io.stdout.line(`${targets.join(', ')}: ${contentsText}`)
+    printExcludedTopics(io, manifest.excludedTopics)
     printCorruption(io, damage)
     if (cluster !== null) printOtherBrokers(io, cluster)
     if (remote === null) io.stdout.line('tiering is disabled, and tiered partitions have only their local records')

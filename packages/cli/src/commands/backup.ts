@@ -14,6 +14,7 @@ import {
 } from '@streambus/backup'
 import { WireError } from '@streambus/wire-client'
 import { copiedMetadata } from '../backup/broker-metadata.ts'
+import { printExcludedTopics } from '../backup/excluded-topics.ts'
 import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { logRetry, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -52,12 +53,24 @@ async function runClusterBackup(call: Call<BackupOptions>, target: string): Prom
     })
   )
   const { createdAt, clusterId, partitions, bytes, brokerIds } = manifest
+  const excludedTopics = manifest.topics.filter(({ isExcluded }) => isExcluded).map(({ name }) => name)
   if (options.json) {
-    printJson(io.stdout, { backup: target, createdAt, clusterId, partitions, bytes, brokerIds, hasSecure, damage: [] })
+    printJson(io.stdout, {
+      backup: target,
+      createdAt,
+      clusterId,
+      partitions,
+      bytes,
+      brokerIds,
+      hasSecure,
+      excludedTopics,
+      damage: []
+    })
     return ExitCode.ok
   }
   const contents = `all data of cluster ${clusterId} acknowledged before ${createdAt}`
   io.stdout.line(`${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${contents}`)
+  printExcludedTopics(io, excludedTopics)
   if (!hasSecure && options.security != null)
     io.stdout.line('the backup does not contain keys, certificates or scram.users.file; back them up separately')
   io.stdout.line(`to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY [--brokers N]`)
@@ -93,6 +106,7 @@ function printBrokerBackup({ io, options }: Call<BackupOptions>, target: string,
   io.stdout.line(
     `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${contents} acknowledged before ${createdAt}`
   )
+  printExcludedTopics(io, manifest.excludedTopics)
   for (const each of damage) io.stdout.line(`DAMAGED: ${each}`)
   if (damage.length > 0) {
     io.stdout.line('the source was already corrupt; run `streambus verify-log` on its log directories for details')

@@ -15,6 +15,7 @@ import {
 } from '@streambus/backup'
 import { nodeDisk } from '@streambus/base/node'
 import { copiedMetadata, detachCopy, restorePlanner } from '../backup/broker-metadata.ts'
+import { printExcludedTopics } from '../backup/excluded-topics.ts'
 import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
 import {
   printBrokerRestore,
@@ -48,16 +49,19 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
       const cuts = (await bucket.requireCuts(store)).map(cut => ({ name: bucket.cutName(cut), atMs: cut.atMs }))
       return printRestorePoints(call, cuts)
     }
-    const backup = await bucket.savedCut({
+    const choice = {
       store,
       clock,
       at,
-      parseTime: text => parseTime(text, '--at', clock.wallMs())
+      parseTime: (text: string) => parseTime(text, '--at', clock.wallMs()),
+      onWarning: (message: string) => call.io.stderr.line(`warning: ${message}`)
+    }
+    return bucket.withLeasedCut(choice, backup => {
+      // Require a named restore point: a choice by time could differ between the machines that restore one cluster.
+      if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
+        throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`)
+      return restoreOrVerifyCluster(call, backup)
     })
-    // Require a named restore point: a choice by time could differ between the machines that restore one cluster.
-    if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
-      throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`)
-    return restoreOrVerifyCluster(call, backup)
   })
 }
 
@@ -90,12 +94,14 @@ async function restoreOrVerifyCluster(call: Call<RestoreOptions>, backup: SavedC
 
 async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
-  const { createdAt, partitions, bytes, tieredPartitions } = manifest
+  const { createdAt, partitions, bytes, tieredPartitions, excludedTopics } = manifest
   const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
   const damage = await taskHost(call).withProgress(onBytes => verifyLogDirs(directories, onBytes))
-  if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, damage })
+  if (options.json)
+    printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, excludedTopics, damage })
   else {
     io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
+    printExcludedTopics(io, excludedTopics)
     printCorruption(io, damage)
     if (tieredPartitions !== undefined)
       io.stdout.line(`not checked: the remote segments of ${tieredPartitions.length} tiered partitions`)

@@ -38,7 +38,8 @@ const exportMetadataResponse = responseTo(exportMetadataRequest, [
     boolean('isCompacted'),
     int64('deleteRetentionMs'),
     int32('segmentBytes'),
-    array('partitions', [int32('leaderId'), int32('leaderEpoch')])
+    array('partitions', [int32('leaderId'), int32('leaderEpoch')]),
+    boolean('isExcluded', { tag: 0, fallback: false })
   ]),
   bytes('records')
 ])

@@ -5,9 +5,10 @@ import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
-import { planClusterRestore, restoreBrokers, restorePlanner, savedCut, verifyLogs } from '../parts.ts'
+import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from '../parts.ts'
 import { type StoredCut, storedCuts } from '../remote/stored-cuts.ts'
 import type { Context } from './context.ts'
+import { KeptCuts, requireIntact, type Saved } from './kept-cuts.ts'
 import { STORE_URL } from './store-faults.ts'
 
 const POLL_MS = 50
@@ -16,12 +17,12 @@ const COPIES_MAX = 2
 const LATE_START_MS = 3_000
 
 type Bucket = ReadonlyMap<string, Buffer>
-type Saved = Awaited<ReturnType<typeof savedCut>>
 
 export class Disaster {
   readonly #context: Context
   readonly #clock
   readonly #random
+  readonly #keptCuts: KeptCuts
   readonly #bucketCopies: Bucket[] = []
   /** A wall time by which each record was known to be committed. */
   readonly #committedMs = new Map<Entry, number>()
@@ -30,6 +31,7 @@ export class Disaster {
 
   constructor(context: Context) {
     this.#context = context
+    this.#keptCuts = new KeptCuts(context)
     this.#clock = context.cluster.newProcess()
     this.#random = context.cluster.random.fork('disaster')
   }
@@ -39,6 +41,7 @@ export class Disaster {
     for (;;) {
       await cluster.sleep(POLL_MS)
       if (!this.#isWatching) return
+      this.#keptCuts.poll()
       for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
         if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
       if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
@@ -56,6 +59,7 @@ export class Disaster {
     checks.isStopped = oracle.isStopped = true
     await cluster.stop('power', ...cluster.ids)
     const copies = [...this.#bucketCopies, new Map(cluster.store.objects)]
+    await this.#keptCuts.check(settings)
     for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
     for (const copy of copies) await this.#verify(copy)
     const saved = await this.#open(this.#random.pick(copies))
@@ -103,11 +107,7 @@ export class Disaster {
     for (const { key, sequence, term } of cuts) {
       // Skips a deposed controller's cut that arrived after its successor's. Garbage collection will delete it.
       if (cuts.some(other => other.key > key && other.term > term && arrivalOf(other.key) < arrivalOf(key))) continue
-      const saved = await this.#open(bucket, `cut-${sequence}-${term}`)
-      const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: saved.brokerIds, restoreId: '' })
-      const remote = await saved.cut?.checkRemote({ plan, isDeep: true, onBytes() {} })
-      const [problem] = [...(await verifyLogs(saved, () => {})), ...(remote ?? [])]
-      holds(problem === undefined, 'BROKEN_CUT', () => `${saved.cut?.name}: ${problem}`)
+      await requireIntact(await this.#open(bucket, `cut-${sequence}-${term}`))
       count('verified cuts')
     }
   }
@@ -147,6 +147,11 @@ export class Disaster {
       views.set(ledger, await this.#readSettled(ledger))
     const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
     for (const [ledger, served] of views) {
+      if (this.#context.cluster.image.topicById(ledger.topic.id)?.configs.get('streambus.backup.enable') === 'false') {
+        holds(served.length === 0, 'BROKEN_CUT', () => `the excluded ${labelOf(ledger)} is restored with records`)
+        this.#context.count('excluded partitions')
+        continue
+      }
       for (const entry of ledger.committed().filter(each => !isAccountedFor(ledger, served, each))) {
         const what = `the restored ${labelOf(ledger)} lacks offset ${entry.offset}`
         holds((this.#committedMs.get(entry) ?? cutMs) >= cutMs, 'LOST', () => `${what}, which is older than the cut`)

@@ -140,6 +140,12 @@ export class Operator {
       this.#setConfig(topic, 'flush.policy', topic.configs['flush.policy'] === 'os' ? 'synced' : 'os')
   }
 
+  /** Leaves the topic out of the backup, or includes it again. */
+  toggleBackup(topic: TopicModel): void {
+    const name = 'streambus.backup.enable'
+    if (this.#context.plan.version === null) this.#setConfig(topic, name, String(topic.configs[name] === 'false'))
+  }
+
   #setConfig(topic: TopicModel, name: string, value: string, onSent = (): void => {}): void {
     this.#startAlone(topic, `set ${name}`, value, async () => {
       topic.configs = { ...topic.configs, [name]: value }

@@ -33,6 +33,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [4, 'compaction', () => compact(scene)],
     [2, 'compaction', () => interruptCopy(scene)],
     [4, 'restore', () => fillSegments(scene)],
+    [1, 'restore', () => operator.toggleBackup(topic)],
     [2, 'consumers', () => workload.probe(ledger)],
     [1, 'consumers', () => fetchFromStaleLeader(scene)]
   ]

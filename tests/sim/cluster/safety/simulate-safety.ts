@@ -16,6 +16,7 @@ import { playEpisode } from './episode.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
 import type { PartitionHistory } from './history.ts'
 import { resignLastMember, sendInvalidCommands, unregisterOnlyBroker } from './invalid-commands.ts'
+import { drawCalendar } from './kept-cuts.ts'
 import { MetadataChecks } from './metadata-checks.ts'
 import { Model, type TopicModel } from './model.ts'
 import { Operator } from './operator.ts'
@@ -45,8 +46,9 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   const plan = drawPlan(seed, options)
   // An object store requires the latest protocol version.
   const hasStore = plan.features.includes('restore') && plan.version === null
-  const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS) }
-  const cluster = new SimCluster({ ...plan, seed, linesMax, settings })
+  const calendar = hasStore ? drawCalendar(seed) : null
+  const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS), ...calendar?.settings }
+  const cluster = new SimCluster({ ...plan, ...calendar, seed, linesMax, settings })
   for (const machine of cluster.machines.values()) machine.maxVersion = plan.version
   const { trace, loop } = cluster
   const counts = new Map<string, number>()

@@ -8,7 +8,7 @@ const FILE_URL = /file:\/\/[^/?#@]*\/[^?#]+/
 const USER_INFO = /(?<=\/\/)[^/].*(?:@|%40)|^[^/]*@/s
 const UNKNOWN_PARAMETERS = /([?&](?!region=|endpoint=)|(?<=\?.*)\?).+/s
 
-export const REMOTE_SETTINGS = {
+const STORE_SETTINGS = {
   'remote.storage.url': string({
     default: '',
     pattern: new RegExp(`^(?:${S3_URL.source}|${FILE_URL.source})?$`, 'i'),
@@ -28,6 +28,18 @@ export const REMOTE_SETTINGS = {
     min: 0,
     dynamic,
     doc: 'How long cuts stay restorable: all of the last 15 minutes, then one per 15 minutes. The newest expires only while the backup is off. Deleted data stays in the object store for up to 2.25 times as long.'
+  }),
+  'remote.backup.daily.cuts': int({
+    default: 0,
+    min: 0,
+    dynamic,
+    doc: 'Also keeps the first cut of this many days (UTC), including today. Deleted data stays in the object store for up to twice as long.'
+  }),
+  'remote.backup.weekly.cuts': int({
+    default: 0,
+    min: 0,
+    dynamic,
+    doc: 'Like remote.backup.daily.cuts, for weeks that begin on Monday.'
   }),
   'remote.log.storage.system.enable': boolean({
     default: false,
@@ -81,4 +93,12 @@ export const REMOTE_SETTINGS = {
     dynamic,
     doc: 'Limits the average rate at which this broker downloads remote segments for readers.'
   })
+} as const
+
+export const REMOTE_SETTINGS = {
+  ...STORE_SETTINGS,
+  'remote.storage.origin.url': {
+    ...STORE_SETTINGS['remote.storage.url'],
+    doc: "Where a restored cluster first looks for the old cluster's segments until it has copied them. It only reads there. ?profile=NAME selects another key. Empty: only the URL that the restore used."
+  }
 } as const

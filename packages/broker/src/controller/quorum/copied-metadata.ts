@@ -3,6 +3,7 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
+import { isExcludedFromBackup } from '../../config/topic.ts'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
@@ -27,6 +28,8 @@ export interface CopiedRemote {
   /** Whether the original cluster had an object store. */
   readonly hadStore: boolean
   readonly logs: readonly PartitionRemoteLog[]
+  /** The topics that backups leave out. `logs` omits them. */
+  readonly excludedTopics: readonly string[]
 }
 
 export interface OwnCluster {
@@ -50,7 +53,9 @@ export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<Copi
   const { home } = findDirectories(options)
   if (home === undefined) return null
   const { state } = await readMetadata(options, home)
-  return { hadStore: state.remote.store !== null, logs: remoteLogsOf(state) }
+  const excludedTopics = [...state.topics()].filter(each => isExcludedFromBackup(each.configs)).map(({ name }) => name)
+  const logs = remoteLogsOf(state).filter(({ topic }) => !excludedTopics.includes(topic))
+  return { hadStore: state.remote.store !== null, logs, excludedTopics }
 }
 
 /**
