@@ -191,7 +191,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Imports only types from tiered-storage, which is loaded on first use.
-  metadata: ['admin/acl', 'protocol', 'rpc', 'security', 'tiered-storage'],
+  metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'security', 'tiered-storage'],
   config: ['admin/acl', 'protocol/records', 'security', 'storage-log'],
   security: ['admin/acl', 'base/certificates', 'base/keystore'],
   rpc: ['protocol']

@@ -4,6 +4,7 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
 import { EffectiveSettings } from './config/dynamic.ts'
 import { addressText } from './config/listeners.ts'
+import { staticDefaultsOf, writeStaticDefaults } from './config/static-defaults.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
 import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
@@ -202,6 +203,7 @@ export class Broker {
     const directories = this.#directories
     const claimed = await claimLogDirs({ ...context, ...config, opened: directories })
     this.#clusterId = claimed.clusterId
+    writeStaticDefaults(context.disk, claimed.home.logDirectory, staticDefaultsOf(config))
     const events = {
       onLeft: () => this.#onRemoved(),
       onSecondCluster: (problem: string) => this.#onSecondCluster(claimed.home.logDirectory, problem)

@@ -24,6 +24,10 @@ export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
 export const HISTORY_DIRECTORY = '.history'
 /** The subdirectory of the first log directory, or of a backup, with the keys and passwords of `start --secure`. */
 export const SECURE_DIRECTORY = '.secure'
+/** Marks a directory that a restore has not finished. No broker starts on it. */
+export const UNFINISHED_RESTORE_FILE = 'restore-unfinished'
+/** The topic defaults from the broker's static configuration, for a backup of its files. */
+export const STATIC_DEFAULTS_FILE = 'static-defaults'
 
 /** Builds a file name as Kafka does: the base offset is padded to 20 digits, so that names sort by offset. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {

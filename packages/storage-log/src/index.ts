@@ -48,7 +48,9 @@ export {
   parseLogFileName,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-  SECURE_DIRECTORY
+  SECURE_DIRECTORY,
+  STATIC_DEFAULTS_FILE,
+  UNFINISHED_RESTORE_FILE
 } from './file-names.ts'
 export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'

@@ -12,7 +12,7 @@ import {
   readConfigs,
   THROTTLE_CONFIG
 } from '@streambus/admin'
-import { CLEANUP_PAUSE, isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import { CLEANUP_PAUSE, isIgnoredSetting, isSecret, TOPIC_SETTINGS, UNTIL_REMOVED } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -56,6 +56,10 @@ export function editsOf(
     const currentConfig = current.get(name)
     if (listsAllSettings && isForeignSetting(name, current)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
+      continue
+    }
+    if (name === CLEANUP_PAUSE && value !== UNTIL_REMOVED) {
+      plan.notes.add(`${name} is skipped: each apply would set it again; use \`streambus topic alter\``)
       continue
     }
     if (currentConfig?.isOwn === true && currentConfig.value === null) {

@@ -6,6 +6,7 @@ import { LEASE_MS, type ListedCut, leaseKey, listCuts, type ObjectStore, StoreEr
 import { BackupUsageError, CorruptBackupError } from '../errors.ts'
 import type { RemoteCheck, SavedCluster } from '../restore/saved-cluster.ts'
 import { chooseCut, cutName, requireCuts } from './choose-cut.ts'
+import { FIRST_RESPONSE_WAIT_MS, retryingStore } from './retrying-store.ts'
 import { type SavedCutOptions, savedCut } from './saved-cut.ts'
 
 const RENEWAL_MS = LEASE_MS / 12
@@ -34,7 +35,7 @@ export async function withLeasedCut<T>(
   run: (saved: SavedCluster) => Promise<T>
 ): Promise<T> {
   const { store, clock } = options
-  const cut = chooseCut(await requireCuts(store), options)
+  const cut = chooseCut(await requireCuts(retryingStore(store, options, FIRST_RESPONSE_WAIT_MS)), options)
   const lease = new Lease(options, cut)
   const requireCut = (): Promise<void> => lease.requireCut()
   try {

@@ -7,15 +7,17 @@ import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
+import { staticDefaultsRecord } from '../metadata/saved-settings.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 const NO_RECORDS = Buffer.alloc(0)
 
 export function exportMetadataHandler(
-  services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate'>
+  services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate' | 'staticDefaults'>
 ): HandlerOf<typeof exportMetadataApi> {
   const { image, settings, hasAuthorizer, isUpToDate = async () => true } = services
+  const defaultsRecord = staticDefaultsRecord(services.staticDefaults ?? null)
   return handler(exportMetadataApi, async ({ includeRecords }, { access, session }) => {
     if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
       return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
@@ -42,7 +44,9 @@ export function exportMetadataHandler(
       clusterId: image.clusterId,
       brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
       topics,
-      records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : NO_RECORDS
+      records: includeRecords
+        ? new RecordCodec().encodeAll([...image.records().filter(isExported), defaultsRecord])
+        : NO_RECORDS
     }
   })
 }

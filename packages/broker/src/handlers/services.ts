@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { ConfigValues } from '../config/schema.ts'
+import type { StaticDefaults } from '../config/static-defaults.ts'
 import type { SchemaRules } from '../config/topic.ts'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration } from '../controller/controller.ts'
@@ -34,6 +35,7 @@ export interface HandlerServices {
   /** The current broker settings, including the dynamic ones. */
   readonly settings: () => ConfigValues
   readonly configs: ConfigCatalogue
+  readonly staticDefaults?: StaticDefaults
   /** Runs the checks of a config change that only this broker can make. Resolves with an error message or null. */
   readonly localProblem?: (change: ConfigAlteration) => Promise<string | null>
   readonly hasAuthorizer: boolean

@@ -24,7 +24,7 @@ export function defineBackup(definition: Definition): void {
       ])}
 
 A backup contains every record acknowledged before it started, whole transactions, committed offsets, topics, settings,
-schemas, users, ACLs and quotas. It does not contain the configuration file. Store it on a separate disk.
+schemas, users, ACLs and quotas. Of the configuration file, it has only the topic defaults. Store it on a separate disk.
 Without --cluster, the command copies one broker's files, so it covers only partitions with a replica on that broker,
 and only the local segments of tiered topics.
 With --cluster, it retries a leaderless partition for 60 s, or for --timeout.`
@@ -55,6 +55,10 @@ function defineRestore(definition: Definition): void {
     .option('--verify', 'read and check all that a restore needs, and write nothing')
     .option('--skip-damaged', 'with an object store: leave out the records of damaged packs, and restore the rest')
     .option(
+      '--cleanup-pause <duration>',
+      'pause retention and compaction for this long from the first start, or none (default: 24h)'
+    )
+    .option(
       '--drop-user <name>',
       "leave out this user's credentials, so that start --secure or scram.users.file sets new ones"
     )
@@ -76,10 +80,11 @@ function defineRestore(definition: Definition): void {
       ])}
 
 Existing data is never overwritten: move it away first. Run the command as the broker's OS user, who must own the files.
-The command prints how to start the restored brokers.
+The command prints how to start the restored brokers. If it is interrupted, run it again: it resumes with the same cut.
+It waits for an unavailable object store for 30 minutes, or for --timeout.
 A cluster backup is restored as a new cluster. A backup of one cluster member is restored as a single-broker cluster:
 start it without cluster.join, and let other brokers join it with empty log directories.
-An object store is only read. The restored cluster needs its own remote.storage.url, and reads tiered records from the
+A restore only reads the data. The restored cluster needs its own remote.storage.url, and reads tiered records from the
 old prefix until it has copied them. With --node-id, give every machine the same URL, and the same cut name in --at.`
     )
 }

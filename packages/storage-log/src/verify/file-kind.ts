@@ -14,7 +14,8 @@ import {
   EPOCH_CHECKPOINT,
   LOG_START_COPY,
   LOG_START_FILE,
-  LOST_RANGES_FILE
+  LOST_RANGES_FILE,
+  STATIC_DEFAULTS_FILE
 } from '../file-names.ts'
 
 export type StoredFileKind =
@@ -68,6 +69,7 @@ const KIND_BY_FILE_NAME: ReadonlyMap<string, StoredFileKind> = new Map([
   ['meta.properties.copy', 'other'],
   ['bootstrap.checkpoint', 'other'],
   ['quorum-state', 'other'],
+  [STATIC_DEFAULTS_FILE, 'other'],
   ['.lock', 'other'],
   ['.ballast', 'other'],
   ['.journal-0', 'other'],

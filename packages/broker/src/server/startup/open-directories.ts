@@ -1,7 +1,7 @@
 // Opens and locks the broker's log directories. A failed directory is skipped if another one holds the metadata.
-import { resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
-import { isResourceExhausted, LogDirectory } from '@streambus/storage-log'
+import { isResourceExhausted, LogDirectory, UNFINISHED_RESTORE_FILE } from '@streambus/storage-log'
 import type { ClusterConfig } from '../../config/cluster-settings.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import {
@@ -80,10 +80,20 @@ interface ClaimOptions {
 
 /** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
 export function checkLogDirs(disk: Disk, values: ConfigValues): void {
+  checkRestoreFinished(disk, values['log.dirs'])
   throwIfKafkaData(disk, values['log.dirs'])
   checkNotDecommissioned(disk, values['log.dirs'])
   throwIfSecondCluster(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
+}
+
+/** With `--brokers`, log directories are named by broker id, and the restore marks their parent first. */
+function checkRestoreFinished(disk: Disk, paths: readonly string[]): void {
+  const directory = paths
+    .flatMap(path => (/^\d+$/.test(basename(path)) ? [dirname(path), path] : [path]))
+    .find(path => disk.exists(`${path}/${UNFINISHED_RESTORE_FILE}`))
+  if (directory === undefined) return
+  throw new Error(`${directory} holds an unfinished restore: run the same \`streambus restore\` command to resume it`)
 }
 
 function openAndClaim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {

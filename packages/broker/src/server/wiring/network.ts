@@ -2,6 +2,7 @@
 import type { Connections } from '../../cluster/peers.ts'
 import { accessControlWarnings, authorizerOf } from '../../config/authorizer.ts'
 import { parseAddress } from '../../config/listeners.ts'
+import { staticDefaultsOf } from '../../config/static-defaults.ts'
 import type { AnyHandler } from '../../handlers/handler.ts'
 import { createRegistry } from '../../handlers/index.ts'
 import { logDirViews } from '../../handlers/log-dir-views.ts'
@@ -172,6 +173,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
   const { image } = controller
   return createRegistry({
     hasAuthorizer: context.hasAuthorizer,
+    staticDefaults: staticDefaultsOf(context.config),
     localProblem: change => tlsChangeProblem({ ...context, configs, image }, change),
     nodeId,
     configs,

@@ -23,7 +23,7 @@ const REPORT_AFTER_MS = 5_000
 
 export interface ContinuousBackupOptions
   extends BackupSourceOptions,
-    Pick<ControllerTerm, 'prng' | 'probe' | 'settings' | 'settingsOf' | 'controller'> {
+    Pick<ControllerTerm, 'prng' | 'probe' | 'config' | 'settings' | 'settingsOf' | 'controller'> {
   readonly nodeId: number
   readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
   readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>

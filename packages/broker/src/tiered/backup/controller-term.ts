@@ -1,6 +1,7 @@
 // The context that the continuous backup and its garbage collector share during one term of the active controller.
 
 import type { Clock, Prng } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
@@ -23,6 +24,7 @@ export interface ControllerTerm extends VerifiedStore {
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: RemoteProbe
+  readonly config: Config
   readonly settings: () => ConfigValues
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly controller: Pick<Commands, 'image' | 'execute'>

@@ -2,10 +2,12 @@
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
 import { waitAtMost } from '@streambus/base/scheduling'
+import { staticDefaultsOf } from '../../config/static-defaults.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
+import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -94,7 +96,7 @@ function cutRequests(
     },
     async readMetadata() {
       if (isReleased) throw timeoutError
-      const records = [...image.records()]
+      const records = [...image.records(), staticDefaultsRecord(staticDefaultsOf(term.config))]
       const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
       const partitions = partitionsOf(image)
       options.onMetadata()
