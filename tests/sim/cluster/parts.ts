@@ -8,6 +8,7 @@ export { withLeasedCut } from '../../../packages/backup/src/bucket/leased-cut.ts
 export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
+export { readUnfinishedRestore, runResumable } from '../../../packages/backup/src/unfinished-restore.ts'
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
 export { remoteViewOf } from '../../../packages/broker/src/cluster-view/remote-view.ts'

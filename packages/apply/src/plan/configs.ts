@@ -12,7 +12,14 @@ import {
   readConfigs,
   THROTTLE_CONFIG
 } from '@streambus/admin'
-import { canonicalValue, isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import {
+  CLEANUP_PAUSE,
+  canonicalValue,
+  isIgnoredSetting,
+  isSecret,
+  TOPIC_SETTINGS,
+  UNTIL_REMOVED
+} from '@streambus/broker/config'
 import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
@@ -59,6 +66,10 @@ export function editsOf(
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
+    if (name === CLEANUP_PAUSE && value !== UNTIL_REMOVED) {
+      plan.notes.add(`${name} is skipped: each apply would set it again; use \`streambus topic alter\``)
+      continue
+    }
     if (currentConfig?.isOwn === true && currentConfig.value === null) {
       plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
@@ -78,6 +89,7 @@ export function editsOf(
       !defaults.has(name) &&
       name !== neverPruned &&
       !(name === DELETION_PROTECTION && value === 'true') &&
+      name !== CLEANUP_PAUSE &&
       !THROTTLE_CONFIG.test(name)
   )
   return [

@@ -2,11 +2,13 @@
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
 import { waitAtMost } from '@streambus/base/scheduling'
+import { staticDefaultsOf } from '../../config/static-defaults.ts'
 import { isExcludedFromBackup } from '../../config/topic.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
+import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -114,6 +116,7 @@ function cutRequests(
       const partitions = partitionsOf(image)
       const excludedIds = new Set(partitions.filter(({ isExcluded }) => isExcluded).map(({ topicId }) => topicId))
       const records = image.records().filter(each => each.type !== 'remote-log' || !excludedIds.has(each.topicId))
+      records.push(staticDefaultsRecord(staticDefaultsOf(term.config)))
       const excluded = partitions.filter(partition => !hasLeader(partition))
       options.onMetadata()
       return { metadata: { records, brokerIds, excluded }, partitions: partitions.filter(hasLeader) }
