@@ -2,6 +2,7 @@
 
 export { reconcileRemoteLogs } from '../../packages/backup/src/bucket/adopt-remote-logs.ts'
 export { readExtents } from '../../packages/backup/src/bucket/extent-reader.ts'
+export { ExpiredCutError, withLeasedCut } from '../../packages/backup/src/bucket/leased-cut.ts'
 export { retryingStore } from '../../packages/backup/src/bucket/retrying-store.ts'
 export { savedCut } from '../../packages/backup/src/bucket/saved-cut.ts'
 export { readManifest, savedDirectory } from '../../packages/backup/src/index.ts'

@@ -12,7 +12,15 @@ import {
   readConfigs,
   THROTTLE_CONFIG
 } from '@streambus/admin'
-import { CLEANUP_PAUSE, isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
+import {
+  CLEANUP_PAUSE,
+  canonicalValue,
+  isIgnoredSetting,
+  isSecret,
+  TOPIC_SETTINGS,
+  UNTIL_REMOVED
+} from '@streambus/broker/config'
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -58,14 +66,21 @@ export function editsOf(
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
+    if (name === CLEANUP_PAUSE && value !== UNTIL_REMOVED) {
+      plan.notes.add(`${name} is skipped: each apply would set it again; use \`streambus topic alter\``)
+      continue
+    }
     if (currentConfig?.isOwn === true && currentConfig.value === null) {
       plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
     }
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    const edit = diffConfig(current, name, value, needsOverride)
+    const edit = diffConfig(current, name, spellingOf(name, value, currentConfig?.value ?? null), needsOverride)
     if (edit !== null) edits.push(edit)
   }
+  const isProtectionDeclared = config.has(DELETION_PROTECTION) || defaults.has(DELETION_PROTECTION)
+  if (plan.options.prune === true && !isProtectionDeclared && current.get(DELETION_PROTECTION)?.value === 'true')
+    plan.notes.add(`${DELETION_PROTECTION} is not pruned: to remove it from a topic, set it to false`)
   const undeclaredConfigs = [...current].filter(
     ([name, { isOwn, value }]) =>
       isOwn &&
@@ -73,6 +88,7 @@ export function editsOf(
       !config.has(name) &&
       !defaults.has(name) &&
       name !== neverPruned &&
+      !(name === DELETION_PROTECTION && value === 'true') &&
       name !== CLEANUP_PAUSE &&
       !THROTTLE_CONFIG.test(name)
   )
@@ -80,6 +96,14 @@ export function editsOf(
     ...edits,
     ...plan.pruned(undeclaredConfigs).map(([name, { value }]) => ({ name, before: value, value: null }))
   ]
+}
+
+/** The current spelling if it means the same as `value`, so that a second apply changes nothing. */
+function spellingOf(name: string, value: string, currentValue: string | null): string {
+  const canonical = canonicalValue(name, value)
+  if (currentValue !== null && canonicalValue(name, currentValue) === canonical) return currentValue
+  // StreamBus clamps integers above 2^53, but Apache Kafka stores them exactly.
+  return /^-?\d+$/.test(value) ? value : canonical
 }
 
 /** The position of the setting that a broker's error message names, or else that of the resource. */
@@ -113,6 +137,7 @@ export async function planConfigs(
     const locate = (message: string): string => positionOf(desired, message)
     return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLossWarnings) } }]
   })
+  for (const { name, edits } of items) plan.updates.push({ type: ConfigResourceType[kind], name, changes: edits })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
     const responses = await incrementalAlterConfigs(plan.target, updates, validateOnly)

@@ -31,8 +31,8 @@ const SCHEMA_VALIDATION_OPTIONS = {
 } as const
 
 /**
- * Every topic setting of Kafka 4.3, remote.copy.lag.* of Kafka 4.4, flush.policy, and the settings for schemas and dead
- * letters. Settings that have no effect here are still stored and returned by DescribeConfigs.
+ * Every topic setting of Kafka 4.3, remote.copy.lag.* of Kafka 4.4, flush.policy, and the settings for schemas, dead
+ * letters and deletion protection. Settings that have no effect here are still stored and returned by DescribeConfigs.
  */
 export const TOPIC_SETTINGS = {
   'cleanup.policy': inheritFrom('log.cleanup.policy'),
@@ -140,6 +140,18 @@ export const TOPIC_SETTINGS = {
       { name: 'log.roll.ms', unitMs: 1 },
       { name: 'log.roll.hours', unitMs: HOUR_MS }
     ]
+  ),
+  'streambus.backup.enable': topicOnly(
+    boolean({
+      default: true,
+      doc: "false: the continuous backup and `streambus backup` leave out this topic's records, and a restore creates it empty."
+    })
+  ),
+  'streambus.deletion.protection': topicOnly(
+    boolean({
+      default: false,
+      doc: 'Rejects the deletion of the topic, and DeleteRecords, with POLICY_VIOLATION. Retention and compaction still apply.'
+    })
   ),
   'streambus.key.schema.validation': topicOnly(
     oneOf({

@@ -21,6 +21,7 @@ import {
 } from '@streambus/backup'
 import { nodeDisk } from '@streambus/base/node'
 import { copiedMetadata, detachCopy, restorePlanner } from '../backup/broker-metadata.ts'
+import { printExcludedTopics } from '../backup/excluded-topics.ts'
 import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
 import {
   printBrokerRestore,
@@ -142,14 +143,16 @@ async function withResumeNotices<T>(
 
 async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {
   const { io, options } = call
-  const { createdAt, partitions, bytes, tieredPartitions } = manifest
+  const { createdAt, partitions, bytes, tieredPartitions, excludedTopics } = manifest
   const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
   const damage = await taskHost(call).withProgress(onBytes => verifyLogDirs(directories, onBytes), {
     totalBytes: bytes
   })
-  if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, damage })
+  if (options.json)
+    printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, excludedTopics, damage })
   else {
     io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
+    printExcludedTopics(io, excludedTopics)
     printCorruption(io, damage)
     if (tieredPartitions !== undefined)
       io.stdout.line(`not checked: the remote segments of ${tieredPartitions.length} tiered partitions`)

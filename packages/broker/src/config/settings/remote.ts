@@ -2,19 +2,20 @@
 import { boolean, int, LONG_MAX, long, string } from '../setting.ts'
 
 const dynamic = 'cluster'
-const S3_URL = /s3:\/\/[\w.-]+(?:\/[^\s?#@]*)?(?:\?(?!.*%40)(?:(?:endpoint|region)=[^\s?#@&]+(?:&|$))+)?/
+const S3_PARAMETERS = ['endpoint', 'region', 'profile', 'addressing', 'sse', 'sse-kms-key-id', 'sse-bucket-key']
+const PARAMETER = `(?:${S3_PARAMETERS.join('|')})=`
+const S3_URL = new RegExp(String.raw`s3://[\w.-]+(?:/[^\s?#@]*)?(?:\?(?!.*%40)(?:${PARAMETER}[^\s?#@&]+(?:&|$))+)?`)
 const FILE_URL = /file:\/\/[^/?#@]*\/[^?#]+/
 /** Match the parts of an invalid URL that may be secrets, which its error message must not quote. */
 const USER_INFO = /(?<=\/\/)[^/].*(?:@|%40)|^[^/]*@/s
-const UNKNOWN_PARAMETERS = /([?&](?!region=|endpoint=)|(?<=\?.*)\?).+/s
+const UNKNOWN_PARAMETERS = new RegExp(String.raw`([?&](?!${PARAMETER})|(?<=\?.*)\?).+`, 's')
 
-export const REMOTE_SETTINGS = {
+const STORE_SETTINGS = {
   'remote.storage.url': string({
     default: '',
     pattern: new RegExp(`^(?:${S3_URL.source}|${FILE_URL.source})?$`, 'i'),
     redact: text => text.replace(USER_INFO, '***@').replace(UNKNOWN_PARAMETERS, '$1***'),
-    allowed:
-      'empty, file:///path or s3://bucket/prefix with the optional parameters endpoint and region, without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+    allowed: `empty, file:///path or s3://bucket/prefix with the optional parameters ${S3_PARAMETERS.join(', ')}, but without credentials, because clients can read settings. Put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`,
     doc: 'Object store for tiered topics and the continuous backup; the same on all brokers. For a store other than AWS, append ?endpoint=URL. Empty: both are off.'
   }),
   'remote.backup.interval.ms': long({
@@ -28,6 +29,18 @@ export const REMOTE_SETTINGS = {
     min: 0,
     dynamic,
     doc: 'How long cuts stay restorable: all of the last 15 minutes, then one per 15 minutes. The newest expires only while the backup is off. Deleted data stays in the object store for up to 2.25 times as long.'
+  }),
+  'remote.backup.daily.cuts': int({
+    default: 0,
+    min: 0,
+    dynamic,
+    doc: 'Also keeps the first cut of this many days (UTC), including today. Deleted data stays in the object store for up to twice as long.'
+  }),
+  'remote.backup.weekly.cuts': int({
+    default: 0,
+    min: 0,
+    dynamic,
+    doc: 'Like remote.backup.daily.cuts, for weeks that begin on Monday.'
   }),
   'remote.log.storage.system.enable': boolean({
     default: false,
@@ -81,4 +94,12 @@ export const REMOTE_SETTINGS = {
     dynamic,
     doc: 'Limits the average rate at which this broker downloads remote segments for readers.'
   })
+} as const
+
+export const REMOTE_SETTINGS = {
+  ...STORE_SETTINGS,
+  'remote.storage.origin.url': {
+    ...STORE_SETTINGS['remote.storage.url'],
+    doc: "Where a restored cluster first looks for the old cluster's segments until it has copied them. It only reads there. ?profile=NAME selects another key. Empty: only the URL that the restore used."
+  }
 } as const

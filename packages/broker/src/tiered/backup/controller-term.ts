@@ -1,11 +1,13 @@
 // The context that the continuous backup and its garbage collector share during one term of the active controller.
 
 import type { Clock, Prng } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { RemoteProbe } from '../remote-probe.ts'
+import type { SuspectSegment } from '../segment-check.ts'
 import type { VerifiedStore } from '../stores.ts'
 import type { BackupRpcs } from './backup-source.ts'
 
@@ -23,6 +25,8 @@ export interface ControllerTerm extends VerifiedStore {
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: RemoteProbe
+  readonly suspectSegment: SuspectSegment
+  readonly config: Config
   readonly settings: () => ConfigValues
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly controller: Pick<Commands, 'image' | 'execute'>
