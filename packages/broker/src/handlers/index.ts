@@ -2,6 +2,7 @@
 
 import { hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettings } from '../config/topic.ts'
+import { withOverrides, withoutHiddenTopics } from '../metadata/hidden-topics.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
@@ -64,6 +65,9 @@ import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
 import { exportMetadataHandler } from './1000-export-metadata.ts'
 import { holdCommitsHandler } from './1001-hold-commits.ts'
+import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHandler } from './1010-topic-restores.ts'
+import { appendBatchesHandler } from './1013-append-batches.ts'
+import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -75,10 +79,11 @@ export function createRegistry(
   parts: Omit<HandlerServices, 'image' | 'versions' | 'addCurrentLeaders'>
 ): HandlerRegistry {
   const { controller, settings, nodeId } = parts
-  const { image } = controller
+  const image = withoutHiddenTopics(controller.image)
   const services: HandlerServices = {
     ...parts,
     image,
+    controller: withOverrides(controller, { image }),
     versions: () => ({ transactionVersion: settings()['transaction.version'], protocolVersion: image.protocolVersion }),
     addCurrentLeaders: leaderHints(image, nodeId)
   }
@@ -90,7 +95,8 @@ export function createRegistry(
     ...groupHandlers(services),
     ...shareHandlers(services),
     ...transactionHandlers(services),
-    ...adminHandlers(services)
+    ...adminHandlers(services),
+    ...hiddenTopicHandlers({ ...services, controller, image: controller.image })
   ])
   return registry
 }
@@ -170,6 +176,20 @@ export function transactionHandlers(
   ]
 }
 
+/** These handlers also see the topics that are being restored. Each requires a permission on the cluster. */
+function hiddenTopicHandlers(services: HandlerServices): AnyHandler[] {
+  return [
+    electLeadersHandler(services),
+    alterPartitionReassignmentsHandler(services),
+    listPartitionReassignmentsHandler(services),
+    beginTopicRestoreHandler(services),
+    listTopicRestoresHandler(services),
+    endTopicRestoreHandler(services),
+    appendBatchesHandler(services),
+    restoreGroupOffsetsHandler(services)
+  ]
+}
+
 function adminHandlers(services: HandlerServices): AnyHandler[] {
   return [
     createTopicsHandler(services),
@@ -186,11 +206,8 @@ function adminHandlers(services: HandlerServices): AnyHandler[] {
     alterReplicaLogDirsHandler(services),
     describeLogDirsHandler(services),
     createPartitionsHandler(services),
-    electLeadersHandler(services),
     incrementalAlterConfigsHandler(services),
     updateFeaturesHandler(services),
-    alterPartitionReassignmentsHandler(services),
-    listPartitionReassignmentsHandler(services),
     describeQuorumHandler(services),
     addRaftVoterHandler(services),
     removeRaftVoterHandler(services),

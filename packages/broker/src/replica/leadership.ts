@@ -21,6 +21,7 @@ import {
 } from '@streambus/storage-log'
 import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
+import { importedProducerId, prepareImport } from './imported-batches.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
 
@@ -319,6 +320,35 @@ export class Leadership {
     if (settings.flushPolicy === 'os') this.#onWritten(false)
     const { baseOffset, lastOffset, logAppendTimeMs } = result
     return { isDuplicate: false, baseOffset, lastOffset, logAppendTimeMs }
+  }
+
+  /**
+   * Appends the batches of another log with their own offsets, and changes `batches` in place. Skips those below the
+   * log end, and fills gaps. Throws AppendError; batches before the rejected one may have been appended.
+   */
+  appendImported(batches: Buffer): void {
+    const { log, settings } = this.replica
+    const newBatches = prepareImport(batches, log.logEndOffset, this.epoch)
+    if (newBatches.length === 0) return
+    try {
+      this.replica.appendAsFollower(newBatches, this.epoch)
+    } finally {
+      this.#notifyFollowers()
+      if (settings.flushPolicy === 'os') this.#onWritten(false)
+      else log.requestSync()
+    }
+  }
+
+  /**
+   * Ends the transactions that imported batches have left open, because no coordinator knows them. Commits those of
+   * `committedProducerIds`, which are ids of the other log. Throws AppendError or DiskError.
+   */
+  endImportedTransactions(committedProducerIds: readonly number[], timestamp: number): void {
+    const committedIds = new Set(committedProducerIds.map(importedProducerId))
+    for (const { producerId, epoch, coordinatorEpoch } of Array.from(this.replica.log.openTransactions())) {
+      const epochs = { producerEpoch: epoch, coordinatorEpoch: Math.max(coordinatorEpoch, 0) }
+      this.appendMarker({ producerId, ...epochs, timestamp, isCommit: committedIds.has(producerId) })
+    }
   }
 
   /** Notifies `waiter` when `appended` is committed, possibly synchronously. */

@@ -1,6 +1,5 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import { type AcknowledgementBatch, type ShareError, validateAcknowledgements } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
@@ -10,10 +9,9 @@ import type { Services } from '../services.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
 
-export interface ShareServices extends Services<'clock' | 'parked' | 'addCurrentLeaders'> {
+export interface ShareServices extends Services<'clock' | 'image' | 'parked' | 'addCurrentLeaders'> {
   readonly shares: SharePartitions
   readonly shareSessions: ShareSessions
-  readonly partitions: Pick<ReplicaManager, 'nameOf'>
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
 }
@@ -32,8 +30,8 @@ export interface PartitionAckResult {
 
 export const NO_LEADER: LeaderIdAndEpoch = { leaderId: -1, leaderEpoch: -1 }
 
-export function topicError({ partitions }: ShareServices, topicId: string, context: RequestContext): ShareError | null {
-  const name = partitions.nameOf(topicId)
+export function topicError({ image }: ShareServices, topicId: string, context: RequestContext): ShareError | null {
+  const name = image.topicById(topicId)?.name
   if (name === undefined) return { errorName: 'UNKNOWN_TOPIC_ID', message: null }
   return context.access.isAllowed('READ', 'TOPIC', name)
     ? null
