@@ -1,0 +1,80 @@
+// Finds the committed offsets of consumer groups and share groups in a backup's `__consumer_offsets`.
+import { OFFSETS_TOPIC } from '@streambus/protocol'
+import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
+import { isControl, isTransactional, readProducerId, readRecords } from '@streambus/protocol/records'
+import { batchesOf, type SourceLog, type TopicSource } from './source.ts'
+
+/** A marker's key is a version and a type, 16 bits each. */
+const MARKER_TYPE_POSITION = 2
+const COMMIT_MARKER = 1
+
+export interface SavedOffset {
+  readonly groupId: string
+  readonly isShareGroup: boolean
+  readonly topic: string
+  readonly partition: number
+  /** For a share group, its first unfinished record. −1 if the offset was deleted. */
+  readonly offset: number
+  readonly metadata: string
+}
+
+interface Commit extends SavedOffset {
+  /** The record's offset in `__consumer_offsets`. The later record wins, whichever transaction ends first. */
+  readonly order: number
+}
+
+/** `namesById` selects the topics. */
+export async function readGroupOffsets(
+  source: Pick<TopicSource, 'logsOf'>,
+  namesById: ReadonlyMap<string, string>
+): Promise<SavedOffset[]> {
+  const latestCommits = new Map<string, Commit>()
+  for (const log of await source.logsOf(OFFSETS_TOPIC)) {
+    for await (const commit of effectiveCommits(log, namesById)) {
+      const key = `${commit.isShareGroup}/${commit.topic}/${commit.partition}/${commit.groupId}`
+      if (commit.order > (latestCommits.get(key)?.order ?? -1)) latestCommits.set(key, commit)
+    }
+  }
+  return [...latestCommits.values()].filter(({ offset }) => offset >= 0)
+}
+
+/** Leaves out the commits of aborted and open transactions. */
+async function* effectiveCommits(log: SourceLog, namesById: ReadonlyMap<string, string>): AsyncGenerator<Commit, void> {
+  const names = new Set(namesById.values())
+  const pendingByProducer = new Map<number, readonly Commit[]>()
+  for await (const batch of batchesOf(log)) {
+    const producerId = readProducerId(batch, 0)
+    const pendingCommits = pendingByProducer.get(producerId) ?? []
+    const records = readRecords(batch)
+    if (isControl(batch, 0)) {
+      if (records[0]?.key?.readInt16BE(MARKER_TYPE_POSITION) === COMMIT_MARKER) yield* pendingCommits
+      pendingByProducer.delete(producerId)
+      continue
+    }
+    const commits = records.flatMap(({ key, value, offset: order }) => {
+      const saved = key === null ? null : offsetIn(decodeGroupRecord(key, value), namesById)
+      return saved !== null && names.has(saved.topic) ? [{ ...saved, order }] : []
+    })
+    if (isTransactional(batch, 0)) pendingByProducer.set(producerId, [...pendingCommits, ...commits])
+    else yield* commits
+  }
+  for (const producerId of log.unmarkedProducerIds ?? []) yield* pendingByProducer.get(producerId) ?? []
+}
+
+function offsetIn(record: GroupRecord | null, namesById: ReadonlyMap<string, string>): SavedOffset | null {
+  if (record?.kind === 'offset') {
+    const { groupId, topic, partition, value } = record
+    return {
+      groupId,
+      isShareGroup: false,
+      topic,
+      partition,
+      offset: value?.offset ?? -1,
+      metadata: value?.metadata ?? ''
+    }
+  }
+  if (record?.kind !== 'share-progress') return null
+  const { groupId, topicId, partition, value } = record
+  const topic = namesById.get(topicId) ?? ''
+  return { groupId, isShareGroup: true, topic, partition, offset: value?.startOffset ?? -1, metadata: '' }
+}

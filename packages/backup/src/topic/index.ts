@@ -1,0 +1,8 @@
+// Restores chosen topics into a running cluster.
+export { brokerSource } from './broker-source.ts'
+export { cutSource, latestCutWith } from './cut-source.ts'
+export { directorySource } from './directory-source.ts'
+export { planTopicRestore, pointOf, type TopicPlan, type TopicRestoreOptions } from './plan.ts'
+export { restoreTopics } from './restore-topics.ts'
+export type { TopicSource } from './source.ts'
+export { TargetCluster } from './target-cluster.ts'

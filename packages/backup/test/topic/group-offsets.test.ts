@@ -1,0 +1,38 @@
+import { ZERO_UUID } from '@streambus/protocol'
+import { encodeGroupRecord } from '@streambus/protocol/group-records'
+import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
+import { expect, test } from 'vitest'
+import { readGroupOffsets } from '../../src/topic/group-offsets.ts'
+
+const PRODUCER = { producerId: 5, producerEpoch: 0 }
+
+function commit(offset: number | null, isTransactional = false, topic = 't'): Buffer {
+  const fields = { leaderEpoch: 3, metadata: '', commitTimestamp: 0, expireTimestamp: -1, topicId: ZERO_UUID }
+  const value = offset === null ? null : { offset, ...fields }
+  const record = encodeGroupRecord({ kind: 'offset', groupId: 'g', topic, partition: 0, value })
+  return new RecordBatchBuilder()
+    .append({ ...record, timestamp: 0 })
+    .build(isTransactional ? { ...PRODUCER, baseSequence: 0, isTransactional } : {})
+}
+
+function marker(isCommit: boolean): Buffer {
+  return buildEndMarker({ ...PRODUCER, coordinatorEpoch: 0, timestamp: 0, isCommit })
+}
+
+test.each<[string, Buffer[], number[], number[]]>([
+  ['a commit in another topic', [commit(1), commit(2, false, 'other')], [], [1]],
+  ['a tombstone', [commit(1), commit(null)], [], []],
+  ['a committed transaction', [commit(1), commit(2, true), marker(true)], [], [2]],
+  ['an aborted transaction', [commit(1), commit(2, true), marker(false), marker(true)], [], [1]],
+  ['an open transaction', [commit(1), commit(2, true)], [], [1]],
+  ['a commit without its marker', [commit(1), commit(2, true)], [5], [2]],
+  ['a plain commit during a transaction', [commit(2, true), commit(1), marker(true)], [], [1]]
+])('the saved offset after %s', async (_, batches, unmarkedProducerIds, expected) => {
+  for (const [offset, batch] of batches.entries()) stampOffsetAndEpoch(batch, 0, offset, 0)
+  async function* read(): AsyncGenerator<Buffer> {
+    yield Buffer.concat(batches)
+  }
+  const log = { startOffset: 0, endOffset: batches.length, bytes: 0, unmarkedProducerIds, read }
+  const offsets = await readGroupOffsets({ logsOf: async () => [log] }, new Map([['id', 't']]))
+  expect(offsets.map(({ offset }) => offset)).toEqual(expected)
+})

@@ -1,0 +1,146 @@
+// `streambus topic restore` with real brokers, from each kind of backup.
+import fs from 'node:fs'
+import { alterShareOffsets, fetchShareOffsets, withClient } from '@streambus/client'
+import { startBroker } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { cli, expectAtomic, run, Transfers } from './parts.ts'
+import { testStore } from './test-store.ts'
+import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
+
+async function start(url = '') {
+  const root = place()
+  const config = { ...QUICK_TIERING, 'remote.backup.interval.ms': 300, 'remote.storage.url': url }
+  const broker = await startBroker({ dataDir: `${root}/data`, config })
+  onTestFinished(() => broker.kill())
+  const { bootstrap } = broker
+  const argsOf = (line: string): string[] => [...line.split(' '), '-b', bootstrap]
+  const failure = async (line: string): Promise<string> => {
+    const { exitCode, stderr } = await run(argsOf(line))
+    return `${exitCode} ${stderr}`
+  }
+  return { root, broker, bootstrap, failure, command: (line: string, stdin?: string) => cli(argsOf(line), stdin) }
+}
+
+/** The next cut may have begun before the call, so this waits for one that is taken later. */
+async function nextCut(url: string): Promise<string> {
+  const sinceMs = Date.now()
+  await expect.poll(() => keysIn(url, 'cuts/'), { timeout: 20_000 }).not.toEqual([])
+  const latest = async () => JSON.parse(await cli(['restore', url, '--list', '--json'])).at(-1)
+  await expect.poll(async () => Date.parse((await latest()).createdAt), { timeout: 20_000 }).toBeGreaterThan(sinceMs)
+  return (await latest()).cut
+}
+
+test.each(['bucket', 'cluster', 'broker'])(
+  'a %s backup restores whole transactions, group offsets and tiered records',
+  async kind => {
+    const { url } = await testStore()
+    const [source, target] = [await start(url), await start()]
+    const history = await writeHistory(source.bootstrap)
+    await untilTiered(`${source.root}/data/history-0`)
+    await source.command('topic create a b -p 2')
+    await source.command('topic create logs -c streambus.backup.enable=false')
+    await source.command('topic create c -c cleanup.policy=compact -c segment.bytes=1024')
+    const shareOffsets = [{ topic: 'history', partition: 0, offset: 2 }]
+    await withClient({ ...source, clientId: 'test' }, client => alterShareOffsets(client, 'jobs', shareOffsets))
+    const transfers = new Transfers(source.bootstrap, { id: 'x', topics: ['a', 'b', 'c'] })
+    onTestFinished(() => transfers.stop())
+    await transfers.more(20)
+    const acknowledged = [...transfers.acknowledged]
+    const from = kind === 'bucket' ? url : `${source.root}/backup`
+    if (kind === 'bucket') await nextCut(url)
+    else await source.command(`backup ${from}${kind === 'cluster' ? ' --cluster' : ''}`)
+    expect(await target.command(`topic restore a b c --from ${from} --group x`)).toContain('paused.until=24h')
+    await transfers.stop()
+    expect(await target.failure(`topic restore logs --from ${from}`)).toMatch(/^2 .*left out of the backup/)
+    await expectAtomic(target.bootstrap, { id: 'x', acknowledged, plain: ['a', 'b'], compacted: 'c' })
+
+    const restore = `topic restore history --from ${from}${kind === 'broker' ? ` --remote-storage-url ${url}` : ''}`
+    expect(await target.failure(restore)).toMatch(/no object store.*-c NAME=VALUE/)
+    await target.command(`${restore} --as old --all-groups -c remote.storage.enable=false`)
+    expect(await target.command('consume old')).toBe(history)
+    const restoredOffsets = await withClient({ ...target, clientId: 'test' }, client =>
+      fetchShareOffsets(client, ['jobs'])
+    )
+    expect(restoredOffsets).toMatchObject([{ topic: 'old', startOffset: 2 }])
+    if (kind !== 'broker') return
+    expect(await source.failure(`topic restore history --from ${from} --as tail`)).toContain('--remote-storage-url')
+    expect(await source.failure(`topic restore history --from ${from} --as tail --remote-storage-url none`)).toMatch(
+      /^0 .*lacks offsets 0 to/
+    )
+  }
+)
+
+test('a deleted topic comes back from the last cut that has it, or from a chosen cut', async () => {
+  const { url } = await testStore()
+  const { command, failure } = await start(url)
+  await command('config set broker default log.retention.ms=90d')
+  await command('produce orders', 'one\n')
+  const firstCut = await nextCut(url)
+  await command('produce orders', 'two\n')
+  await nextCut(url)
+  const restore = `topic restore orders --from ${url}`
+  expect(await failure(restore)).toMatch(/exists.*--as/)
+  await command('topic delete orders')
+  await command('config set broker default log.retention.ms=1h')
+  expect(await failure(`${restore} --at ${await nextCut(url)}`)).toMatch(/^2 .*has no topic orders/)
+  expect(await failure(`topic restore odrers --from ${url}`)).toMatch(/^2 .*none of the \d+ cuts/)
+  expect(await failure(`${restore} --group g`)).toMatch(/^2 .*no offsets of group g/)
+  expect(await failure(`${restore} --as __consumer_offsets`)).toContain('internal topic')
+  expect(await command(`${restore} --dry-run`)).toMatch(/would restore orders.* 2 offsets/s)
+  expect(await command('topic restores')).toBe('no unfinished restores\n')
+  await command(restore)
+  await command(`${restore} --at ${firstCut} --as earlier`)
+  expect([await command('consume orders'), await command('consume earlier')]).toEqual(['one\ntwo\n', 'one\n'])
+  const description = await command('topic describe orders')
+  expect(description).toMatch(/retention.ms.*7776000000/)
+  expect(description).toContain('streambus.cleanup.paused.until')
+  expect(description).not.toContain('max.message.bytes')
+})
+
+test('after a corrupt file, all topics stay hidden until the restore is resumed or cancelled', async () => {
+  const { root, command, failure } = await start()
+  for (const name of ['a', 'b']) await command(`produce ${name}`, `${name}\n`)
+  await command(`backup --cluster ${root}/backup`)
+  await command('topic delete a b')
+  const path = fs.globSync(`${root}/backup/partitions/**`).findLast(each => fs.statSync(each).isFile()) ?? ''
+  const intact = fs.readFileSync(path)
+  // No batch CRC covers the base offset.
+  fs.writeFileSync(path, intact.with(7, 1))
+  const restore = `topic restore a b --from ${root}/backup`
+  expect(await failure(restore)).toMatch(/stays hidden.*checksum mismatch/s)
+  expect(JSON.parse(await command('topic list --json'))).toEqual([])
+  expect(JSON.parse(await command('topic restores --json'))).toMatchObject([{ name: 'a' }, { name: 'b' }])
+  expect(await failure('topic create a')).toContain('is being restored')
+  await command(`backup ${root}/files`)
+  await cli(['restore', `${root}/files`, '--log-dirs', `${root}/copy`])
+  const copy = await startBroker({ dataDir: `${root}/copy` })
+  onTestFinished(() => copy.kill())
+  expect(await cli(['topic', 'restores', '-b', copy.bootstrap])).toBe('no unfinished restores\n')
+  fs.writeFileSync(path, intact)
+  expect(await failure(`${restore} -c retention.ms=1d`)).toContain('other options')
+  await command('topic restores --cancel a')
+  await command(restore)
+  expect([await command('consume a'), await command('consume b')]).toEqual(['a\n', 'b\n'])
+})
+
+test('a topic of another cluster is rejected unless its schema ids mean the same schemas', async () => {
+  const [source, same, other] = [await start(), await start(), await start()]
+  const register = async ({ broker }: typeof source, subject: string, schema: string): Promise<void> => {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ schema })
+    }
+    expect((await fetch(`${broker.schemaRegistryUrl}/subjects/${subject}/versions`, request)).status).toBe(200)
+  }
+  await register(source, 'orders-value', '"string"')
+  await source.command('produce orders', 'one\n')
+  await source.command(`backup --cluster ${source.root}/backup`)
+  const restore = `topic restore orders --from ${source.root}/backup`
+  expect(await same.failure(restore)).toContain('id 1 of orders-value is missing')
+  await register(same, 'any', '"string"')
+  await same.command(restore)
+  await register(other, 'orders-value', '"long"')
+  expect(await other.failure(restore)).toContain('id 1 of orders-value is another schema')
+  await other.command(`${restore} --ignore-schemas`)
+})
