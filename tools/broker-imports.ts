@@ -93,6 +93,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'replica',
     'rpc',
+    'schema-registry/log',
     'security',
     'share',
     'storage-log'

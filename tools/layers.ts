@@ -33,9 +33,11 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/scheduling',
     'client',
     'protocol',
+    'protocol/group-records',
     'protocol/records',
     'protocol/transaction-records',
     'schema-registry/log',
+    'schema-registry/records',
     'storage-log',
     'storage-log/verify',
     // Loaded by a restore from an object store.
@@ -104,6 +106,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backup',
     // Loaded by a restore from an object store.
     'backup/bucket',
+    'backup/topic',
     'admin',
     'admin/acl',
     'admin/changes',

@@ -73,6 +73,7 @@ const BENCHMARKS: readonly Script[] = [
   script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
   script('queues', 'bench/queues/main.ts', 'job queues, against Apache Kafka and BullMQ'),
+  script('recovery', 'bench/recovery/main.ts', 'topic restore from MinIO, and undelete'),
   script('remote', 'bench/remote/main.ts', 'tiered storage and the continuous backup, on MinIO'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
   script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),

@@ -15,6 +15,54 @@ export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'eq
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
+    id: 'i1',
+    name: 'imported batches keep their producer ids',
+    file: 'replica/imported-batches.ts',
+    within: 'importedProducerId',
+    text: 'producerId + FIRST_IMPORTED_PRODUCER_ID',
+    replacement: 'producerId'
+  },
+  {
+    id: 'i2',
+    name: 'an import is acknowledged before it is committed',
+    file: 'handlers/1013-append-batches.ts',
+    within: 'waitForCommit',
+    text: 'leader.isAllCommitted',
+    replacement: 'true'
+  },
+  {
+    id: 'i3',
+    name: 'an import skips the batches of a failed request',
+    file: 'handlers/1013-append-batches.ts',
+    within: 'validateWrite',
+    text: 'expectedOffset > log.logEndOffset',
+    replacement: 'false'
+  },
+  {
+    id: 'i4',
+    name: 'a restore aborts a commit that has no marker yet',
+    file: 'replica/leadership.ts',
+    within: 'endImportedTransactions',
+    text: 'committedIds.has(producerId)',
+    replacement: 'false'
+  },
+  {
+    id: 'i5',
+    name: 'a restore leaves the log start at 0',
+    file: 'handlers/1013-append-batches.ts',
+    within: 'raiseLogStart',
+    text: 'offset <= 0',
+    replacement: 'true'
+  },
+  {
+    id: 'i6',
+    name: 'clients can read a hidden topic',
+    file: 'replica/replica-manager.ts',
+    within: 'leader',
+    text: 'isHidden(entry.image)',
+    replacement: 'false'
+  },
+  {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
     file: 'replica/replication/follower-fetch-state.ts',

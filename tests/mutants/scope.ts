@@ -61,6 +61,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     unrelated: [
       "#validateAndAppend: compressionType !== 'producer' && compressionType !== codec",
       'untilAllCommitted',
+      'appendImported',
       'appendInternal: admission !== undefined'
     ]
   },

@@ -6,8 +6,17 @@ import '@streambus/schema-registry'
 
 export { withLeasedCut } from '../../../packages/backup/src/bucket/leased-cut.ts'
 export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
+export { BackupUsageError } from '../../../packages/backup/src/errors.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
+export {
+  cutSource,
+  latestCutWith,
+  planTopicRestore,
+  restoreTopics,
+  TargetCluster
+} from '../../../packages/backup/src/topic/index.ts'
+export type { SourceLog, TopicSource } from '../../../packages/backup/src/topic/source.ts'
 export { readUnfinishedRestore, runResumable } from '../../../packages/backup/src/unfinished-restore.ts'
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
@@ -21,6 +30,7 @@ export type {
 export { ControllerApis } from '../../../packages/broker/src/controller/controller-apis.ts'
 export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-probe.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/controller/node-ids.ts'
+export { topicCatalog } from '../../../packages/broker/src/controller/quorum/saved-topics.ts'
 export {
   abortTransaction,
   commitOffsets,
@@ -41,7 +51,7 @@ export type {
 } from '../../../packages/broker/src/replica/replication/follower-fetch-state.ts'
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
-export { LATEST_VERSION, metadataLevelOf } from '../../../packages/broker/src/rpc/table.ts'
+export { LATEST_VERSION, metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../../../packages/broker/src/rpc/table.ts'
 export type { RunningSubsystems } from '../../../packages/broker/src/server/wiring/running.ts'
 export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata.ts'
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'

@@ -48,6 +48,7 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
     // The id includes the store URL, because the restored metadata contains it and must be identical on all brokers.
     id: JSON.stringify([store.url, cut.storeId, selectedCut.key]),
     createdAt: new Date(cut.atMs).toISOString(),
+    objects: { store, openStore: openOrigin, extentsOf: log => extents.get(log) ?? [] },
     brokerIds: cut.brokerIds,
     metadata: cut.metadata,
     logs: [...extents.keys()],

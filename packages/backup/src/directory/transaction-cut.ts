@@ -35,7 +35,7 @@ const POLL_MS = 5
 const CLOCK_SLACK_MS = 2
 const COMMIT = 1
 /** Kafka's id of the transaction state PrepareCommit. */
-const PREPARE_COMMIT = 2
+export const PREPARE_COMMIT = 2
 
 /** The abort marker that replaces a commit marker in the copy. */
 type AbortMarker = MirroredBatch

@@ -1,4 +1,6 @@
 // The source of a restore: a cluster backup in a directory, or a restore point (cut) in an object store.
+
+import type { Extent, ObjectStore, OpenStore } from '@streambus/tiered-storage'
 import type { CorruptBackupError } from '../errors.ts'
 import type { OnBytes, RestorePlan } from '../host.ts'
 import type { SavedPartition } from '../manifest.ts'
@@ -37,6 +39,12 @@ export interface SavedCluster {
   readonly id: string
   /** The time of the backup, in RFC 3339 format. */
   readonly createdAt: string
+  /** Set for a restore point in an object store, for readers of single partitions. */
+  readonly objects?: {
+    readonly store: ObjectStore
+    readonly openStore: OpenStore
+    readonly extentsOf: (log: SavedLog) => readonly Extent[]
+  }
   readonly brokerIds: readonly number[]
   readonly metadata: Uint8Array
   readonly logs: readonly SavedLog[]

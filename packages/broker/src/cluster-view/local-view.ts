@@ -11,6 +11,7 @@ import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { GroupTimelines, TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { Transaction } from '../coordinator/transaction/transaction.ts'
+import { isHidden } from '../metadata/hidden-topics.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { explicitConfigs, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
@@ -350,12 +351,12 @@ export class LocalView implements BrokerView {
   }
 
   topicNames(): readonly string[] {
-    return [...(this.#parts?.controller.image.topics() ?? [])].map(({ name }) => name).sort()
+    return [...(this.#parts?.controller.image.topics() ?? [])].flatMap(each => (isHidden(each) ? [] : each.name)).sort()
   }
 
   topic(name: string): TopicView | null {
     const topic = this.#parts?.controller.image.topicByName(name)
-    if (topic === undefined) return null
+    if (topic === undefined || isHidden(topic)) return null
     const partitions = topic.partitions.map(partition => this.#partition(name, partition))
     return { name, id: topic.id, isInternal: INTERNAL_TOPICS.has(name), configs: explicitConfigs(topic), partitions }
   }

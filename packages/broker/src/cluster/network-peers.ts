@@ -18,6 +18,7 @@ import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import { QuorumNetwork, type QuorumNetworkOptions } from '../controller/quorum/quorum-network.ts'
 import { isReassigning } from '../controller/reassignment.ts'
+import { isHidden } from '../metadata/hidden-topics.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
 import { TcpLeaderLink } from '../replica/replication/leader-links.ts'
@@ -416,8 +417,9 @@ export class NetworkPeers implements Peers, LogReportSource {
   }
 
   leaderOf(topic: string, index: number): number | null {
-    const { leader = -1 } = this.#localMetadata?.store.image.topicByName(topic)?.partitions[index] ?? {}
-    return leader < 0 || leader === this.#options.nodeId ? null : leader
+    const topicImage = this.#localMetadata?.store.image.topicByName(topic)
+    const { leader = -1 } = topicImage?.partitions[index] ?? {}
+    return leader < 0 || isHidden(topicImage) || leader === this.#options.nodeId ? null : leader
   }
 
   async call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {

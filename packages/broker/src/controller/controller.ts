@@ -2,6 +2,7 @@
 
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
+import { isHidden } from '../metadata/hidden-topics.ts'
 import {
   type DirectoryAssignment,
   type MetadataImage,
@@ -47,6 +48,8 @@ export interface NewTopic {
   /** The replicas of each partition, or null to let the controller place them. */
   readonly assignments: Assignments | null
   readonly configs: ReadonlyMap<string, string>
+  /** If set, the topic is created hidden; see `TopicImage.restoreId`. */
+  readonly restoreId?: string
 }
 
 interface NewPartitions extends Pick<NewTopic, 'name' | 'partitionCount' | 'assignments'> {
@@ -327,12 +330,14 @@ export class Controller {
     const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
+    const { restoreId } = topic
     plannedTotals.keys.add(key)
     collisions.add(topic.name)
     plannedTotals.partitions += replicas.length
     return {
       records: [
         { type: 'topic', name: topic.name, id },
+        ...(restoreId === undefined ? [] : [{ type: 'topic-restore', topicId: id, restoreId } as const]),
         ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
         ...this.#newConfigs({ ...topic, configs }, replicas)
       ]
@@ -355,6 +360,8 @@ export class Controller {
   #nameError(name: string): ApiError | null {
     const problem = nameProblem(name)
     if (problem !== null) return apiError('INVALID_TOPIC_EXCEPTION', problem)
+    if (isHidden(this.#state.topicByName(name)))
+      return apiError('TOPIC_ALREADY_EXISTS', `topic ${name} is being restored: see \`streambus topic restores\``)
     if (this.#state.topicByName(name) !== undefined) return apiError('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
     const collision = this.#state.collidingTopic(collisionKey(name))
     if (collision === undefined) return null
@@ -384,7 +391,8 @@ export class Controller {
   #planPartitions(request: NewPartitions): CommandPlan {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
-    if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    if (topic === undefined || isHidden(topic))
+      return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
     const firstIndex = topic.partitions.length
     const count = partitionCount - firstIndex
     if (count <= 0) {

@@ -14,6 +14,8 @@ export interface TopicImage {
   readonly name: string
   /** The topic id, as 22 characters of base64url. A recreated topic gets a new id. */
   readonly id: string
+  /** Set while the topic is being restored, and hidden from clients. Identifies the backup that fills it. */
+  readonly restoreId?: string
   readonly partitions: readonly PartitionImage[]
   /** The topic's own settings, without the broker's defaults. */
   readonly configs: ReadonlyMap<string, string>
@@ -67,6 +69,7 @@ const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
 interface TopicDraft extends TopicImage {
+  restoreId?: string
   readonly partitions: PartitionImage[]
   readonly configs: Map<string, string>
   readonly automatic: Set<string>
@@ -186,6 +189,8 @@ export class MetadataState implements MetadataImage {
     }
     for (const [name, configs] of this.#brokerConfigs) records.push(...configRecords('broker', name, configs))
     for (const [name, configs] of this.#groupConfigs) records.push(...configRecords('group', name, configs))
+    for (const { id: topicId, restoreId } of this.#byName.values())
+      if (restoreId !== undefined) records.push({ type: 'topic-restore', topicId, restoreId })
     for (const rule of this.acls.all()) records.push({ type: 'acl', rule })
     for (const each of this.scramUsers.all()) records.push({ type: 'scram-user', ...each })
     for (const { entity, values } of this.quotas.all()) {
@@ -269,6 +274,8 @@ export class MetadataState implements MetadataImage {
         this.remote.store = store
         return null
       }
+      case 'topic-restore':
+        return this.#setRestoreId(record)
       case 'remote-log':
         return this.#setRemoteLog(record)
       default:
@@ -348,6 +355,16 @@ export class MetadataState implements MetadataImage {
       this.topicsVersion++
     }
     partitions[record.index] = partition
+    return topic.name
+  }
+
+  #setRestoreId({ topicId, restoreId }: Extract<MetadataRecord, { type: 'topic-restore' }>): string {
+    const topic = this.topicById(topicId)
+    assert(topic !== undefined, 'a restore belongs to a topic')
+    const draft = this.#editableTopic(topic)
+    if (restoreId === null) delete draft.restoreId
+    else draft.restoreId = restoreId
+    this.topicsVersion++
     return topic.name
   }
 

@@ -117,6 +117,8 @@ export type MetadataRecord =
   | { readonly type: 'quota'; readonly entity: QuotaEntity; readonly key: QuotaKey; readonly limit: number | null }
   /** Producer ids below `next` are allocated. */
   | { readonly type: 'producer-ids'; readonly next: number }
+  /** Hides a new topic, or with null publishes it; see `TopicImage.restoreId`. */
+  | { readonly type: 'topic-restore'; readonly topicId: string; readonly restoreId: string | null }
   | RemoteStoreRecord
   | RemoteLogRecord
 

@@ -4,6 +4,7 @@ import { DiskError, mark } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
+import { isHidden } from '../metadata/hidden-topics.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import type { NotLeaderError } from './commit-queue.ts'
@@ -100,9 +101,10 @@ export class ReplicaManager {
    */
   leader(topic: string, index: number, epoch = -1): Leadership | NotLeaderError {
     const entry = this.#topicsByName.get(topic)
-    return entry === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : leaderIn(entry, index, epoch)
+    return entry === undefined || isHidden(entry.image) ? 'UNKNOWN_TOPIC_OR_PARTITION' : leaderIn(entry, index, epoch)
   }
 
+  /** Unlike `leader`, also finds the partitions of hidden topics. */
   leaderById(topicId: string, index: number, epoch = -1): Leadership | NotLeaderError {
     const entry = this.#topicsById.get(topicId)
     return entry === undefined ? 'UNKNOWN_TOPIC_ID' : leaderIn(entry, index, epoch)

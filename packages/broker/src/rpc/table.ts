@@ -130,6 +130,7 @@ export const RECORDS = {
       isAutomatic: optional(boolean)
     })
   },
+  'topic-restore': { since: TOPIC_RECOVERY_VERSION, shape: struct({ topicId: string, restoreId: nullable(string) }) },
   acl: { since: 0, shape: struct(acl) },
   'acl-removed': { since: 0, shape: struct(acl) },
   'scram-user': { since: 0, shape: struct({ user: string, mechanism: string, credential: nullable(credential) }) },
@@ -189,7 +190,8 @@ const newTopic = struct({
   partitionCount: number,
   replicationFactor: number,
   assignments,
-  configs: map(string)
+  configs: map(string),
+  restoreId: since(TOPIC_RECOVERY_VERSION, string)
 })
 const topic = struct({
   name: string,

@@ -159,6 +159,26 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   UnregisterBroker: { version: 0, body: { brokerId: 9 } },
   AddRaftVoter: { version: 1, body: { ...voter, listeners: [], timeoutMs: 1 } },
   RemoveRaftVoter: { version: 0, body: voter },
+  BeginTopicRestore: {
+    version: 0,
+    body: { name: 't', restoreId: 'r', partitionCount: 1, replicationFactor: 1, configs: [], validateOnly: true }
+  },
+  ListTopicRestores: { version: 0, body: {} },
+  EndTopicRestore: { version: 0, body: { cancel: true, topics: [] } },
+  AppendBatches: {
+    version: 0,
+    body: {
+      topicId: protocol.ZERO_UUID,
+      partitionIndex: 0,
+      expectedOffset: 0,
+      committedProducerIds: [],
+      batches: Buffer.alloc(0)
+    }
+  },
+  RestoreGroupOffsets: {
+    version: 0,
+    body: { groupId: 'g', isShareGroup: false, topicId: protocol.ZERO_UUID, offsets: [] }
+  },
   ExportMetadata: { version: 0, body: { includeRecords: true } },
   HoldCommits: { version: 0, body: { holdId: 'x', release: true } },
   DescribeProducers: { version: 0, body: { topics: [{ name: 't', partitionIndexes: [0] }] } },

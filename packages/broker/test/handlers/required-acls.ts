@@ -72,6 +72,11 @@ export const REQUIRED_ACLS = {
   DescribeShareGroupOffsets: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],
   AlterShareGroupOffsets: ['READ GROUP', 'READ TOPIC'],
   DeleteShareGroupOffsets: ['DELETE GROUP', 'READ TOPIC'],
+  BeginTopicRestore: ['CLUSTER_ACTION CLUSTER', ['CREATE CLUSTER', 'CREATE TOPIC']],
+  ListTopicRestores: ['CLUSTER_ACTION CLUSTER'],
+  EndTopicRestore: ['CLUSTER_ACTION CLUSTER'],
+  AppendBatches: ['CLUSTER_ACTION CLUSTER'],
+  RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']
 } as const satisfies Readonly<Record<string, Requirements>>

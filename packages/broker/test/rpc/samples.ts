@@ -55,6 +55,7 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   'acl-removed': { type: 'acl-removed', rule },
   'scram-user': { type: 'scram-user', user: 'u', mechanism: 'SCRAM-SHA-256', credential },
   quota: { type: 'quota', entity: { user: 'u', clientId: null }, key: 'producer_byte_rate', limit: 0.5 },
+  'topic-restore': { type: 'topic-restore', topicId: 'id', restoreId: 'orders at cut-1-1' },
   'producer-ids': { type: 'producer-ids', next: 2 ** 40 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41, isCutExpired: true },
   'remote-log': {

@@ -206,7 +206,14 @@ function openBroker(fixture: ShareFixture, prng: SeededPrng) {
     writeBytesMax: () => fixture.options.writeBytesMax
   })
   const shareSessions = new ShareSessions(shares, () => fixture.options.sessionsMax)
-  const dependencies = { shares, shareSessions, partitions, clock, parked, bytesMax: () => 1 << 26 }
+  const dependencies = {
+    shares,
+    shareSessions,
+    image: fixture.plane.controller.image,
+    clock,
+    parked,
+    bytesMax: () => 1 << 26
+  }
   return { shares, fetch: shareFetchHandler(dependencies), acknowledge: shareAcknowledgeHandler(dependencies) }
 }
 

@@ -10,6 +10,7 @@ import {
   lazy,
   SETTINGS_HELP
 } from './define.ts'
+import { defineTopicRestore } from './topic-restore.ts'
 
 const PARTITIONS_MAX = 100_000
 
@@ -20,6 +21,7 @@ export function defineTopic(definition: Definition): void {
   defineCreate(definition, topic)
   defineDelete(definition, topic)
   defineAlter(definition, topic)
+  defineTopicRestore(definition, topic)
 }
 
 function defineListAndDescribe(definition: Definition, topic: Command): void {

@@ -24,6 +24,7 @@ export const FEATURES = [
   'transactions',
   'consumers',
   'topics',
+  'topic-restore',
   'configs',
   'protection',
   'membership',

@@ -5,6 +5,7 @@ import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
 import { readStaticDefaults } from '../../config/static-defaults.ts'
 import { isExcludedFromBackup } from '../../config/topic.ts'
+import { hiddenTopics } from '../../metadata/hidden-topics.ts'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
@@ -15,6 +16,7 @@ import { enablesTiering, remoteLogsOf, remoteRecordsOf } from './restored-remote
 import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
 export { withOrigin } from './restored-remote-logs.ts'
+export { topicCatalog } from './saved-topics.ts'
 export type { PartitionRemoteLog }
 
 export interface CopiedMetadataOptions {
@@ -85,6 +87,8 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   for (const id of otherBrokerIds) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
   state.remote.clear()
   state.applyAll(remoteRecordsOf(remoteLogs ?? []))
+  // A topic restore cannot resume in the copy, because the backup may have appended abort markers to its logs.
+  for (const { id } of hiddenTopics(state)) state.apply({ type: 'topic-removed', topicId: id })
   state.apply(staticDefaultsRecord(readStaticDefaults(disk, home.path)))
   const settings = restoreSettings(state, options.cleanupPause)
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
@@ -110,6 +114,15 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   disk.rename(`${metadataPath}.new`, metadataPath)
   disk.syncDirectory(home.path)
   return { clusterId, others: [...otherBrokerIds].toSorted((a, b) => a - b), missing, missingId, settings }
+}
+
+/** Reads the copy's metadata as encoded records. Returns null and throws like `remoteOfCopy`. */
+export async function recordsOfCopy(options: CopiedMetadataOptions): Promise<Uint8Array | null> {
+  const { home } = findDirectories(options)
+  if (home === undefined) return null
+  const { state } = await readMetadata(options, home)
+  state.apply(staticDefaultsRecord(readStaticDefaults(options.disk, home.path)))
+  return new RecordCodec().encodeAll(state.records())
 }
 
 interface CopiedDirectory {

@@ -41,6 +41,8 @@ export interface CommitRequest {
   readonly retentionMs: number
   /** The offsets take effect when this transaction is committed. */
   readonly transaction?: TransactionalWrite
+  /** No member can be assigned a hidden topic, so its offsets may be set while the group is active. */
+  readonly isTopicHidden?: boolean
 }
 
 /** A group of any type. */
@@ -221,7 +223,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     request: CommitRequest & { readonly nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
     const group = this.#groups.get(groupId)
-    const validator = group?.checkCommit(caller) ?? null
+    const isUnchecked = request.isTopicHidden === true && group?.type !== 'share'
+    const validator = isUnchecked ? null : (group?.checkCommit(caller) ?? null)
     if (group === undefined && caller.epoch >= 0) {
       const notFoundVersion = caller.isTransactional ? TXN_GROUP_NOT_FOUND_VERSION : GROUP_NOT_FOUND_VERSION
       if (caller.apiVersion >= notFoundVersion) throw groupNotFoundError(groupId)

@@ -7,6 +7,7 @@ import { groupValue } from '../../config/group.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import { shareGroupSettings } from '../../config/share-group.ts'
 import type { Commands } from '../../controller/controller.ts'
+import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
@@ -47,6 +48,7 @@ export class Groups {
   constructor(options: GroupsOptions) {
     const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener } = options
     this.#topics = controller.image
+    const visibleTopics = withoutHiddenTopics(controller.image)
     this.topic = new InternalTopic(OFFSETS_TOPIC, controller, () => ({
       partitionCount: settings()['offsets.topic.num.partitions'],
       replicationFactor: settings()['offsets.topic.replication.factor'],
@@ -61,7 +63,7 @@ export class Groups {
       clock,
       format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
       createShard: timers => {
-        const dependencies = { prng, probe, offsets: listener, topics: this.#topics, patterns }
+        const dependencies = { prng, probe, offsets: listener, topics: visibleTopics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         const shareSettings = (groupId: string) =>
           shareMembership(controller.image.configsOf('group', groupId), settings())
@@ -77,7 +79,7 @@ export class Groups {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
-    this.coordinator = new GroupCoordinator(this.runtime, { topics: controller.image, patterns })
+    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns })
     controller.onImage(changedTopics => {
       this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()

@@ -169,7 +169,11 @@ export class Transactions {
 
   #unknownToLocalCoordinator(): readonly HangingTransaction[] {
     const leaders = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
-    return [...findHangingTransactions(leaders, this.all())]
+    // `leader` does not find hidden topics, whose open transactions the restore ends.
+    const visibleLeaders = leaders.filter(
+      ({ topic, index }) => typeof this.#partitions.leader(topic, index) !== 'string'
+    )
+    return [...findHangingTransactions(visibleLeaders, this.all())]
   }
 
   /** Runs the timeouts that are due after a test has advanced broker time, and waits for the resulting markers. */

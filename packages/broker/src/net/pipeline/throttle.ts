@@ -1,6 +1,7 @@
 // Charges requests to their clients' quotas, and sets the throttle time in responses.
 import {
   type AnyApi,
+  appendBatchesApi,
   fetchApi,
   type MessagePart,
   produceApi,
@@ -17,7 +18,8 @@ export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: nu
   const { apiKey, requestBytes, responseBytes, handledMs, receivedMs } = context
   const percentOfSecond = Math.max(0, handledMs - receivedMs) / 10
   let longestMs = Math.max(context.throttledMs, quotas.charge('request', context, percentOfSecond, nowMs))
-  if (apiKey === produceApi.key) longestMs = Math.max(longestMs, quotas.charge('produce', context, requestBytes, nowMs))
+  const isProduce = apiKey === produceApi.key || apiKey === appendBatchesApi.key
+  if (isProduce) longestMs = Math.max(longestMs, quotas.charge('produce', context, requestBytes, nowMs))
   const isFetch = apiKey === fetchApi.key || apiKey === shareFetchApi.key
   if (isFetch) longestMs = Math.max(longestMs, quotas.charge('fetch', context, responseBytes, nowMs))
   return longestMs

@@ -21,6 +21,7 @@ import {
   alterReplicaLogDirsApi,
   alterShareGroupOffsetsApi,
   alterUserScramCredentialsApi,
+  beginTopicRestoreApi,
   type CreateAclsRequest,
   createAclsApi,
   createPartitionsApi,
@@ -32,12 +33,14 @@ import {
   deleteShareGroupOffsetsApi,
   deleteTopicsApi,
   electLeadersApi,
+  endTopicRestoreApi,
   errorByCode,
   exportMetadataApi,
   holdCommitsApi,
   incrementalAlterConfigsApi,
   offsetDeleteApi,
   removeRaftVoterApi,
+  restoreGroupOffsetsApi,
   unregisterBrokerApi,
   updateFeaturesApi,
   writeTxnMarkersApi,
@@ -362,6 +365,18 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   auditedApi(updateFeaturesApi, ({ featureUpdates }) =>
     featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
   ),
+  auditedApi(beginTopicRestoreApi, ({ name, restoreId }) => [
+    [name, `topic ${name}: restore begun, from ${restoreId}`]
+  ]),
+  auditedApi(endTopicRestoreApi, ({ topics, cancel }, { image }) =>
+    topics.map(({ topicId }) => [
+      topicId,
+      `topic ${image.topicById(topicId)?.name ?? topicId}: restore ${cancel ? 'cancelled' : 'completed'}`
+    ])
+  ),
+  auditedApi(restoreGroupOffsetsApi, ({ groupId, topicId }, { image }) => [
+    [groupId, `group ${groupId}: offsets restored in topic ${image.topicById(topicId)?.name ?? topicId}`]
+  ]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

@@ -5,6 +5,7 @@ import { waitAtMost } from '@streambus/base/scheduling'
 import { staticDefaultsOf } from '../../config/static-defaults.ts'
 import { isExcludedFromBackup } from '../../config/topic.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
+import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
@@ -115,7 +116,9 @@ function cutRequests(
       const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
       const partitions = partitionsOf(image)
       const excludedIds = new Set(partitions.filter(({ isExcluded }) => isExcluded).map(({ topicId }) => topicId))
-      const records = image.records().filter(each => each.type !== 'remote-log' || !excludedIds.has(each.topicId))
+      const records = withoutHiddenTopics(image)
+        .records()
+        .filter(each => each.type !== 'remote-log' || !excludedIds.has(each.topicId))
       records.push(staticDefaultsRecord(staticDefaultsOf(term.config)))
       const excluded = partitions.filter(partition => !hasLeader(partition))
       options.onMetadata()
@@ -123,7 +126,11 @@ function cutRequests(
     },
     async currentTopics() {
       await term.confirm()
-      return Array.from(image.topics(), ({ name, id, partitions }) => ({ name, topicId: id, partitions }))
+      return Array.from(withoutHiddenTopics(image).topics(), ({ name, id, partitions }) => ({
+        name,
+        topicId: id,
+        partitions
+      }))
     }
   }
 }
@@ -172,7 +179,7 @@ function hasLeader({ leaderId }: PartitionSnapshot): boolean {
 
 /** Throws if a partition whose records are backed up has no leader. */
 function partitionsOf(image: MetadataImage): PartitionSnapshot[] {
-  const partitions = Array.from(image.topics()).flatMap(topic =>
+  const partitions = Array.from(withoutHiddenTopics(image).topics()).flatMap(topic =>
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
       const remote = image.remote.logOf(topic.id, index)
       const isExcluded = isExcludedFromBackup(topic.configs)

@@ -40,6 +40,7 @@ const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-rem
     credential: { salt: 'cw==', storedKey: 'aw==', serverKey: 'aw==', iterations: 4096 }
   },
   quota: { type: 'quota', entity: { user: 'a' }, key: 'producer_byte_rate', limit: 5 },
+  'topic-restore': { type: 'topic-restore', topicId: 'ID', restoreId: 'r' },
   'producer-ids': { type: 'producer-ids', next: 7 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
   'remote-log': RECORD_SAMPLES['remote-log']

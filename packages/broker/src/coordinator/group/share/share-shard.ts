@@ -1,6 +1,7 @@
 // The share groups of one shard. Routes their records and requests to the classes that manage members and share state.
 
 import type { ShareRecord } from '@streambus/protocol/group-records'
+import { isHidden } from '../../../metadata/hidden-topics.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
@@ -93,7 +94,8 @@ export class ShareShard {
   /** Sets the start offsets of share partitions, and creates the group if needed. */
   alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): GroupResult {
     const group = this.#findOrCreate(groupId)
-    group.checkDeletion()
+    // No member can be assigned a hidden topic, so its offsets may be set while the group is active.
+    if (startOffsets.length === 0 || !startOffsets.every(({ topic }) => isHidden(topic))) group.checkDeletion()
     if (startOffsets.length === 0) return nothing()
     const records = this.states.reset(group, startOffsets)
     return { records: [nextEpochRecord(group), ...records], response: undefined }
