@@ -5,7 +5,7 @@ import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, Topi
 import { versionUpgradeProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { LogReport } from '../rpc/log-report.ts'
-import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
+import { LOG_COMPARISON_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import { alterPartition, type IsrChangeRequest } from './alter-partition.ts'
 import {
   applyBrokerRegistrationChange,
@@ -90,7 +90,8 @@ export class ClusterCommands {
       if (image.clusterId === '') {
         // A new cluster starts at the highest inter-broker protocol version that its first broker supports.
         const { maxVersion: version = 0 } = broker
-        if (version > 0) records.unshift({ type: 'protocol-version', version })
+        const origin = version >= TOPIC_RECOVERY_VERSION && { initialVersion: version }
+        if (version > 0) records.unshift({ type: 'protocol-version', version, ...origin })
         records.unshift({ type: 'cluster', clusterId })
       }
       return { records, respond: () => undefined }

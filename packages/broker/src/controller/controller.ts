@@ -11,16 +11,19 @@ import {
   type TopicImage
 } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
-import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
-import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
+import type { ConfigResource, MetadataRecord, Retention } from '../metadata/records.ts'
+import type { RetainedTopic } from '../metadata/retained-topics.ts'
+import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { isAvailable } from './cluster-commands.ts'
 import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
+import { checkProtection, protectionError } from './deletion-protection.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
+import { deletionRecords, type UndeletionRequest, undeletionRecords } from './topic-deletion.ts'
 
 export type { ApiError } from './command-queue.ts'
 
@@ -106,6 +109,8 @@ export interface ControllerOptions {
   readonly spaceProblem: () => string | null
   /** Whether the file system of log.dirs is case-insensitive. Default: false. */
   readonly ignoresCase?: boolean
+  /** The retention of a topic that is deleted now. Null, the default, erases it at once. */
+  readonly retention?: () => Retention | null
   /** Applies an alteration to a resource's current overrides. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings are invalid; null if they are valid. */
@@ -207,17 +212,43 @@ export class Controller {
     return this.#autoCreation.ensure(names)
   }
 
-  /** A deleted topic's id is never reused. */
+  /** No other topic ever gets a deleted topic's id. */
   deleteTopic(topicId: string): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
-    return this.#queue.run(
+    return this.#queue.run<{ readonly errorCode: number }>(
       'delete_topic',
       () => {
-        const topicExists = this.#state.topicById(topicId) !== undefined
-        const errorCode = topicExists ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
-        return { records: topicExists ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
+        const topic = this.#state.topicById(topicId)
+        if (topic === undefined) return { records: [], respond: () => ({ errorCode: Errors.UNKNOWN_TOPIC_ID.code }) }
+        const violation = protectionError(topic)
+        if (violation !== null) return { records: [], respond: () => violation }
+        const records = deletionRecords(this.#state, topic, this.#options.retention?.() ?? null)
+        return { records, respond: () => ({ errorCode: Errors.NONE.code }) }
       },
       rejection => rejection
     )
+  }
+
+  /** The records that undelete a topic, for `execute`, or the error that prevents it. */
+  planUndeletion(retained: RetainedTopic, request: UndeletionRequest): MetadataRecord[] | ApiError {
+    const { name, replacedId } = request
+    if (INTERNAL_TOPICS.has(name))
+      return apiError('INVALID_TOPIC_EXCEPTION', `${name} is the name of an internal topic`)
+    if (this.#state.partitionCount + retained.topic.partitions.length > PARTITIONS_MAX)
+      return apiError('INVALID_PARTITIONS', `the cluster would have more than ${PARTITIONS_MAX} partitions`)
+    const records = undeletionRecords(this.#state, retained, request)
+    const namesake = this.#state.topicByName(name)
+    if (namesake === undefined) {
+      const collision = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true).problemOf(name)
+      return this.#nameError(name) ?? (collision === null ? records : apiError('INVALID_TOPIC_EXCEPTION', collision))
+    }
+    if (namesake.id !== replacedId) {
+      const remedy = 'choose another name (--as), or delete that topic in the same step (--replace)'
+      return apiError('TOPIC_ALREADY_EXISTS', `another topic has the name ${name} now: ${remedy}`)
+    }
+    const retention = this.#options.retention?.() ?? null
+    if (retention === null)
+      return apiError('POLICY_VIOLATION', 'the replaced topic could not be undeleted: set delete.topic.retention.ms')
+    return protectionError(namesake) ?? [{ type: 'topic-removed', topicId: namesake.id, retention }, ...records]
   }
 
   /** Raises the number of partitions to `partitionCount`. */
@@ -298,7 +329,8 @@ export class Controller {
     // Exclude defaults that the controller itself stored on the topic. AlterConfigs does not reset them, and they
     // become overrides only when a user sets them.
     const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
-    const changes = this.#options.configChanges(alteration, currentConfigs)
+    const requested = this.#options.configChanges(alteration, currentConfigs)
+    const changes = 'errorCode' in requested ? requested : checkProtection(this.#state, alteration, requested)
     if ('errorCode' in changes) return changes
     const records = [...changes]
       .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
@@ -318,6 +350,8 @@ export class Controller {
       return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return apiError('INVALID_CONFIG', problem)
+    const configs = checkProtection(this.#state, topic, topic.configs)
+    if ('errorCode' in configs) return configs
     const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
@@ -328,7 +362,7 @@ export class Controller {
       records: [
         { type: 'topic', name: topic.name, id },
         ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
-        ...this.#newConfigs(topic, replicas)
+        ...this.#newConfigs({ ...topic, configs }, replicas)
       ]
     }
   }

@@ -4,22 +4,20 @@ import { RuleSet } from '@streambus/admin/acl'
 import { assert, unreachable } from '@streambus/base'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
-import type { BrokerInfo, BrokerState, ConfigResource, Endpoint, MetadataRecord, PartitionImage } from './records.ts'
+import type {
+  BrokerInfo,
+  BrokerState,
+  ConfigResource,
+  Endpoint,
+  MetadataRecord,
+  PartitionImage,
+  TopicImage
+} from './records.ts'
 import { RemoteTable } from './remote-table.ts'
+import { RetainedTopics } from './retained-topics.ts'
 import { collisionKey } from './topic-names.ts'
 
-export type { BrokerInfo, BrokerState, Endpoint, PartitionImage }
-
-export interface TopicImage {
-  readonly name: string
-  /** The topic id, as 22 characters of base64url. A recreated topic gets a new id. */
-  readonly id: string
-  readonly partitions: readonly PartitionImage[]
-  /** The topic's own settings, without the broker's defaults. */
-  readonly configs: ReadonlyMap<string, string>
-  /** The keys of `configs` that no user set: defaults that the controller derived from the replication factor. */
-  readonly automatic?: ReadonlySet<string>
-}
+export type { BrokerInfo, BrokerState, Endpoint, PartitionImage, TopicImage }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
   /** The broker epoch. It increases with each registration, which fences requests from a broker's earlier process. */
@@ -31,6 +29,8 @@ export interface MetadataImage {
   readonly clusterId: string
   /** The inter-broker protocol version that all brokers support and use. */
   readonly protocolVersion: number
+  /** The protocol version at which the cluster was created; 0 if that was before TOPIC_RECOVERY_VERSION. */
+  readonly initialVersion: number
   /** The controller id that clients see: a live broker that accepts admin requests, or −1 before any registration. */
   readonly controllerId: number
   readonly brokers: ReadonlyMap<number, RegisteredBroker>
@@ -38,23 +38,25 @@ export interface MetadataImage {
   readonly lastBrokerEpoch: number
   readonly topicCount: number
   readonly partitionCount: number
-  /** Increases when a topic is created or deleted, or a partition is added. Not stable across restarts. */
+  /** Increases when a topic is created, deleted or purged, or a partition is added. Not stable across restarts. */
   readonly topicsVersion: number
   readonly nextProducerId: number
   /** The ACLs, whether or not an authorizer is configured. */
   readonly acls: RuleSet
   readonly scramUsers: ScramTable
   readonly quotas: QuotaTable
+  /** Also has the remote logs of retained topics. */
   readonly remote: RemoteTable
+  readonly retained: RetainedTopics
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
-  /** Whether the topic is known to be deleted. False for an id that is unknown, or was deleted too long ago. */
+  /** Whether the topic is permanently deleted. False for an id that is retained, unknown, or deleted too long ago. */
   wasDeleted(topicId: string): boolean
   topics(): Iterable<TopicImage>
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>
   /** Groups with their own settings. Only a group's coordinator knows whether it exists. */
   configuredGroups(): Iterable<string>
-  /** The records that rebuild this image when applied to an empty one. */
+  /** The records that rebuild this image, without its retained topics, when applied to an empty one. */
   records(): MetadataRecord[]
 }
 
@@ -80,6 +82,7 @@ interface TopicDraft extends TopicImage {
 export class MetadataState implements MetadataImage {
   clusterId = ''
   protocolVersion = 0
+  initialVersion = 0
   controllerId = -1
   nextProducerId = 0
   partitionCount = 0
@@ -90,6 +93,7 @@ export class MetadataState implements MetadataImage {
   readonly scramUsers = new ScramTable()
   readonly quotas = new QuotaTable()
   readonly remote = new RemoteTable()
+  readonly retained = new RetainedTopics()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
   /** The ids of deleted topics, oldest first, so that a broker that was down can learn of the deletions. */
@@ -156,13 +160,15 @@ export class MetadataState implements MetadataImage {
 
   /**
    * The records that rebuild this state when applied to an empty one. Must cover each record type that `apply` does.
+   * Only snapshots are `withRetained`: a backup does not have the files of retained topics.
    */
-  records(): MetadataRecord[] {
+  records({ withRetained = false } = {}): MetadataRecord[] {
     const records: MetadataRecord[] = []
     const deletedTopicIds = [...this.#deletedTopicIds]
     const deletionFields = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
     if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deletionFields })
-    if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
+    const { protocolVersion: version, initialVersion } = this
+    if (version > 0) records.push({ type: 'protocol-version', version, ...(initialVersion > 0 && { initialVersion }) })
     const brokers = [...this.brokers.values()]
     for (const { isFenced: _, isStopping: __, isFull: ___, ...broker } of brokers) {
       records.push({ type: 'broker', ...broker, isClean: true })
@@ -179,11 +185,14 @@ export class MetadataState implements MetadataImage {
       const state = { nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
       if (isFenced || isStopping || isFull) records.push({ type: 'broker-state', ...state })
     }
-    for (const { name, id, partitions, configs, automatic } of this.#byName.values()) {
-      records.push({ type: 'topic', name, id })
-      for (const partition of partitions) records.push({ type: 'partition', topicId: id, ...partition })
-      records.push(...configRecords('topic', name, configs, automatic))
+    // Retained topics come first, because another topic may have their name now.
+    for (const { topic, outcomes, ...retention } of withRetained ? this.retained.all() : []) {
+      for (const record of topicRecords(topic)) records.push(record)
+      records.push({ type: 'topic-removed', topicId: topic.id, retention })
+      for (const outcome of outcomes.values())
+        records.push({ type: 'transaction-outcome', topicId: topic.id, ...outcome })
     }
+    for (const topic of this.#byName.values()) for (const record of topicRecords(topic)) records.push(record)
     for (const [name, configs] of this.#brokerConfigs) records.push(...configRecords('broker', name, configs))
     for (const [name, configs] of this.#groupConfigs) records.push(...configRecords('group', name, configs))
     for (const rule of this.acls.all()) records.push({ type: 'acl', rule })
@@ -192,7 +201,9 @@ export class MetadataState implements MetadataImage {
       for (const [key, limit] of values) records.push({ type: 'quota', entity, key, limit })
     }
     if (this.nextProducerId > 0) records.push({ type: 'producer-ids', next: this.nextProducerId })
-    for (const record of this.remote.records()) records.push(record)
+    for (const record of this.remote.records()) {
+      if (withRetained || record.type !== 'remote-log' || this.#nameById.has(record.topicId)) records.push(record)
+    }
     return records
   }
 
@@ -201,6 +212,7 @@ export class MetadataState implements MetadataImage {
     const names = new Set(this.#byName.keys())
     this.clusterId = ''
     this.protocolVersion = 0
+    this.initialVersion = 0
     this.controllerId = -1
     this.nextProducerId = 0
     this.partitionCount = 0
@@ -211,6 +223,7 @@ export class MetadataState implements MetadataImage {
       this.#nameByCollisionKey,
       this.#deletedTopicIds,
       this.#drafts,
+      this.retained,
       this.#brokerConfigs,
       this.#groupConfigs
     ]
@@ -228,6 +241,7 @@ export class MetadataState implements MetadataImage {
         return null
       case 'protocol-version':
         this.protocolVersion = record.version
+        this.initialVersion = record.initialVersion ?? this.initialVersion
         return null
       case 'broker':
         this.#registerBroker(record)
@@ -245,7 +259,16 @@ export class MetadataState implements MetadataImage {
       case 'partition':
         return this.#setPartition(record)
       case 'topic-removed':
-        return this.#removeTopic(record.topicId)
+        return this.#removeTopic(record)
+      case 'topic-purged':
+        this.retained.remove(record.topicId)
+        this.#erase(record.topicId)
+        return null
+      case 'transaction-outcome': {
+        const { type: _, topicId, ...outcome } = record
+        this.retained.byId(topicId)?.outcomes.set(outcome.producerId, outcome)
+        return null
+      }
       case 'config':
         return this.#setConfig(record)
       case 'acl':
@@ -276,9 +299,17 @@ export class MetadataState implements MetadataImage {
     }
   }
 
-  #addTopic({ name, id }: Extract<MetadataRecord, { type: 'topic' }>): string {
+  #addTopic({ name, id, undeletions }: Extract<MetadataRecord, { type: 'topic' }>): string {
     assert(!this.#byName.has(name), 'a topic name is free before it is used again')
-    this.#setDraft({ name, id, partitions: [], configs: new Map(), automatic: new Set() })
+    this.#setDraft({
+      name,
+      id,
+      partitions: [],
+      configs: new Map(),
+      automatic: new Set(),
+      ...(undeletions && { undeletions })
+    })
+    if (undeletions !== undefined) this.retained.remove(id)
     this.#nameById.set(id, name)
     this.#nameByCollisionKey.set(collisionKey(name), name)
     this.topicsVersion++
@@ -351,26 +382,32 @@ export class MetadataState implements MetadataImage {
     return topic.name
   }
 
-  #setRemoteLog(record: Extract<MetadataRecord, { type: 'remote-log' }>): string {
+  #setRemoteLog(record: Extract<MetadataRecord, { type: 'remote-log' }>): string | null {
     const topic = this.topicById(record.topicId)
-    assert(topic !== undefined, 'a remote log belongs to a topic')
+    assert((topic ?? this.retained.byId(record.topicId)) !== undefined, 'a remote log belongs to a topic')
     this.remote.apply(record)
     // Copy the topic's image, because listeners detect changes by object identity.
-    return this.#editableTopic(topic).name
+    return topic === undefined ? null : this.#editableTopic(topic).name
   }
 
-  #removeTopic(topicId: string): string {
+  #removeTopic({ topicId, retention }: Extract<MetadataRecord, { type: 'topic-removed' }>): string {
     const topic = this.topicById(topicId)
     assert(topic !== undefined, 'only a topic that exists is removed')
     this.partitionCount -= topic.partitions.length
     this.#byName.delete(topic.name)
     this.#drafts.delete(topic.name)
     this.#nameById.delete(topicId)
-    this.#rememberDeleted(topicId)
-    this.remote.removeTopic(topicId)
+    if (retention === undefined) this.#erase(topicId)
+    else this.retained.add(topic, retention)
     this.#nameByCollisionKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name
+  }
+
+  #erase(topicId: string): void {
+    this.#rememberDeleted(topicId)
+    this.remote.removeTopic(topicId)
+    this.topicsVersion++
   }
 
   #rememberDeleted(topicId: string): void {
@@ -403,6 +440,15 @@ export class MetadataState implements MetadataImage {
     else automatic.delete(key)
     return name
   }
+}
+
+/** The records that create this topic. */
+export function topicRecords({ name, id, partitions, configs, automatic, undeletions }: TopicImage): MetadataRecord[] {
+  return [
+    { type: 'topic', name, id, ...(undeletions && { undeletions }) },
+    ...partitions.map((partition): MetadataRecord => ({ type: 'partition', topicId: id, ...partition })),
+    ...configRecords('topic', name, configs, automatic)
+  ]
 }
 
 function configRecords(

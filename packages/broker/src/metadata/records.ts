@@ -76,21 +76,58 @@ export interface BrokerInfo extends Endpoint {
   readonly hasEpochMarker?: boolean
 }
 
+export interface TopicImage {
+  readonly name: string
+  /** The topic id, as 22 characters of base64url. A recreated topic gets a new id. */
+  readonly id: string
+  readonly partitions: readonly PartitionImage[]
+  /** The topic's own settings, without the broker's defaults. */
+  readonly configs: ReadonlyMap<string, string>
+  /** The keys of `configs` that no user set: defaults that the controller derived from the replication factor. */
+  readonly automatic?: ReadonlySet<string>
+  /** The latest undeletions of this topic, oldest first. Undefined if it was never undeleted. */
+  readonly undeletions?: readonly Undeletion[]
+}
+
+/** When a topic was deleted, and until when it can be undeleted. */
+export interface Retention {
+  readonly deletedMs: number
+  readonly expiresMs: number
+}
+
+/** How a transaction has ended while its topic was deleted. `producerEpoch` is the epoch of its records. */
+export interface TransactionOutcome {
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly isCommit: boolean
+}
+
+export interface Undeletion {
+  /** All records from before the deletion have a lower leader epoch, and no later record does. */
+  readonly leaderEpoch: number
+  /** The transactions that were committed while the topic was deleted. All others from before count as aborted. */
+  readonly commits: readonly TransactionOutcome[]
+}
+
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
   /** Sets the cluster id. Only snapshots have `deletedTopicIds`, oldest first. */
   | { readonly type: 'cluster'; readonly clusterId: string; readonly deletedTopicIds?: readonly string[] }
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
-  | { readonly type: 'protocol-version'; readonly version: number }
+  | { readonly type: 'protocol-version'; readonly version: number; readonly initialVersion?: number }
   /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */
   | ({ readonly type: 'broker'; readonly isClean: boolean; readonly epoch?: number } & BrokerInfo)
   /** Sets a broker's state flags. Its next registration resets them. */
   | ({ readonly type: 'broker-state'; readonly nodeId: number } & BrokerState)
   /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
-  | { readonly type: 'topic'; readonly name: string; readonly id: string }
+  /** Creates a topic or, with the id of a retained topic, undeletes it. */
+  | { readonly type: 'topic'; readonly name: string; readonly id: string; readonly undeletions?: readonly Undeletion[] }
   | ({ readonly type: 'partition'; readonly topicId: string } & PartitionImage)
-  | { readonly type: 'topic-removed'; readonly topicId: string }
+  /** With `retention`, the topic is retained: it can be undeleted until it is purged. */
+  | { readonly type: 'topic-removed'; readonly topicId: string; readonly retention?: Retention }
+  | { readonly type: 'topic-purged'; readonly topicId: string }
+  | ({ readonly type: 'transaction-outcome'; readonly topicId: string } & TransactionOutcome)
   /**
    * A null `value` deletes the setting. A broker's name is its id, and '' is the cluster-wide default. A group need not
    * exist.

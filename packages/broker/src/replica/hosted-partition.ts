@@ -1,11 +1,13 @@
 // An open replica with its current role on this broker: leader, follower or neither.
 
 import { assert, DiskError, mark } from '@streambus/base'
+import type { EndMarker } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
+import { appendMissedMarkers, missedMarkers } from './interrupted-transactions.ts'
 import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
 import type { TopicProbe } from './partition-probe.ts'
@@ -48,7 +50,7 @@ export interface RoleHost {
  */
 export function applyRole(
   partition: HostedPartition,
-  roles: PartitionImage,
+  roles: PartitionImage & { readonly undeletions?: TopicImage['undeletions'] },
   host: RoleHost,
   withWaiters: Set<Leadership>
 ): void {
@@ -58,6 +60,7 @@ export function applyRole(
   const isLeader = leader === nodeId
   replica.updateRoles(roles, nodeId)
   if (isLeader) replica.resetRepairState()
+  let markers: readonly EndMarker[] = []
   if (!isLeader || partition.leadership?.epoch !== leaderEpoch) {
     const previousLeadership = partition.leadership
     previousLeadership?.end('NOT_LEADER_OR_FOLLOWER')
@@ -65,6 +68,7 @@ export function applyRole(
     if (isLeader && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
     if (isLeader) catchUpRemoteEnd(replica, host)
     if (isLeader) dropUploadedLoss(replica)
+    if (isLeader && roles.undeletions !== undefined) markers = missedMarkers(replica, roles.undeletions)
     partition.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
     if (previousLeadership !== null) partition.leadership?.continueFrom(previousLeadership)
   }
@@ -76,6 +80,7 @@ export function applyRole(
   if (replication === undefined) assert(replica.isSoleReplica, 'replicas on other brokers need replication')
   else if (isLeader) partition.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
+  if (partition.leadership !== null) appendMissedMarkers(partition.leadership, markers)
 }
 
 /** Moves a new leader's log start to `offset`. Another replica deleted the earlier records, so they are committed. */

@@ -117,16 +117,14 @@ export class Housekeeping {
   }
 
   /**
-   * Writes the log directory's list of unreplicated partitions. Offline partitions stay listed, or a broker restart
-   * would recreate a missing partition as an empty log.
+   * Writes the log directory's list of unreplicated partitions. Offline and retained partitions stay listed, or the
+   * broker would recreate a missing partition as an empty log.
    */
   #saveSoleReplicas(directory: LogDirectory): void {
     const { partitions } = this.#options
     const { soleReplicas, ballast } = directory
     const openReplicas = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
-    const offlineReplicas = soleReplicas
-      .all()
-      .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
+    const offlineReplicas = soleReplicas.all().filter(({ topicId, index }) => partitions.awaitsFiles(topicId, index))
     ballast.withReserve(() => soleReplicas.save([...openReplicas, ...offlineReplicas]))
   }
 

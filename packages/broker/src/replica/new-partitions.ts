@@ -31,6 +31,8 @@ export function createPartitionDirectories(
   const newPartitions: NewPartition[] = []
   for (const name of topics) {
     const topic = image.topicByName(name)
+    // An empty directory must not take the place of a retained or lost one.
+    if (topic?.undeletions !== undefined) continue
     for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
       if (isOpen(name, index)) continue
       const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])

@@ -1,5 +1,5 @@
 // Names and renames the directories of deleted, stray and moving partitions.
-import { type Disk, mayBeInUse, parentOf } from '@streambus/base'
+import { type Disk, mayBeInUse, parentOf, replaceWhole } from '@streambus/base'
 
 export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
 
@@ -37,8 +37,8 @@ export function findMarkers(disk: Disk, logDirectory: string): Marker[] {
 }
 
 /** Shortens the topic name where the suffix would not fit, as Kafka does; topic id and partition keep it unique. */
-function withSuffix(directory: string, suffix: string): string {
-  const excessLength = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - NAME_BYTES_MAX
+function withSuffix(directory: string, suffix: string, bytesMax = NAME_BYTES_MAX): string {
+  const excessLength = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - bytesMax
   if (excessLength <= 0) return directory + suffix
   const topicEnd = directory.lastIndexOf('-')
   return directory.slice(0, topicEnd - excessLength) + directory.slice(topicEnd) + suffix
@@ -75,7 +75,7 @@ export function setAside(disk: Disk, directory: string, topicId: string, reason:
       from: directory,
       to: newPath,
       trash: deletionPath(directory, `empty.${topicId}`),
-      reason
+      marker: markerOf(reason)
     })
   }
   return newPath
@@ -97,6 +97,52 @@ export function findDeleted(disk: Disk, logDirectory: string): { readonly path: 
   }))
 }
 
+/** The checkpointed offsets of a retained log. They are part of its directory's name, which needs no disk space. */
+export interface RetainedOffsets {
+  readonly recoveryPoint: number
+  readonly highWatermark: number
+}
+
+export interface RetainedDirectory extends RetainedOffsets {
+  readonly path: string
+  readonly topicId: string
+  readonly index: number
+}
+
+/** The path of a partition directory while its deleted topic can be undeleted. */
+export function retainedPath(directory: string, topicId: string, offsets: RetainedOffsets): string {
+  const suffix = `.${topicId}.${offsets.recoveryPoint}.${offsets.highWatermark}-retained`
+  // Leave space for the suffix that a purge appends.
+  return withSuffix(directory, suffix, NAME_BYTES_MAX - `.${topicId}${DELETED_SUFFIX}`.length)
+}
+
+export function findRetained(disk: Disk, logDirectory: string): RetainedDirectory[] {
+  return disk.list(logDirectory).flatMap(({ name, isDirectory }) => {
+    const [, index, topicId, recoveryPoint, highWatermark] = /-(\d+)\.([^.]+)\.(\d+)\.(\d+)-retained$/.exec(name) ?? []
+    if (!isDirectory || topicId === undefined) return []
+    const offsets = { recoveryPoint: Number(recoveryPoint), highWatermark: Number(highWatermark) }
+    return [{ path: `${logDirectory}/${name}`, topicId, index: Number(index), ...offsets }]
+  })
+}
+
+/** Marks a directory whose files `moveToRetained` has begun to move one by one. Contains the name of the target. */
+export const RETAINING_MARKER = '.set-aside-retained'
+
+/** Durably renames a directory to its `retainedPath`, or finishes an interrupted move. Throws DiskError. */
+export function moveToRetained(disk: Disk, from: string, to: string): void {
+  const marker = `${from}/${RETAINING_MARKER}`
+  if (!disk.exists(marker)) {
+    try {
+      disk.rename(from, to)
+      return disk.syncDirectory(parentOf(from))
+    } catch (error) {
+      if (!mayBeInUse(error)) throw error
+      replaceWhole(disk, marker, Buffer.from(to.slice(to.lastIndexOf('/') + 1)))
+    }
+  }
+  moveOpenDirectory(disk, { from, to, trash: deletionPath(from, 'empty'), marker: RETAINING_MARKER })
+}
+
 type RemovalReason = 'deleted' | 'stray'
 
 interface DirectoryMove {
@@ -104,7 +150,8 @@ interface DirectoryMove {
   readonly to: string
   /** An unused path to which the emptied `from` is renamed. After a crash, broker startup deletes it. */
   readonly trash: string
-  readonly reason: RemovalReason
+  /** The name of the marker file. */
+  readonly marker: string
 }
 
 const REMOVAL_REASONS: readonly RemovalReason[] = ['deleted', 'stray']
@@ -115,9 +162,8 @@ const markerOf = (reason: RemovalReason): string => `.set-aside-${reason}`
  * durable marker file in `from` is the commit point, so a crash never leaves a partial log that looks complete.
  * Renaming `from` to `trash` removes the directory and its marker file atomically. Throws DiskError.
  */
-function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMove): void {
+function moveOpenDirectory(disk: Disk, { from, to, trash, marker }: DirectoryMove): void {
   const parent = parentOf(from)
-  const marker = markerOf(reason)
   disk.open(`${from}/${marker}`, { create: true }).close()
   disk.syncDirectory(from)
   disk.makeDirectory(to)

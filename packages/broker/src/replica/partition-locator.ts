@@ -3,7 +3,7 @@
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { interruptedMove, markerPath, readTopicId, setAsideDurably } from './partition-files.ts'
+import { interruptedMove, markerPath, RETAINING_MARKER, readTopicId, setAsideDurably } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {
@@ -60,6 +60,8 @@ export interface PartitionLocatorOptions {
 /** Handles the leftover directory of a deleted topic with the same name. */
 export interface DeletedTopicHandler {
   wasDeleted(topicId: string): boolean
+  /** Whether the topic can be undeleted, or was undeleted under another name. */
+  isNeeded(topicId: string): boolean
   /** The directory has been renamed to `path`, and is to be removed. */
   onDeleted(path: string, topicId: string): void
 }
@@ -132,6 +134,11 @@ export class PartitionLocator {
       if (removalReason === 'stray') return this.#quarantine(path, id ?? topic.id)
       if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
       if (id !== topic.id) throwIfCaseDiffers(disk, path)
+      const isOtherTopic = id !== topic.id && this.#deletions?.isNeeded(id ?? '') === true
+      if (isOtherTopic || disk.exists(`${path}/${RETAINING_MARKER}`)) {
+        const message = `${path} belongs to a deleted topic, and could not be renamed yet`
+        throw new DiskError({ code: 'EEXIST', operation: 'mkdir', path, message })
+      }
       if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
       // The id is corrupt or belongs to an unknown topic, so the directory is quarantined.
       return this.#quarantine(path, id)

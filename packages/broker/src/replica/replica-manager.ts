@@ -24,14 +24,15 @@ import { createPartitionDirectories } from './new-partitions.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
-import { type RecoverySyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
+import { type RecoverySyncs, ReplicaOpener } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
+import { isNeeded, RetainedReplicas, type RetainedReplicasOptions } from './retained-replicas.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 
 export type { ReplicationHost }
 
 export interface ReplicaManagerOptions
-  extends ReplicaOpenerOptions,
+  extends RetainedReplicasOptions,
     Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
   readonly probe: PartitionProbe
   /** A topic's effective settings. */
@@ -61,6 +62,7 @@ interface CorruptLog {
 export class ReplicaManager {
   /** The fsyncs of logs that were recovered after a crash. */
   readonly recoverySyncs: RecoverySyncs
+  readonly retained: RetainedReplicas
   /** Called when partitions may have come online without a metadata change. */
   onReopened: (() => void) | null = null
   readonly #options: ReplicaManagerOptions
@@ -82,8 +84,12 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
     this.#remover = new ReplicaRemover(options)
+    this.retained = new RetainedReplicas(options, this.#remover, ({ logDir, topic, partition }) => {
+      return this.find(topic, partition)?.log.directory === logDir.partitionPath(topic, partition)
+    })
     const deletions: DeletedTopicHandler = {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
+      isNeeded: topicId => this.#image !== null && isNeeded(this.#image, topicId),
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }
     this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
@@ -125,6 +131,13 @@ export class ReplicaManager {
   /** The partition exists and its log cannot be used. */
   isOffline(topic: string, index: number): boolean {
     return this.#topicsByName.get(topic)?.partitions[index] === null
+  }
+
+  /** The partition is not open here but still needs its files: it is offline, or its topic can be undeleted. */
+  awaitsFiles(topicId: string, index: number): boolean {
+    const hosted = this.#topicsById.get(topicId)?.partitions[index]
+    const topic = this.#image?.topicById(topicId) ?? this.#image?.retained.byId(topicId)?.topic
+    return hosted == null && topic?.partitions[index]?.replicas.includes(this.#options.nodeId) === true
   }
 
   *all(): IterableIterator<Replica> {
@@ -249,7 +262,9 @@ export class ReplicaManager {
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    const directoriesCreated = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
+    // Creating a partition discards the journal entries with its name, which a deleted topic may still need.
+    const newTopics = this.retained.isCurrent(image) ? topics : []
+    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, this.#isAssigned.bind(this))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return directoriesCreated === null ? apply() : directoriesCreated.then(apply).then(() => {})
   }
@@ -267,11 +282,29 @@ export class ReplicaManager {
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
     this.#image = image
     for (const name of topics) {
+      yield* this.#vacate(image, name)
       const topic = image.topicByName(name)
-      const entry = this.#topicsByName.get(name)
-      if (entry !== undefined && entry.id !== topic?.id) yield* this.#deleteTopic(entry)
       if (topic !== undefined) yield* this.#update(topic)
     }
+    yield* this.retained.collect(image)
+    yield* this.retained.sweep(image)
+  }
+
+  /** Closes a deleted topic that had this name, and the topic that has it now if that is open under another name. */
+  *#vacate(image: MetadataImage, name: string): Generator<void, void> {
+    while (!this.#isClosed) {
+      yield* this.retained.collect(image)
+      const id = image.topicByName(name)?.id ?? ''
+      const entries = [this.#topicsByName.get(name), this.#topicsById.get(id)]
+      const stale = entries.find(entry => entry !== undefined && (entry.id !== id || entry.name !== name))
+      if (stale === undefined) return
+      yield* this.#deleteTopic(stale, isNeeded(image, stale.id))
+    }
+  }
+
+  /** Erases a deleted topic's files in `directory` to free disk space. Returns false if there are none. */
+  evictRetained(directory: LogDirectory): boolean {
+    return this.#image !== null && this.retained.evict(this.#image, directory)
   }
 
   takeAssignments(): readonly DirectoryAssignment[] {
@@ -284,6 +317,7 @@ export class ReplicaManager {
 
   /** Reopens the partitions that failed for lack of disk space. Corrupt ones stay offline. */
   retryOffline(): void {
+    if (this.#image !== null) this.retained.retry(this.#image)
     const topicIds = [...this.#topicsToRetry]
     this.#topicsToRetry.clear()
     for (const entry of topicIds.map(id => this.#topicsById.get(id))) {
@@ -314,7 +348,7 @@ export class ReplicaManager {
     this.#isClosed = true
     this.#remover.stop()
     let failure: unknown = null
-    for (const { log } of Array.from(this.all())) {
+    for (const { log } of [...this.all(), ...this.retained.stop()]) {
       try {
         if (isClean) log.closeClean()
         else log.closeUnclean()
@@ -404,6 +438,7 @@ export class ReplicaManager {
       void this.#corruptLogs.set(partitionKey(entry, image), { topicId: entry.id, index })
     try {
       const remote = this.#remoteOf(entry.id, index)
+      for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
       const replica = this.#opener.open(entry, image, settings, { remote, onCorruption })
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
       return this.#tryApplyRole(entry, hosted, image)
@@ -421,7 +456,7 @@ export class ReplicaManager {
   /** Makes the replica leader or follower. Returns null if that takes it offline. */
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
-      applyRole(hosted, image, this.#options, this.#leadersWithWaiters)
+      applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
       return hosted
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
@@ -455,14 +490,18 @@ export class ReplicaManager {
     this.#options.onOffline(entry.name, hosted.replica.index, error)
   }
 
-  /** Closes all replicas of the topic before the generator first yields, then deletes their directories. */
-  *#deleteTopic(entry: TopicEntry): Generator<void, void> {
+  /** Closes all replicas of the topic before the generator first yields, then retains or deletes their files. */
+  *#deleteTopic(entry: TopicEntry, isRetained: boolean): Generator<void, void> {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)
     entry.probe.gone()
-    for (const hosted of entry.partitions) if (hosted != null) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION')
-    yield* this.#remover.deleteTopic(entry)
+    for (const partition of entry.image.partitions) this.#corruptLogs.delete(partitionKey(entry, partition))
+    const open = entry.partitions.filter(hosted => hosted != null)
+    for (const hosted of open) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION', isRetained)
+    if (!isRetained) return yield* this.#remover.deleteTopic(entry)
+    const replicas = open.map(({ replica }) => replica)
+    yield* this.retained.retain(replicas, replica => this.#opener.requireRecovery(replica))
   }
 
   #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
@@ -499,14 +538,14 @@ export class ReplicaManager {
     return paths
   }
 
-  #close(hosted: HostedPartition, error: NotLeaderError): void {
+  #close(hosted: HostedPartition, error: NotLeaderError, keepsLogOpen = false): void {
     const { replica, leadership } = hosted
     endFollowerReader(hosted, error)
     this.#opener.forget(replica)
     replica.markClosed()
     leadership?.end(error)
     this.#options.replication?.unfollow(replica)
-    replica.log.closeUnclean()
+    if (!keepsLogOpen) replica.log.closeUnclean()
   }
 }
 

@@ -15,7 +15,7 @@ import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { TopicEntry } from './hosted-partition.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
-import { writeTopicId } from './partition-files.ts'
+import { type RetainedOffsets, writeTopicId } from './partition-files.ts'
 import {
   type DeletedTopicHandler,
   type PartitionLocation,
@@ -67,6 +67,8 @@ export class ReplicaOpener {
   readonly #assignments: DirectoryAssignment[] = []
   /** The directories of logs that this process has closed uncleanly, and opens again. */
   readonly #uncleanLogPaths = new Set<string>()
+  /** The offsets of undeleted logs by directory, which replace their checkpoints until the logs are open. */
+  readonly #undeletedOffsets = new Map<string, RetainedOffsets>()
   #isSyncingNow = false
 
   constructor(options: ReplicaOpenerOptions, deletions: DeletedTopicHandler, onTruncationFailed: TruncationListener) {
@@ -96,10 +98,13 @@ export class ReplicaOpener {
     if (!exists) throwIfLost(directory, image, this.#options.nodeId)
     if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
     if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
+    const undeleted = this.#undeletedOffsets.get(directory)
+    this.#undeletedOffsets.delete(directory)
     const checkedLog = this.#options.checkedLog?.(directory)
     const log = Log.open({
       ...this.#logOptions(logDir, topic.name, index, settings),
       ...logDir.checkpointOf(topic.name, index),
+      ...(undeleted && { recoveryPoint: undeleted.recoveryPoint }),
       ...(checkedLog == null
         ? { cleanStart: logDir.cleanStart && !this.#uncleanLogPaths.has(directory) }
         : { ...checkedLog, cleanStart: true })
@@ -119,7 +124,9 @@ export class ReplicaOpener {
       clock,
       probe,
       directory: this.#options.stateOf(logDir),
-      ...(image.replicas.length > 1 && { committedOffset: logDir.highWatermarkOf(topic.name, index) }),
+      ...(image.replicas.length > 1 && {
+        committedOffset: undeleted?.highWatermark ?? logDir.highWatermarkOf(topic.name, index)
+      }),
       onDeletable: () => this.#options.onDeletable?.(replica),
       ...options,
       tier: this.#options.remoteTier?.()
@@ -144,6 +151,12 @@ export class ReplicaOpener {
   /** The next `open` of this closed replica recovers its log as after a crash. */
   requireRecovery({ log }: Replica): void {
     this.#uncleanLogPaths.add(log.directory)
+  }
+
+  /** The next `open` of this undeleted log recovers it from `offsets`, because it may not have been closed cleanly. */
+  recoverUndeleted(directory: string, offsets: RetainedOffsets): void {
+    this.#uncleanLogPaths.add(directory)
+    this.#undeletedOffsets.set(directory, offsets)
   }
 
   /** Opens the files of the replica's closed log in `logDir`. Throws LogCorrupt or DiskError. */

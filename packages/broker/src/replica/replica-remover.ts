@@ -120,6 +120,8 @@ export class ReplicaRemover {
       const id = readTopicId(disk, path)
       // Not a partition: the metadata log of data format 1, or a directory that an operator made.
       if (id === null) continue
+      // RetainedReplicas renames the directories of a topic that was deleted during startup.
+      if (id !== topicImage?.id && (image.retained.byId(id) ?? image.topicById(id)?.undeletions) !== undefined) continue
       const hasMoved =
         replicas !== undefined && id === topicImage?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
       if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')

@@ -67,7 +67,7 @@ export class MetadataStore implements MetadataFollower {
   }
 
   records(): Iterable<MetadataRecord> {
-    return this.#state.records()
+    return this.#state.records({ withRetained: true })
   }
 
   /** Resolves when the listeners have applied the log up to `index`. */

@@ -35,7 +35,7 @@ export interface FetchedOffset extends TopicPartition {
 }
 
 export interface GroupCoordinatorOptions {
-  readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion'>
+  readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion' | 'retained'>
   readonly patterns: LazyPatterns
 }
 
@@ -104,7 +104,20 @@ export class GroupCoordinator {
   }
 
   /** Returns the committed offsets of the given partitions, or all of the group's offsets for null. */
-  fetchOffsets(
+  async fetchOffsets(
+    groupId: string,
+    caller: OffsetRequestMember,
+    requestedPartitions: readonly TopicPartition[] | null
+  ): Promise<readonly FetchedOffset[]> {
+    const { retained } = this.#options.topics
+    const { version } = retained
+    const offsets = await this.#readOffsets(groupId, caller, requestedPartitions)
+    // Confirming the leadership has updated the metadata. A consumer of a topic that was just undeleted would reset
+    // its position if it got no offset.
+    return retained.version === version ? offsets : this.#readOffsets(groupId, caller, requestedPartitions)
+  }
+
+  #readOffsets(
     groupId: string,
     caller: OffsetRequestMember,
     requestedPartitions: readonly TopicPartition[] | null

@@ -1,8 +1,9 @@
 // Manages all groups and offsets that are stored in one partition of __consumer_offsets.
 
 import { unreachable } from '@streambus/base'
-import type { ErrorName } from '@streambus/protocol'
+import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
+import type { MetadataImage } from '../../metadata/image.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type CoordinatorShard, nothing, type TransactionalWrite } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
@@ -28,11 +29,13 @@ import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from
 import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
+import { isHiddenName, RetainedOffsets } from './offsets/retained-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
 import { ShareShard } from './share/share-shard.ts'
 
 export interface GroupShardOptions extends GroupContext {
   readonly offsets: OffsetListener
+  readonly topics: MetadataImage
 }
 
 export interface CommitRequest {
@@ -61,6 +64,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #orphanedOffsets: OrphanedOffsets
   readonly #expiryScanner: ExpiryScanner
   readonly share: ShareShard
+  readonly retainedOffsets: RetainedOffsets
   readonly store = new OffsetStore()
   readonly #pendingOffsets = new PendingOffsets()
   #isLoaded = false
@@ -78,7 +82,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#consumerManager = new ConsumerGroupManager({ ...options, timeouts, regexes })
     this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
-    this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pendingOffsets })
+    const retained = new RetainedOffsets(options.topics, this.store, this.#pendingOffsets, options.timers)
+    this.retainedOffsets = retained
+    this.#offsets = new OffsetMetadataManager({
+      ...options,
+      store: this.store,
+      pending: this.#pendingOffsets,
+      retained
+    })
     this.#orphanedOffsets = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
     this.#expiryScanner = new ExpiryScanner({
       ...options,
@@ -139,6 +150,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       else if (group.type === 'consumer') this.#timeouts.onGroupLoaded(group)
     }
     this.share.loaded()
+    this.retainedOffsets.reconcile()
     this.#expiryScanner.start()
   }
 
@@ -239,7 +251,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
    */
   offsetsOf(groupId: string, caller: OffsetRequestMember): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     this.#groups.get(groupId)?.checkFetch(caller)
-    return this.store.of(groupId)
+    return this.retainedOffsets.visible(groupId)
   }
 
   /** Whether an open transaction has a pending offset commit for the partition. */
@@ -255,7 +267,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
   topicsDeleted(topics: ReadonlySet<string>): GroupResult {
-    return this.#orphanedOffsets.topicsDeleted(topics)
+    return this.#orphanedOffsets.topicsDeleted(topics, this.retainedOffsets)
   }
 
   /**
@@ -273,17 +285,18 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   #replayOffset({ groupId, topic, partition, value }: OffsetRecord): void {
-    const { offsets } = this.#options
+    const offsets = isHiddenName(topic) ? null : this.#options.offsets
     const key = { group: groupId, topic, partition }
     if (value === null) {
       this.store.remove(groupId, topic, partition)
-      return offsets.offsetDeleted(key)
+      return offsets?.offsetDeleted(key)
     }
     const { offset, leaderEpoch, metadata, commitTimestamp: commitMs, expireTimestamp: expireMs } = value
-    const committedOffset = { offset, leaderEpoch, metadata, commitMs, expireMs }
+    const fields = { offset, leaderEpoch, metadata, commitMs, expireMs }
+    const committedOffset = value.topicId === ZERO_UUID ? fields : { ...fields, topicId: value.topicId }
     const before = this.store.get(groupId, topic, partition)
     this.store.put(groupId, topic, partition, committedOffset)
-    offsets.offsetStored(key, committedOffset, { isLive: this.#isLoaded, before })
+    offsets?.offsetStored(key, committedOffset, { isLive: this.#isLoaded, before })
   }
 
   #replayClassic({ groupId, value }: ClassicGroupRecord): void {

@@ -1,7 +1,7 @@
 // Creates the group coordinator and connects it to its topic and its settings.
 import type { Clock, Prng } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
-import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
+import { decodeGroupRecord, encodeWithTopicId, type GroupRecord } from '@streambus/protocol/group-records'
 import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
 import { groupValue } from '../../config/group.ts'
 import type { ConfigValues } from '../../config/schema.ts'
@@ -59,7 +59,7 @@ export class Groups {
       leader: index => partitions.leader(OFFSETS_TOPIC, index),
       pendingLeadership: options.pendingLeadership,
       clock,
-      format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
+      format: { encode: encodeWithTopicId, decode: decodeGroupRecord },
       createShard: timers => {
         const dependencies = { prng, probe, offsets: listener, topics: this.#topics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
@@ -81,6 +81,7 @@ export class Groups {
     controller.onImage(changedTopics => {
       this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()
+      for (const { retainedOffsets } of this.runtime.shards()) retainedOffsets.reconcile()
       return null
     })
   }

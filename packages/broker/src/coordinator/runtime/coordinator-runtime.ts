@@ -74,6 +74,19 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     }
   }
 
+  /** Runs an operation on every shard, and returns the partitions of those that respond with true. */
+  async partitionsWhere(run: (shard: S, nowMs: number) => CoordinatorResult<R, boolean>): Promise<number[]> {
+    const results = Array.from(this.#hosts, async ([index, host]) => {
+      try {
+        return (await host.execute(run)) ? [index] : []
+      } catch (error) {
+        if (!(error instanceof CoordinatorError)) throw error
+        return []
+      }
+    })
+    return (await Promise.all(results)).flat()
+  }
+
   /** Runs the timers that are due after a test has advanced broker time. A shard that failed to load has no timers. */
   async catchUp(): Promise<void> {
     await Promise.all([...this.#hosts.values()].filter(host => !host.isFailed).map(host => host.catchUp()))

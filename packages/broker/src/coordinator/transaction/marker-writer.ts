@@ -24,6 +24,8 @@ export interface MarkerWriterOptions {
   /** Whether the __transaction_state records that were loaded at the start of `coordinatorEpoch` are all committed. */
   readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
   readonly others: OtherBrokers
+  /** The id of the partition's topic in this broker's metadata; undefined if there is no such partition. */
+  readonly topicIdOf?: (partition: MarkerPartition) => string | undefined
 }
 
 /** The result of writing a marker. `failed` is retriable; a number is the newer coordinator epoch that fenced it. */
@@ -32,6 +34,8 @@ export type MarkerResult = 'done' | 'failed' | number
 interface MarkerPartition {
   readonly topic: string
   readonly index: number
+  /** The topic that the coordinator knows by this name. Earlier releases do not send it. */
+  readonly topicId?: string | undefined
 }
 
 export interface PendingCommit extends MarkerPartition {
@@ -114,10 +118,13 @@ export class MarkerWriter {
     }
   }
 
-  async #attemptOnLeader(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
-    const { others } = this.#options
+  async #attemptOnLeader(partition: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
+    const { others, topicIdOf } = this.#options
+    const topicId = topicIdOf?.(partition)
+    const target = topicId === undefined ? partition : { ...partition, topicId }
     const leader = others.leaderOf(target.topic, target.index)
-    if (leader === null) return this.attempt(target, marker)
+    if (leader === null && topicId === undefined) return this.attempt(target, marker)
+    if (leader === null) return this.attemptForRemoteCoordinator(target, marker)
     try {
       return (await others.call(leader, 'writeMarker', [target, marker])) as MarkerResult
     } catch (error) {
@@ -129,7 +136,10 @@ export class MarkerWriter {
   /** Like `attempt`, but an unknown topic is retriable, because this broker may still be starting. */
   async attemptForRemoteCoordinator(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
     const leader = this.#options.partitions.leader(target.topic, target.index)
-    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(target, marker)
+    // A coordinator that has missed a re-creation of the topic must learn of it, to store the transaction's outcome.
+    const isOtherTopic =
+      typeof leader !== 'string' && (target.topicId ?? leader.replica.topicId) !== leader.replica.topicId
+    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' || isOtherTopic ? 'failed' : this.attempt(target, marker)
   }
 
   /** Writes a marker to a local leader partition. A stale producer epoch also counts as `done`. */
@@ -156,7 +166,7 @@ export class MarkerWriter {
    */
   async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
-    // The topic was deleted, and the transaction's records with it.
+    // The topic was deleted. If it is undeleted, its leaders write the marker; see interrupted.ts.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return
     if (typeof leader === 'string')
       throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)

@@ -36,6 +36,8 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
   readonly probe: TransactionProbe
+  /** Whether the topic is deleted but can be undeleted. A fenced leader may not know that. */
+  readonly isDeleted?: (topic: string) => boolean
   /** Called when PrepareCommit or PrepareAbort is committed, so that the markers can be written. */
   readonly onDecided: (transaction: Transaction) => void
 }
@@ -167,6 +169,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const txn = this.#requireTransaction(transactionalId, producer)
     const isOngoing = txn.state === 'Ongoing'
     if (isOngoing && hasAll(txn.partitions, partitions)) return respond('added')
+    for (const topic of partitions.keys()) {
+      if (this.#options.isDeleted?.(topic))
+        throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} was deleted`)
+    }
     const baseTxn = isOngoing ? txn : { ...txn, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
     const allPartitions = union(baseTxn.partitions, partitions)
     const result = write<'added'>(
@@ -272,6 +278,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       ...write({ ...txn, ...nextProducer, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
       committed
     }
+  }
+
+  /** Aborts the transaction as if it had timed out, unless it has changed or is not ongoing. */
+  interrupt(transaction: Transaction, nowMs: number): ShardResult<void> {
+    if (this.find(transaction.transactionalId) !== transaction || transaction.state !== 'Ongoing') return nothing()
+    return this.#abort(transaction, { nowMs, reason: 'coordinator', response: undefined })
   }
 
   /** Deletes a transactional id, for the testkit's reset. Throws if its transaction is open, which would then hang. */

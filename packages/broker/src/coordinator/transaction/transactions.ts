@@ -3,6 +3,7 @@
 import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
+import type { RetainedTopic } from '../../metadata/retained-topics.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -12,6 +13,7 @@ import type { RpcName } from '../../rpc/table.ts'
 import type { Groups, GroupsOptions } from '../group/groups.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
+import { respond } from '../runtime/shard.ts'
 import { CommitHold } from './commit-hold.ts'
 import {
   findHangingTransactions,
@@ -20,6 +22,7 @@ import {
   type OpenTransactionPartitions,
   producerPartitionKey
 } from './hanging.ts'
+import { hasDeletedTopic, haveLeadersClosed, isDeletedName, isInterrupted, storeOutcome } from './interrupted.ts'
 import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
@@ -34,6 +37,7 @@ export interface TransactionsOptions
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
   readonly probe: TransactionProbe
   readonly others?: OtherBrokers
+  readonly nodeId?: number
 }
 
 export class Transactions {
@@ -46,12 +50,14 @@ export class Transactions {
   readonly markers: MarkerWriter
   readonly hold: CommitHold
   readonly #clock: Clock
+  readonly #options: TransactionsOptions
   readonly #partitions: ReplicaManager
   readonly #hangingSearch: HangingSearch
 
   constructor(options: TransactionsOptions) {
     const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
     this.#clock = clock
+    this.#options = options
     this.#partitions = partitions
     this.hold = new CommitHold(clock)
     this.producerIds = new ProducerIds(() => controller.allocateProducerIds())
@@ -63,6 +69,10 @@ export class Transactions {
     this.markers = new MarkerWriter({
       ...options,
       offsets: groups.runtime,
+      topicIdOf({ topic, index }) {
+        const { id, partitions: images = [] } = controller.image.topicByName(topic) ?? {}
+        return index < images.length ? id : undefined
+      },
       others,
       isCurrent: (id, epoch) => this.#leadershipOf(id, epoch) !== null,
       isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isStartCommitted === true
@@ -89,6 +99,7 @@ export class Transactions {
             idExpirationMs: settings()['transactional.id.expiration.ms'],
             expiryCheckMs: settings()['transaction.remove.expired.transaction.cleanup.interval.ms']
           }),
+          isDeleted: topic => isDeletedName(controller.image, topic),
           onDecided: transaction => void this.#finish(transaction, epoch).catch(hostProbe.bug)
         }),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
@@ -195,6 +206,18 @@ export class Transactions {
     })
   }
 
+  /**
+   * Aborts the ongoing transactions that may be open in a deleted topic, so that all outcomes are known when it is
+   * undeleted. Returns the shards that have no such transaction left.
+   */
+  endInterrupted(retained: RetainedTopic): Promise<number[]> {
+    const isUnknown = (transaction: Transaction): boolean =>
+      isInterrupted(this.#options.controller.image, transaction, retained)
+    for (const transaction of [...this.all()].filter(isUnknown))
+      this.runtime.scheduleAll((shard, nowMs) => shard.interrupt(transaction, nowMs))
+    return this.runtime.partitionsWhere(shard => respond(![...shard.transactions()].some(isUnknown)))
+  }
+
   /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.hold.close()
@@ -204,9 +227,20 @@ export class Transactions {
 
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
-    await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
     // A coordinator with a later epoch, even on this broker, rewrites the markers and completes the transaction.
     const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
+    const { image } = this.#options.controller
+    let version: number
+    do {
+      version = image.retained.version
+      await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
+      while (hasDeletedTopic(image, transaction) && isCurrent()) {
+        const isClosed = await haveLeadersClosed(this.#options, transaction)
+        if (isClosed && (await storeOutcome(this.#options.controller, transaction, isCurrent))) break
+        await this.markers.pause()
+      }
+      // A topic that was skipped as deleted may have been undeleted, and then needs its markers.
+    } while (version !== image.retained.version && isCurrent())
     while (isCurrent() && !(await this.#tryComplete(transaction))) await this.markers.pause()
   }
 

@@ -4,7 +4,8 @@ import { assert, type DiskError, type Timer } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
-import { type SpaceProbe, SpaceWatch } from './space-watch.ts'
+import { tryDisk } from './disk-failure.ts'
+import { type SpaceProbe, SpaceWatch, spacePressure } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
 const CHECK_INTERVAL_MS = 1_000
@@ -12,6 +13,9 @@ const CHECK_INTERVAL_MS = 1_000
 const SPACE_CHECK_MS_MIN = 50
 /** The assumed maximum write rate, from which the check interval is computed. */
 const WRITE_BYTES_PER_MS = 100_000
+
+/** Keeps the event loop responsive while many small topics are evicted. */
+const EVICTIONS_PER_CHECK_MAX = 20
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
 
@@ -23,6 +27,14 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
    * Called once, after which monitoring stops. The process must exit, because the directory's fsyncs never complete.
    */
   readonly onStuck: (error: DiskError) => void
+  /** The files of deleted topics that can still be undeleted. */
+  readonly retained?: {
+    exist(): boolean
+    /** Whether files are being erased, whose space is not free yet. */
+    isErasing(): boolean
+    /** Starts to erase one topic. Returns false if the directory has none. */
+    evict(directory: LogDirectory): boolean
+  }
 }
 
 export class DiskWatch {
@@ -112,6 +124,7 @@ export class DiskWatch {
   }
 
   #checkSpace(): void {
+    for (const [directory, state] of this.#states) if (!state.isStalled) this.#evictIfLow(directory, state)
     this.#ballastWatch.check()
     let headroomBytes = Number.POSITIVE_INFINITY
     for (const { space, state } of this.#monitors) {
@@ -120,6 +133,18 @@ export class DiskWatch {
     }
     const delayMs = Math.min(CHECK_INTERVAL_MS, Math.max(SPACE_CHECK_MS_MIN, headroomBytes / WRITE_BYTES_PER_MS))
     this.#spaceTimer = this.#options.clock.after(delayMs, () => this.#checkSpace())
+  }
+
+  #evictIfLow(directory: LogDirectory, state: DirectoryState): void {
+    const { disk, limits, retained } = this.#options
+    for (let count = 0; count < EVICTIONS_PER_CHECK_MAX && retained?.exist() === true; count++) {
+      const space = tryDisk(() => disk.space(directory.path))
+      const pressure = space === null ? 'none' : spacePressure(space, limits())
+      // A disk quota fails writes although the file system has free space.
+      const isLow = pressure === 'low' || (count === 0 && state.isOutOfSpace)
+      const isDue = pressure === 'critical' || (isLow && !retained.isErasing())
+      if (!isDue || !retained.evict(directory)) return
+    }
   }
 
   #checkStalls(): void {

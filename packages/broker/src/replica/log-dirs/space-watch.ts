@@ -2,6 +2,7 @@
 
 import { type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
+import { DISK_SETTINGS, type DiskLimits } from '../../config/settings/disk.ts'
 import type { DirectoryState, MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
@@ -17,6 +18,18 @@ const RECOVERED_BYTES_MIN = BALLAST_BYTES
 /** The number of free bytes below which producers are rejected. */
 export function rejectThresholdBytes({ totalBytes }: DiskSpace, refuseBytes: number): number {
   return Math.min(refuseBytes, totalBytes * REJECT_FRACTION_MAX)
+}
+
+/**
+ * How urgently the files of deleted topics must give way: `low` before the broker would warn, and `critical` shortly
+ * before it would reject producers.
+ */
+export function spacePressure(space: DiskSpace, { warnBytes, refuseBytes }: DiskLimits): 'none' | 'low' | 'critical' {
+  const { availableBytes, totalBytes } = space
+  const criticalBytes =
+    2 * rejectThresholdBytes(space, refuseBytes || DISK_SETTINGS['log.dir.free.refuse.bytes'].default)
+  if (availableBytes < criticalBytes) return 'critical'
+  return availableBytes < Math.min(warnBytes, totalBytes * WARN_FRACTION_MAX) * RECOVERY_FACTOR ? 'low' : 'none'
 }
 
 export interface SpaceProbe {

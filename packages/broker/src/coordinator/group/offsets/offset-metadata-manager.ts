@@ -1,11 +1,12 @@
 // Commits, deletes and expires the offsets of a group.
 
-import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
+import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { CommitPartitionValidator, Group, GroupResult } from '../group.ts'
 import type { GroupContext } from '../group-context.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
+import type { RetainedOffsets } from './retained-offsets.ts'
 import { TombstoneBatch, tombstone } from './tombstones.ts'
 
 /** One partition of an offset commit. */
@@ -32,6 +33,7 @@ export interface ExpiryResult {
 export interface OffsetOptions extends GroupContext {
   readonly store: OffsetStore
   readonly pending: PendingOffsets
+  readonly retained: RetainedOffsets
 }
 
 /** Does not validate the member or the group state. Callers must first use the group's `check…` methods. */
@@ -48,7 +50,8 @@ export class OffsetMetadataManager {
     commits: readonly PartitionCommit[],
     request: { validator: CommitPartitionValidator | null; retentionMs: number; nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
-    const { settings, probe } = this.#options
+    const { settings, probe, retained } = this.#options
+    retained.checkWrite(groupId, commits)
     const { metadataBytesMax } = settings()
     const { validator, retentionMs, nowMs } = request
     const records: GroupRecord[] = []
@@ -63,7 +66,7 @@ export class OffsetMetadataManager {
         metadata: metadata ?? '',
         commitTimestamp: nowMs,
         expireTimestamp,
-        topicId: ZERO_UUID
+        topicId: retained.idToStore(topic, topicId)
       }
       records.push({ kind: 'offset', groupId, topic, partition, value })
       return 'NONE'
@@ -74,7 +77,8 @@ export class OffsetMetadataManager {
 
   /** Responds with one error code per partition. Deleting a missing offset succeeds. */
   delete(group: Group, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
-    const { store } = this.#options
+    const { store, retained } = this.#options
+    retained.checkWrite(group.groupId, partitions)
     const records: GroupRecord[] = []
     const response = partitions.map(({ topic, partition }): ErrorName => {
       if (group.isSubscribedTo(topic)) return 'GROUP_SUBSCRIBED_TO_TOPIC'
@@ -115,7 +119,7 @@ export class OffsetMetadataManager {
         // Keep an offset with a pending transactional commit, because the tombstone would delete that commit too.
         const isRetained =
           isTopicExempt || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
-        if (isRetained) {
+        if (isRetained || this.#options.retained.isKept(topic, offset.topicId)) {
           retainedCount++
           continue
         }

@@ -9,6 +9,8 @@ export interface CommittedOffset {
   readonly commitMs: number
   /** The expiry wall time that a client set with OffsetCommit v4 or older; −1 for the broker's retention. */
   readonly expireMs: number
+  /** Set only if a deleted topic has had the same name; see RetainedOffsets. */
+  readonly topicId?: string
 }
 
 type OffsetsByPartition = Map<number, CommittedOffset>

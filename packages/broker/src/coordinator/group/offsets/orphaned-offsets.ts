@@ -5,6 +5,7 @@ import { nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
+import type { RetainedOffsets } from './retained-offsets.ts'
 import { TombstoneBatch } from './tombstones.ts'
 
 /** The backoff after tombstones could not be written, for example on a full disk. */
@@ -17,6 +18,8 @@ interface OrphanedOffset {
   readonly partition: number
   /** The committed or pending offset to delete. A later commit belongs to a recreated topic, and is kept. */
   readonly committed: CommittedOffset | OffsetRecord
+  /** The offset of a retained topic is deleted only if the topic is purged before RetainedOffsets has moved it. */
+  readonly topicState: ReturnType<RetainedOffsets['watchOwner']>
 }
 
 /**
@@ -35,16 +38,20 @@ export class OrphanedOffsets {
     this.#timers = timers
   }
 
-  topicsDeleted(topics: ReadonlySet<string>): GroupResult {
+  topicsDeleted(topics: ReadonlySet<string>, retained: RetainedOffsets): GroupResult {
     for (const groupId of this.#store.groupIds()) {
       for (const [topic, partitions] of this.#store.of(groupId)) {
         if (!topics.has(topic)) continue
-        for (const [partition, committed] of partitions) this.#orphans.push({ groupId, topic, partition, committed })
+        for (const [partition, committed] of partitions) {
+          const topicState = retained.watchOwner(topic, committed.topicId)
+          this.#orphans.push({ groupId, topic, partition, committed, topicState })
+        }
       }
     }
     for (const record of this.#pendingOffsets.pendingRecords()) {
       const { groupId, topic, partition } = record
-      if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record })
+      const topicState = retained.watchOwner(topic, record.value?.topicId)
+      if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record, topicState })
     }
     return this.#writeTombstones()
   }
@@ -55,16 +62,16 @@ export class OrphanedOffsets {
       this.#orphans.length === 0 ? [] : this.#pendingOffsets.pendingRecords()
     )
     this.#orphans = this.#orphans.filter(
-      ({ groupId, topic, partition, committed }) =>
-        this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed)
+      ({ groupId, topic, partition, committed, topicState }) =>
+        topicState() !== 'undeleted' &&
+        (this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed))
     )
     if (this.#orphans.length === 0) return nothing()
     const tombstones = new TombstoneBatch()
     const { records } = tombstones
-    for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
-    this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () =>
-      this.#writeTombstones()
-    )
+    const erased = this.#orphans.filter(({ topicState }) => topicState() === 'erased')
+    for (const { groupId, topic, partition } of erased) if (!tombstones.add(groupId, topic, partition)) break
+    this.#timers.set(SWEEP_TIMER_KEY, erased.length > records.length ? 0 : RETRY_MS, () => this.#writeTombstones())
     return { records, response: undefined }
   }
 }

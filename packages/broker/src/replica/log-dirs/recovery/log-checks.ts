@@ -10,6 +10,7 @@ import {
   type LogProbe
 } from '@streambus/storage-log'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { readTopicId } from '../../partition-files.ts'
 import { tryDisk } from '../disk-failure.ts'
 import { type CheckOutcome, checkedOrThrow, type LogToCheck } from './check-protocol.ts'
 import type { LogChecker } from './worker-threads.ts'
@@ -117,6 +118,9 @@ export class LogChecks {
         yield
         const topic = image.topicByName(name)
         if (topic?.partitions[index] === undefined) continue
+        // The directory may belong to a deleted topic of the same name, and another one may take its place.
+        if (image.retained.version > 0 && tryDisk(() => readTopicId(this.#options.disk, directory)) !== topic.id)
+          continue
         const bytes = this.#activeBytes(directory)
         if (bytes > 0) plannedChecks.push({ directory, logDir, topic, index, bytes, checkedBytes: 0 })
       }

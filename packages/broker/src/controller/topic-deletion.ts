@@ -1,0 +1,115 @@
+// Builds the metadata records that delete and undelete topics.
+import { CLEANUP_PAUSE, RESTORE_PAUSE, UNTIL_REMOVED } from '../config/cleanup-pause.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { type MetadataImage, type PartitionImage, type TopicImage, topicRecords } from '../metadata/image.ts'
+import { replicationFactorOf } from '../metadata/min-in-sync.ts'
+import type { MetadataRecord, Retention } from '../metadata/records.ts'
+import type { RetainedTopic } from '../metadata/retained-topics.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
+import { isAvailable } from './cluster-commands.ts'
+import { completeReplicas, elect, withChange } from './election.ts'
+
+const NEW_CLUSTER_RETENTION_MS = 24 * 3_600_000
+/** Bounds the metadata of all retained topics. Beyond it, the topics that were deleted first are purged. */
+export const RETAINED_PARTITIONS_MAX = 50_000
+/** An earlier undeletion matters only if the topic was deleted again before its leaders had written their markers. */
+const UNDELETIONS_MAX = 8
+
+/** Whether a broker has the files of a partition of a retained topic; undefined if the broker did not respond. */
+export type HasFiles = (nodeId: number, index: number) => boolean | undefined
+
+export interface UndeletionRequest {
+  readonly name: string
+  /** The id of the topic that has taken `name`, and is to be deleted in the same batch. */
+  readonly replacedId: string | null
+  readonly hasFiles: HasFiles
+}
+
+/** How long a topic that is deleted now can be undeleted. */
+export function deletedRetentionMs(
+  image: MetadataImage,
+  settings: Pick<ConfigValues, 'delete.topic.retention.ms'>
+): number {
+  if (image.protocolVersion < TOPIC_RECOVERY_VERSION) return 0
+  const configuredMs = settings['delete.topic.retention.ms']
+  return configuredMs ?? (image.initialVersion >= TOPIC_RECOVERY_VERSION ? NEW_CLUSTER_RETENTION_MS : 0)
+}
+
+export function retentionAt(nowMs: number, retentionMs: number): Retention | null {
+  return retentionMs === 0 ? null : { deletedMs: Math.floor(nowMs), expiresMs: Math.floor(nowMs) + retentionMs }
+}
+
+export function deletionRecords(
+  image: MetadataImage,
+  topic: TopicImage,
+  retention: Retention | null
+): MetadataRecord[] {
+  const removal = { type: 'topic-removed', topicId: topic.id } as const
+  if (retention === null || INTERNAL_TOPICS.has(topic.name)) return [removal]
+  const records: MetadataRecord[] = [{ ...removal, retention }]
+  let excess = image.retained.partitionCount + topic.partitions.length - RETAINED_PARTITIONS_MAX
+  for (const { topic: oldest } of image.retained.all()) {
+    if (excess <= 0) break
+    records.push({ type: 'topic-purged', topicId: oldest.id })
+    excess -= oldest.partitions.length
+  }
+  return records
+}
+
+/** The partitions for which no broker has reported a replica with all committed records. */
+export function incompletePartitions({ partitions }: TopicImage, hasFiles: HasFiles): PartitionImage[] {
+  return partitions.filter(each => !completeReplicas(each).some(nodeId => hasFiles(nodeId, each.index) === true))
+}
+
+/** Re-creates the topic with its former id, to which its files, remote segments and share groups refer. */
+export function undeletionRecords(
+  image: MetadataImage,
+  { topic, outcomes }: RetainedTopic,
+  { name, hasFiles }: UndeletionRequest
+): MetadataRecord[] {
+  // Some clients cache leader epochs by topic name, and ignore metadata with a lower epoch.
+  const namesakes = [topic, image.topicByName(name), ...image.retained.named(name).map(each => each.topic)]
+  const leaderEpoch = namesakes
+    .flatMap(each => each?.partitions ?? [])
+    .reduce((epoch, partition) => Math.max(epoch, partition.leaderEpoch + 1), 0)
+  const commits = [...outcomes.values()].filter(({ isCommit }) => isCommit)
+  const pause = topic.configs.get(CLEANUP_PAUSE) === UNTIL_REMOVED ? UNTIL_REMOVED : RESTORE_PAUSE
+  return topicRecords({
+    ...topic,
+    name,
+    undeletions: [...(topic.undeletions ?? []), { leaderEpoch, commits }].slice(-UNDELETIONS_MAX),
+    configs: new Map(topic.configs).set(CLEANUP_PAUSE, pause),
+    partitions: topic.partitions.map(partition => undeletedPartition(image, partition, leaderEpoch, hasFiles))
+  })
+}
+
+/**
+ * The partition as after a crash of all its replicas: the metadata did not follow their restarts and disks while the
+ * topic was deleted, so the election must compare their logs.
+ */
+function undeletedPartition(
+  image: MetadataImage,
+  before: PartitionImage,
+  leaderEpoch: number,
+  hasFiles: HasFiles
+): PartitionImage {
+  const complete = before.replicas.filter(nodeId => completeReplicas(before).includes(nodeId))
+  const survivors = complete.filter(nodeId => image.brokers.has(nodeId) && hasFiles(nodeId, before.index) !== false)
+  const eligible = survivors.length > 0 ? survivors : complete
+  const epochs = { leaderEpoch, partitionEpoch: before.partitionEpoch + 1 }
+  const leaderless = { ...before, ...epochs, leader: -1, isr: [], eligible, unverified: eligible }
+  const partition = survivors.length > 0 ? withoutRemovedBrokers(image, leaderless) : leaderless
+  // This elects only a sole replica, which has no log to be compared with.
+  return elect(partition, { isAvailable: nodeId => isAvailable(image, nodeId), minInSync: null, comparesLogs: true })
+}
+
+/** Replaces the replicas of decommissioned brokers with new replicas, as far as there are brokers for them. */
+function withoutRemovedBrokers(image: MetadataImage, partition: PartitionImage): PartitionImage {
+  const replicas = partition.replicas.filter(nodeId => image.brokers.has(nodeId))
+  if (replicas.length === partition.replicas.length) return partition
+  const spareIds = [...image.brokers.keys()].filter(nodeId => !replicas.includes(nodeId))
+  while (replicas.length < replicationFactorOf(partition) && spareIds.length > 0)
+    replicas.push(...spareIds.splice(partition.index % spareIds.length, 1))
+  return withChange(partition, { replicas, adding: [], removing: [] })
+}

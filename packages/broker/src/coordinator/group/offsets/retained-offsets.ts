@@ -1,0 +1,181 @@
+// Keeps the committed offsets of a deleted topic under a hidden name, and moves them back when it is undeleted.
+import { ZERO_UUID } from '@streambus/protocol'
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { MetadataImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
+import type { CommittedOffset, OffsetStore } from './offset-store.ts'
+import type { PendingOffsets } from './pending-offsets.ts'
+import { tombstone } from './tombstones.ts'
+
+/** Followed by the topic id. No topic name contains a colon. */
+const HIDDEN_PREFIX = 'deleted:'
+const TIMER_KEY = 'retained-offsets'
+const RETRY_MS = 500
+/** Makes the moves fit in one batch. A move has at most MOVE_CHARACTERS besides its group id and metadata. */
+const BATCH_CHARACTERS_MAX = 100_000
+const MOVE_CHARACTERS = 250
+
+type GroupOffsets = ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>
+
+interface Location {
+  readonly groupId: string
+  readonly topic: string
+  readonly partition: number
+}
+
+export function isHiddenName(topic: string): boolean {
+  return topic.startsWith(HIDDEN_PREFIX)
+}
+
+/**
+ * Offsets are stored by topic name. While a retained topic has had that name, an offset without a topic id belongs to
+ * the first such topic, and new offsets carry their topic's id. So any coordinator can derive from the log and the
+ * metadata where each offset belongs, and finish the moves of its predecessor.
+ */
+export class RetainedOffsets {
+  readonly #image: MetadataImage
+  readonly #store: OffsetStore
+  readonly #pending: PendingOffsets
+  readonly #timers: ShardTimers<GroupRecord>
+  /** The version of the retained topics at which every offset had its proper name. */
+  #settledVersion = -1
+
+  constructor(image: MetadataImage, store: OffsetStore, pending: PendingOffsets, timers: ShardTimers<GroupRecord>) {
+    this.#image = image
+    this.#store = store
+    this.#pending = pending
+    this.#timers = timers
+  }
+
+  get #isSettled(): boolean {
+    return this.#settledVersion === this.#image.retained.version
+  }
+
+  /** The id to store with an offset. Usually none, because some lag monitors cannot parse a record that has one. */
+  idToStore(topic: string, topicId: string): string {
+    return this.#image.retained.named(topic).length > 0 && topicId !== '' ? topicId : ZERO_UUID
+  }
+
+  /** Whether the offset belongs to a retained topic, or has yet to move to an undeleted one. */
+  isKept(topic: string, topicId: string | undefined): boolean {
+    const name = this.#properName(topic, topicId)
+    return name !== null && (name !== topic || isHiddenName(name))
+  }
+
+  /** Returns a function that reports the current state of the deleted topic to which an offset belongs now. */
+  watchOwner(topic: string, topicId: string | undefined): () => 'retained' | 'undeleted' | 'erased' {
+    const ownerId = this.#ownerId(topic, topicId) ?? ''
+    return () =>
+      this.#image.retained.byId(ownerId) ? 'retained' : this.#image.topicById(ownerId) ? 'undeleted' : 'erased'
+  }
+
+  /** The group's offsets as clients see them, even before the moves are written. */
+  visible(groupId: string): GroupOffsets {
+    const stored = this.#store.of(groupId)
+    if (this.#isSettled && ![...stored.keys()].some(isHiddenName)) return stored
+    const offsets = new Map<string, Map<number, CommittedOffset>>()
+    for (const [topic, partitions] of stored) {
+      for (const [partition, offset] of partitions) {
+        const name = this.#properName(topic, offset.topicId)
+        if (name === null || isHiddenName(name)) continue
+        offsets.set(name, (offsets.get(name) ?? new Map<number, CommittedOffset>()).set(partition, offset))
+      }
+    }
+    return offsets
+  }
+
+  /** Throws a retriable CoordinatorError if offsets of the group have yet to move from or to one of the topics. */
+  checkWrite(groupId: string, partitions: readonly { readonly topic: string }[]): void {
+    if (this.#isSettled) return
+    const topics = new Set<string | null>(partitions.map(({ topic }) => topic))
+    for (const { topic, name } of this.#misplaced([groupId])) {
+      if (topics.has(topic) || topics.has(name))
+        throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the offsets of a deleted topic are being moved')
+    }
+  }
+
+  /** Whether all offsets of this retained topic have their hidden name. */
+  hasHidden(topicId: string): boolean {
+    if (this.#isSettled) return true
+    for (const { name } of this.#misplaced()) if (name === HIDDEN_PREFIX + topicId) return false
+    return true
+  }
+
+  /** Called when the shard is loaded, and when the metadata changes. */
+  reconcile(): void {
+    if (this.#isSettled) return
+    if (this.#misplaced().next().done === true) this.#settledVersion = this.#image.retained.version
+    else this.#timers.set(TIMER_KEY, 0, () => this.#moveBatch())
+  }
+
+  #moveBatch(): GroupResult {
+    const records: GroupRecord[] = []
+    let characters = 0
+    let isSettled = true
+    for (const { name, ...location } of this.#misplaced()) {
+      const { groupId, topic, partition } = location
+      isSettled = false
+      const offset = this.#store.get(groupId, topic, partition)
+      // A tombstone would also discard the offset of an open transaction.
+      if (offset === undefined || this.#pending.has(groupId, topic, partition)) continue
+      records.push(...this.#moveRecords(location, offset, name))
+      characters += MOVE_CHARACTERS + 2 * groupId.length + offset.metadata.length
+      if (characters >= BATCH_CHARACTERS_MAX) break
+    }
+    if (isSettled) this.#settledVersion = this.#image.retained.version
+    else this.#timers.set(TIMER_KEY, records.length > 0 ? 0 : RETRY_MS, () => this.#moveBatch())
+    return { records, response: undefined }
+  }
+
+  #moveRecords(
+    { groupId, topic, partition }: Location,
+    committed: CommittedOffset,
+    name: string | null
+  ): GroupRecord[] {
+    const removal = tombstone(groupId, topic, partition)
+    if (name === null) return [removal]
+    const ownerId = this.#ownerId(topic, committed.topicId) as string
+    // Every move passes through the hidden name, so that two topics can exchange their names.
+    const target = isHiddenName(topic) ? name : HIDDEN_PREFIX + ownerId
+    const occupant = this.#store.get(groupId, target, partition)
+    const isOccupied = occupant !== undefined && this.#properName(target, occupant.topicId) !== target
+    if (isOccupied || this.#pending.has(groupId, target, partition)) return []
+    const { offset, leaderEpoch, metadata, commitMs: commitTimestamp, expireMs: expireTimestamp } = committed
+    const topicId = this.idToStore(target, ownerId)
+    const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }
+    return [{ kind: 'offset', groupId, topic: target, partition, value }, removal]
+  }
+
+  /** The committed and pending offsets that are not stored under their proper `name`. Default: those of all groups. */
+  *#misplaced(groupIds?: readonly string[]): Generator<Location & { readonly name: string | null }> {
+    for (const groupId of groupIds ?? this.#store.groupIds()) {
+      for (const [topic, partitions] of this.#store.of(groupId)) {
+        for (const [partition, { topicId }] of partitions) {
+          const name = this.#properName(topic, topicId)
+          if (name !== topic) yield { groupId, topic, partition, name }
+        }
+      }
+    }
+    for (const { groupId, topic, partition, value } of this.#pending.pendingRecords()) {
+      const name = this.#properName(topic, value?.topicId)
+      if (name !== topic && groupIds?.includes(groupId) !== false) yield { groupId, topic, partition, name }
+    }
+  }
+
+  /** The id of the topic that an offset belongs to; undefined if it belongs to whichever topic has the name. */
+  #ownerId(topic: string, storedId: string = ZERO_UUID): string | undefined {
+    if (isHiddenName(topic)) return topic.slice(HIDDEN_PREFIX.length)
+    return storedId === ZERO_UUID ? this.#image.retained.named(topic)[0]?.topic.id : storedId
+  }
+
+  /** The name under which an offset should be stored; null if its topic was purged. */
+  #properName(topic: string, storedId: string | undefined): string | null {
+    const ownerId = this.#ownerId(topic, storedId)
+    if (ownerId === undefined) return topic
+    if (this.#image.retained.byId(ownerId) !== undefined) return HIDDEN_PREFIX + ownerId
+    const isPurged = isHiddenName(topic) || this.#image.wasDeleted(ownerId)
+    return this.#image.topicById(ownerId)?.name ?? (isPurged ? null : topic)
+  }
+}

@@ -1,0 +1,281 @@
+// Keeps the directories of deleted topics under other names, and puts them back when a topic is undeleted.
+
+import { DiskError, mark, readWhole } from '@streambus/base'
+import { type LogDirectory, syncLastSegment } from '@streambus/storage-log'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
+import {
+  findRetained,
+  interruptedMove,
+  moveToRetained,
+  RETAINING_MARKER,
+  type RetainedDirectory,
+  type RetainedOffsets,
+  readTopicId,
+  retainedPath,
+  setAsideDurably
+} from './partition-files.ts'
+import type { Replica } from './replica.ts'
+import type { ReplicaOpenerOptions } from './replica-opener.ts'
+import type { ReplicaRemover } from './replica-remover.ts'
+
+/** How long the files of a topic that is about to be undeleted are exempt from eviction. */
+const PIN_MS = 10_000
+
+interface RetainedReplica extends RetainedDirectory {
+  readonly logDir: LogDirectory
+  readonly sizeBytes: number
+}
+
+/** A partition directory under its ordinary name. */
+interface ReplicaDirectory {
+  readonly logDir: LogDirectory
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface RetainedReplicasOptions extends ReplicaOpenerOptions {
+  /** Called when a deleted topic's files are erased early, because the disk of `logDir` is low on space. */
+  readonly onEvicted?: (topic: TopicImage, logDir: string) => void
+}
+
+/** Whether the metadata still needs the files of this topic: it exists, or can be undeleted. */
+export function isNeeded(image: MetadataImage, topicId: string): boolean {
+  return image.retained.byId(topicId) !== undefined || image.topicById(topicId) !== undefined
+}
+
+/**
+ * Compares the directories with the image instead of following each change, because a broker that was down or slow
+ * sees only the result of any number of deletions, re-creations and undeletions.
+ */
+export class RetainedReplicas {
+  readonly #options: RetainedReplicasOptions
+  readonly #remover: ReplicaRemover
+  readonly #isOpen: (directory: ReplicaDirectory) => boolean
+  readonly #replicasByTopicId = new Map<string, readonly RetainedReplica[]>()
+  readonly #pinnedUntilMs = new Map<string, number>()
+  /** The replicas that `retain` has yet to close. */
+  #closing = new Set<Replica>()
+  #isStopped = false
+  #isLoaded = false
+  #collectedVersion = 0
+  /** The error that has kept the last `collect` from identifying or renaming a directory. */
+  #failure: DiskError | null = null
+
+  constructor(
+    options: RetainedReplicasOptions,
+    remover: ReplicaRemover,
+    isOpen: (directory: ReplicaDirectory) => boolean
+  ) {
+    this.#options = options
+    this.#remover = remover
+    this.#isOpen = isOpen
+  }
+
+  /** False while a directory of a deleted topic may still have its ordinary name. */
+  isCurrent(image: MetadataImage): boolean {
+    return this.#collectedVersion === image.retained.version && this.#failure === null
+  }
+
+  get isEmpty(): boolean {
+    return this.#replicasByTopicId.size === 0
+  }
+
+  of(topicId: string): readonly RetainedReplica[] {
+    return this.#replicasByTopicId.get(topicId) ?? []
+  }
+
+  pin(topicId: string): void {
+    if (this.of(topicId).length > 0) this.#pinnedUntilMs.set(topicId, this.#options.clock.monotonicMs() + PIN_MS)
+  }
+
+  /** Fsyncs, closes and renames the logs of a deleted topic, one per step. `collect` retries after `onFailed`. */
+  *retain(replicas: readonly Replica[], onFailed: (replica: Replica) => void): Generator<void, void> {
+    const { directories } = this.#options
+    const renamed: ReplicaDirectory[] = []
+    this.#closing = new Set(replicas)
+    for (const replica of this.#closing) {
+      const { topic, topicId, index: partition, log, highWatermark } = replica
+      const logDir = directories.find(each => each.partitionPath(topic, partition) === log.directory) as LogDirectory
+      const result = tryDisk(() => {
+        // A clean close lets the log reopen without a scan. An operator may have removed the directory.
+        if (log.sizeBytes > 0 && this.#options.disk.exists(log.directory)) log.closeClean()
+        else log.closeUnclean()
+        this.#retain({ logDir, topic, partition }, topicId, { recoveryPoint: log.recoveryPoint, highWatermark })
+        renamed.push({ logDir, topic, partition })
+      })
+      if (result === null) {
+        log.closeUnclean()
+        onFailed(replica)
+        this.#collectedVersion = -1
+      }
+      this.#closing.delete(replica)
+      yield
+    }
+    if (this.#isStopped) return
+    // One rewrite of the checkpoint files spares an undeletion one for each partition.
+    for (const logDir of directories)
+      tryDisk(() => logDir.forgetCheckpoints(renamed.filter(each => each.logDir === logDir)))
+  }
+
+  /** Returns the replicas whose logs are still open. The next startup renames their directories. */
+  stop(): Replica[] {
+    const replicas = [...this.#closing]
+    this.#closing.clear()
+    this.#isStopped = true
+    return replicas
+  }
+
+  /** Renames the directories that are not open, and whose topic no longer has their name. One directory per step. */
+  *collect(image: MetadataImage): Generator<void, void> {
+    const { directories } = this.#options
+    if (!this.#isLoaded) for (const logDir of directories) yield* this.#load(logDir)
+    this.#isLoaded = true
+    while (this.#collectedVersion !== image.retained.version) {
+      const { version } = image.retained
+      let failure: DiskError | null = null
+      for (const logDir of directories) failure = (yield* this.#collectIn(logDir, image)) ?? failure
+      this.#failure = failure
+      this.#collectedVersion = version
+    }
+  }
+
+  /** Repeats a `collect` that had a disk error. */
+  retry(image: MetadataImage): void {
+    if (this.#failure === null || this.#closing.size > 0) return
+    this.#collectedVersion = -1
+    for (const _ of this.collect(image));
+  }
+
+  /**
+   * Called before a replica is opened. Gives its retained directory the ordinary name, and returns that path with the
+   * log's checkpointed offsets. Throws DiskError, also if the directory may exist but could not be found.
+   */
+  reinstate(topic: TopicImage, index: number): Map<string, RetainedOffsets> {
+    const { disk, directories, onStray } = this.#options
+    const replicas = this.of(topic.id).filter(each => each.index === index)
+    if (this.#failure !== null && topic.undeletions !== undefined) {
+      const isInPlace = directories.some(each => readTopicId(disk, each.partitionPath(topic.name, index)) === topic.id)
+      if (!isInPlace) throw this.#failure
+    }
+    const offsetsByPath = new Map<string, RetainedOffsets>()
+    for (const replica of replicas) {
+      const { logDir } = replica
+      const path = logDir.partitionPath(topic.name, index)
+      if (disk.exists(path)) {
+        if (this.#failure !== null) throw this.#failure
+        onStray(setAsideDurably(disk, path, readTopicId(disk, path) ?? topic.id, 'stray'))
+      }
+      // The checkpoints and journal entries with this name may belong to another topic.
+      logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
+      disk.rename(replica.path, path)
+      this.#forget(replica)
+      disk.syncDirectory(logDir.path)
+      offsetsByPath.set(path, replica)
+    }
+    return offsetsByPath
+  }
+
+  /** Erases the directories of purged topics, and of undeleted partitions that have moved to other brokers. */
+  *sweep(image: MetadataImage): Generator<void, void> {
+    for (const [topicId, replicas] of this.#replicasByTopicId) {
+      for (const replica of replicas) {
+        if (this.#isStopped || image.retained.byId(topicId) !== undefined) break
+        if (image.topicById(topicId)?.partitions[replica.index]?.replicas.includes(this.#options.nodeId)) continue
+        this.#erase(replica)
+        yield
+      }
+    }
+  }
+
+  /** Starts to erase, in one log directory, the topic that was deleted first. Returns false if there is none. */
+  evict(image: MetadataImage, logDir: LogDirectory): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const { topic } of image.retained.all()) {
+      if ((this.#pinnedUntilMs.get(topic.id) ?? 0) > nowMs) continue
+      const erased = this.of(topic.id).filter(each => each.logDir === logDir && this.#erase(each))
+      if (erased.length === 0) continue
+      this.#options.onEvicted?.(topic, logDir.path)
+      return true
+    }
+    return false
+  }
+
+  *#load(logDir: LogDirectory): Generator<void, void> {
+    for (const directory of findRetained(this.#options.disk, logDir.path)) {
+      this.#add(logDir, directory)
+      yield
+    }
+  }
+
+  *#collectIn(logDir: LogDirectory, image: MetadataImage): Generator<void, DiskError | null> {
+    let failure: DiskError | null = null
+    const attempt = <T>(work: () => T): T | null => {
+      try {
+        return work()
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        failure = error
+        return null
+      }
+    }
+    for (const { topic, partition } of attempt(() => logDir.partitions()) ?? []) {
+      if (this.#isStopped || this.#isOpen({ logDir, topic, partition })) continue
+      attempt(() => this.#collectOne({ logDir, topic, partition }, image))
+      yield
+    }
+    return failure
+  }
+
+  #collectOne(directory: ReplicaDirectory, image: MetadataImage): void {
+    const { disk } = this.#options
+    const { logDir, topic, partition } = directory
+    const path = logDir.partitionPath(topic, partition)
+    if (disk.exists(`${path}/${RETAINING_MARKER}`)) {
+      moveToRetained(disk, path, `${logDir.path}/${readWhole(disk, `${path}/${RETAINING_MARKER}`).toString()}`)
+      for (const _ of this.#load(logDir));
+      return
+    }
+    const topicId = readTopicId(disk, path)
+    if (topicId === null || topicId === image.topicByName(topic)?.id || interruptedMove(disk, path) !== null) return
+    if (!isNeeded(image, topicId) && !image.wasDeleted(topicId)) return
+    mark('a broker finds the directory of a deleted topic')
+    const { recoveryPoint = 0 } = logDir.checkpointOf(topic, partition)
+    // The journal finds a log by its name, so it cannot restore the last writes after the rename.
+    syncLastSegment(disk, path)
+    this.#retain(directory, topicId, { recoveryPoint, highWatermark: logDir.highWatermarkOf(topic, partition) })
+  }
+
+  #retain({ logDir, topic, partition }: ReplicaDirectory, topicId: string, offsets: RetainedOffsets): void {
+    const { disk } = this.#options
+    const from = logDir.partitionPath(topic, partition)
+    const path = retainedPath(from, topicId, offsets)
+    logDir.ballast.withReserve(() => moveToRetained(disk, from, path))
+    this.#add(logDir, { ...offsets, path, topicId, index: partition })
+  }
+
+  #add(logDir: LogDirectory, directory: RetainedDirectory): void {
+    const { disk } = this.#options
+    const { path, topicId } = directory
+    const sizes = tryDisk(() => disk.list(path).map(({ name }) => disk.sizeOf(`${path}/${name}`) ?? 0)) ?? []
+    const replica = { ...directory, logDir, sizeBytes: sizes.reduce((sum, size) => sum + size, 0) }
+    this.#replicasByTopicId.set(topicId, [...this.of(topicId).filter(each => each.path !== path), replica])
+  }
+
+  #forget({ topicId, path }: RetainedReplica): void {
+    const others = this.of(topicId).filter(each => each.path !== path)
+    if (others.length > 0) this.#replicasByTopicId.set(topicId, others)
+    else for (const table of [this.#replicasByTopicId, this.#pinnedUntilMs]) table.delete(topicId)
+  }
+
+  /** The rename is durable before any file is deleted, so that a partial log is never undeleted. */
+  #erase(replica: RetainedReplica): boolean {
+    const { logDir, path, topicId } = replica
+    const rename = (): string => setAsideDurably(this.#options.disk, path, topicId, 'deleted')
+    const deletedPath = tryDisk(() => logDir.ballast.withReserve(rename))
+    if (deletedPath === null) return false
+    this.#forget(replica)
+    this.#remover.deleteLater(deletedPath, topicId)
+    return true
+  }
+}

@@ -1,0 +1,60 @@
+// Message schemas of ListDeletedTopics (1010), UndeleteTopic (1011) and PurgeTopic (1012). They are not Kafka APIs.
+import {
+  api,
+  array,
+  boolean,
+  fields,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  uuid
+} from '../schema/index.ts'
+
+const VERSIONS = { versions: '0', flexible: '0+' } as const
+const RESULT = fields(
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' })
+)
+/** Several deleted topics can have the same name, so the id selects one. The name is what ACLs authorize. */
+const TOPIC = fields(string('name'), uuid('topicId'))
+
+const listDeletedTopicsRequest = message({ name: 'ListDeletedTopicsRequest', ...VERSIONS, fields: [] })
+
+/**
+ * `retentionMs` applies to the next deletion. `sizeBytes` covers all replicas. It and `incompletePartitions`, which
+ * have no replica with all committed records, do not count the files on `missingBrokers`.
+ */
+const listDeletedTopicsResponse = responseTo(listDeletedTopicsRequest, [
+  ...RESULT,
+  int64('retentionMs'),
+  array('missingBrokers', 'int32'),
+  array('topics', [
+    ...TOPIC,
+    int32('partitionCount'),
+    int64('deletedMs'),
+    int64('expiresMs'),
+    int64('sizeBytes'),
+    array('incompletePartitions', 'int32')
+  ])
+])
+export type ListDeletedTopicsResponse = Message<typeof listDeletedTopicsResponse>
+
+export const listDeletedTopicsApi = api(1010, listDeletedTopicsRequest, listDeletedTopicsResponse)
+
+/** Unless `replacedId` is zero, it identifies the topic that has `newName` now, which is deleted in the same step. */
+const undeleteTopicRequest = message({
+  name: 'UndeleteTopicRequest',
+  ...VERSIONS,
+  fields: [...TOPIC, string('newName'), uuid('replacedId'), boolean('allowIncomplete'), boolean('validateOnly')]
+})
+
+export const undeleteTopicApi = api(1011, undeleteTopicRequest, responseTo(undeleteTopicRequest, [...RESULT]))
+
+const purgeTopicRequest = message({ name: 'PurgeTopicRequest', ...VERSIONS, fields: [...TOPIC] })
+
+export const purgeTopicApi = api(1012, purgeTopicRequest, responseTo(purgeTopicRequest, [...RESULT]))
