@@ -37,6 +37,13 @@ function subcommandsOf(change: AdminChange): string[] {
       return [subcommand('topic alter', [change.topic], option('--partitions', change.partitions))]
     case 'delete-topic':
       return [subcommand('topic delete', [change.topic])]
+    case 'undelete-topic': {
+      const { topic, topicId, newName, replace } = change
+      const naming = [...option('--as', newName === topic ? null : newName), ...(replace ? ['--replace'] : [])]
+      return [subcommand('topic undelete', [topic], [...option('--id', topicId), ...naming])]
+    }
+    case 'purge-topic':
+      return [subcommand('topic purge', [change.topic], [...option('--id', change.topicId), '--yes'])]
     case 'delete-group':
       return [subcommand('group delete', [change.group])]
     case 'delete-offsets':

@@ -1,4 +1,5 @@
 // All topics with their produce rate, size, replication state and consumer groups.
+
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
 import { usePolled } from '../broker.ts'
@@ -8,6 +9,7 @@ import { createTopic } from '../dialogs/topic-tasks.ts'
 import { bytes, formatCompact, formatInteger, partialSum } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, route, updateQuery } from '../route.ts'
+import { DeletedTopics } from './deleted-topics.ts'
 import { timeLagText } from './groups.ts'
 
 const POLL_MS = 3_000
@@ -27,6 +29,7 @@ export function TopicsPage(): VNode {
     <${MissingBrokers} ids=${data?.missingBrokers ?? []} />
     ${data === null ? html`<${Pending} problem=${problem} />` : html`<${TopicTable} list=${data} sort=${sort} />`}
     ${data === null ? null : html`<${MatchCount} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
+    <${DeletedTopics} find=${find} />
   `
 }
 

@@ -39,6 +39,8 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
     switch (`${method} ${path.slice(ROUTE_PREFIX.length)}`) {
       case 'GET reassignments':
         return json(path, await tasks.reassignments(query.get('topic')))
+      case 'GET deleted-topics':
+        return json(path, (await tasks.deletedTopics?.()) ?? null)
       case 'POST preview':
         return await forTrusted(async () => json(path, await preview(request, tasks)))(request)
       case 'POST apply':

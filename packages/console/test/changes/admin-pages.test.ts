@@ -33,7 +33,7 @@ describe.skipIf(!HAS_CHROMIUM)('admin tasks, logged in and with an authorizer (n
 
   beforeAll(async () => {
     const users = { 'super.users': 'User:ANONYMOUS;User:eve', 'admin.users': 'eve:admin,bob:operate' }
-    fixture = await startConsoleCluster({ ...AUTHORIZER, ...users })
+    fixture = await startConsoleCluster({ ...AUTHORIZER, ...users, 'delete.topic.retention.ms': '3600000' })
     for (const user of ['eve', 'bob']) await streambus(`user add ${user}`, `${PASSWORD}\n`)
     tab = await login('eve')
     dialog = tab.page.getByRole('dialog')
@@ -76,6 +76,21 @@ describe.skipIf(!HAS_CHROMIUM)('admin tasks, logged in and with an authorizer (n
     await apply('Delete topic', 'Deleted topic orders.')
     await row('triple').waitFor()
     expect(await streambus('topic list')).not.toContain('orders')
+  })
+
+  test('undeletes a topic under another name, and purges it', async () => {
+    await streambus('topic create mistake')
+    await streambus('topic delete mistake')
+    await tab.open('#/topics')
+    await click('Undelete mistake')
+    await preview({ Name: 'rescued' })
+    await apply('Undelete topic', 'Undeleted topic mistake as rescued.')
+    await streambus('topic delete rescued')
+    await tab.open('#/topics')
+    await click('Purge rescued')
+    await dialog.getByLabel('Type rescued to confirm').fill('rescued')
+    await apply('Purge topic', 'Purged topic rescued.')
+    expect(await streambus('topic list-deleted')).not.toContain('rescued')
   })
 
   test('editing the form discards the preview, and a stale preview is not applied', async () => {
