@@ -1,7 +1,9 @@
 // Whole brokers on disks with the rules of Windows and macOS, while readers keep segment files open.
+
 import type { DiskFile } from '@streambus/base'
 import { alterReplicaLogDirsApi } from '@streambus/protocol'
 import { describe, expect, test } from 'vitest'
+import { purge, undelete } from '../../safety/deleted-topics.ts'
 import type { PartitionRef } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -77,6 +79,13 @@ describe.each(['win32', 'darwin'] as const)('%s', platform => {
       const [first, ...others] = partitions as [PartitionRef, ...PartitionRef[]]
       expect(await cluster.admin.reassign(first, [2, 3])).toBe('NONE')
       for (const { topic } of others) expect(await cluster.admin.deleteTopic(topic)).toBe('NONE')
+      await restart(cluster, 'power')
+      for (const { topic } of others) expect(await undelete(cluster.session(), topic)).toBe('NONE')
+      await cluster.healed()
+      for (const partition of others) expect(await countOf(cluster, partition)).toBe(4)
+      openSegments(cluster)
+      for (const { topic } of others) await cluster.admin.deleteTopic(topic)
+      for (const { topic } of others) expect(await purge(cluster.session(), topic)).toBe('NONE')
       await untilOnly(cluster)
       await restart(cluster, 'graceful')
     }))

@@ -6,6 +6,7 @@ import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
 const LIMIT = { timeout: 60_000 }
+const settings = { 'delete.topic.retention.ms': '0' }
 
 function directoriesOf(cluster: SimCluster, id: number): string[] {
   const entries = cluster.machine(id).disk.list('/data')
@@ -13,7 +14,7 @@ function directoriesOf(cluster: SimCluster, id: number): string[] {
 }
 
 test.for([225, 249])('a topic name of %i characters: create, use, resync twice, move, delete, restart', LIMIT, length =>
-  withSimCluster({ brokers: 3 }, async cluster => {
+  withSimCluster({ brokers: 3, settings }, async cluster => {
     const name = 'n'.repeat(length)
     const topic = await cluster.admin.createTopic({ name, assignment: Array.from({ length: 11 }, () => [1, 2, 3]) })
     const last = { topic, index: 10 }
@@ -38,7 +39,7 @@ test.for([225, 249])('a topic name of %i characters: create, use, resync twice, 
 )
 
 test.for([false, true])('topics deleted while a broker was down are removed (snapshot: %s)', LIMIT, hasSnapshot =>
-  withSimCluster({ brokers: 3 }, async cluster => {
+  withSimCluster({ brokers: 3, settings }, async cluster => {
     const assignment = [[1, 2, 3]]
     const topics = []
     for (const name of ['gone', 'again', 'corrupt']) topics.push(await cluster.admin.createTopic({ name, assignment }))

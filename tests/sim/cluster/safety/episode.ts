@@ -9,6 +9,7 @@ import { checkProgress } from './progress.ts'
 import { replicationSteps } from './replication-steps.ts'
 import type { Scene, Step } from './scene.ts'
 import { disturbStore, healStore } from './store-faults.ts'
+import { undeleteStep } from './undelete.ts'
 
 /** The possible pauses between two events. The longest exceeds `broker.session.timeout.ms`. */
 const PAUSES_MS = [0, 0, 0, 5, 5, 30, 30, 30, 100, 100, 100, 300, 300, 300, 300, 2_200]
@@ -23,6 +24,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...replicationSteps(scene),
     ...operatorSteps(scene),
     ...disks.steps(),
+    undeleteStep(scene),
     [2, 'restore', () => disturbStore(scene)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))

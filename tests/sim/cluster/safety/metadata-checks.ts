@@ -33,6 +33,8 @@ export class MetadataChecks {
     const { topic, index } = ledger
     const seen = this.#partitions.get(`${topic.id}/${index}`)
     if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing || ledger.isUnchecked) return
+    // The replicas of a deleted topic are closed. The partition's history still checks their records.
+    if (this.#model.topics.get(topic.id)?.isDeleted === true) return
     const holders = seen.partition.replicas.filter(id => {
       const { exitedMs = sentMs, running } = this.#cluster.machines.get(id) ?? {}
       return exitedMs >= sentMs || (running?.partitions.find(topic.name, index)?.log.logEndOffset ?? 0) > lastOffset

@@ -117,7 +117,7 @@ export class Oracle {
 
   #observeMetadata(): void {
     const { image } = this.#cluster
-    for (const history of this.#histories.values()) history.isAbandoned ||= !image.topicById(history.topic.id)
+    for (const history of this.#histories.values()) history.isAbandoned ||= image.wasDeleted(history.topic.id)
     for (const topic of image.topics()) {
       for (const partition of topic.partitions) {
         const history = this.find(topic.id, partition.index) ?? this.#create(topic, partition)

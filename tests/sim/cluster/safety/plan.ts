@@ -26,6 +26,7 @@ export const FEATURES = [
   'topics',
   'configs',
   'membership',
+  'undelete',
   'old-version',
   'restore'
 ] as const
@@ -121,6 +122,7 @@ export function settingsOf({
 }: Plan): Record<string, string> {
   return {
     'auto.create.topics.enable': 'false',
+    'delete.topic.retention.ms': features.includes('undelete') ? '3600000' : '0',
     'log.cleaner.backoff.ms': '300',
     'log.cleaner.io.buffer.size': '4096',
     'log.cleaner.replica.wait.max.ms': String(purgeWaitMsMax),

@@ -29,6 +29,8 @@ export class Workload {
   readonly #transactional: TransactionalProducer
   readonly #producers = new Map<PartitionLedger, { readonly producer: IdempotentProducer; backlog: number }>()
   readonly tasks = new Tasks()
+  /** Whether a producer identifies topics by name, and so would write to a re-created topic. */
+  readonly writesByName: boolean
   readonly #consumers = new Map<PartitionLedger, SessionConsumer>()
   readonly #bulkWritten = new Set<PartitionLedger>()
   /** Far above the ids that the cluster assigns, also after a restore. */
@@ -53,11 +55,9 @@ export class Workload {
       }
     }
     this.#reader = cluster.session()
-    this.#transactional = new TransactionalProducer(
-      { ...this.#session, ...cluster.session() },
-      'transfers',
-      random.pick([1, 2])
-    )
+    const version = random.pick([1, 2] as const)
+    this.writesByName = version === 1 && context.has('transactions')
+    this.#transactional = new TransactionalProducer({ ...this.#session, ...cluster.session() }, 'transfers', version)
   }
 
   /** Null once every consumer has read all that is committed. */
@@ -128,8 +128,11 @@ export class Workload {
     })
   }
 
-  /** Ends the open transaction, or begins one that includes `ledger` and stays open until the next call. */
-  transact(ledger: PartitionLedger): void {
+  /**
+   * Ends the open transaction, or begins one that includes `ledger` and stays open until the next call. With `isAlone`
+   * it has no second write, so it can end while its topic is deleted.
+   */
+  transact(ledger: PartitionLedger, { isAlone = false } = {}): void {
     const { model, count } = this.#context
     const { random } = this.#session
     if (this.#endTransaction !== null) return this.endTransaction()
@@ -139,7 +142,7 @@ export class Workload {
       await this.#transactional.write(ledger, random.between(1, 3))
       await promise
       const { partitions } = model
-      if (partitions.length > 0 && random.chance(0.5))
+      if (!isAlone && partitions.length > 0 && random.chance(0.5))
         await this.#transactional.write(random.pick(partitions), random.between(1, 3))
       const how = random.pick(['commit', 'commit', 'commit', 'abort', 'abort', 'fence'] as const)
       await this.#transactional.end(how)

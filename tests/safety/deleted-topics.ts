@@ -1,0 +1,63 @@
+// The requests of the undelete tests, each retried until the cluster has accepted or rejected it.
+import { coordinatorOf } from '@streambus/client'
+import {
+  type ErrorName,
+  offsetCommitApi,
+  offsetFetchApi,
+  purgeTopicApi,
+  undeleteTopicApi,
+  ZERO_UUID
+} from '@streambus/protocol'
+import { finalError, retrying, type Session, type TopicRef } from './session.ts'
+
+export interface UndeleteChoice {
+  readonly newName?: string
+  readonly replacedId?: string
+  readonly allowIncomplete?: boolean
+}
+
+/** Resolves with "NONE", or with the error's name and message. */
+export function undelete(session: Session, { name, id }: TopicRef, choice: UndeleteChoice = {}): Promise<string> {
+  const defaults = { newName: name, replacedId: ZERO_UUID, allowIncomplete: false, validateOnly: false }
+  return retrying(session, async () => {
+    const response = await (await session.client.any()).send(undeleteTopicApi, {
+      name,
+      topicId: id,
+      ...defaults,
+      ...choice
+    })
+    const error = finalError(response.errorCode)
+    return error === 'NONE' ? error : `${error}: ${response.errorMessage}`
+  })
+}
+
+export function purge(session: Session, { name, id: topicId }: TopicRef): Promise<ErrorName> {
+  return retrying(session, async () => {
+    return finalError((await (await session.client.any()).send(purgeTopicApi, { name, topicId })).errorCode)
+  })
+}
+
+/** Commits an offset for partition 0. */
+export function commitOffset(session: Session, groupId: string, name: string, offset: number): Promise<ErrorName> {
+  const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }] }]
+  return retrying(session, async () => {
+    const connection = await coordinatorOf(session.client, groupId)
+    const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics }
+    return finalError(
+      (await connection.send(offsetCommitApi, request, { version: 8 })).topics[0]?.partitions[0]?.errorCode
+    )
+  })
+}
+
+/** All offsets of the group, each as "topic=offset", sorted. */
+export function offsetsOf(session: Session, groupId: string): Promise<string[]> {
+  return retrying(session, async () => {
+    const connection = await coordinatorOf(session.client, groupId)
+    const request = { groups: [{ groupId, topics: null }], requireStable: false }
+    const [group] = (await connection.send(offsetFetchApi, request, { version: 8 })).groups
+    finalError(group?.errorCode)
+    return (group?.topics ?? [])
+      .flatMap(({ name, partitions }) => partitions.map(each => `${name}=${each.committedOffset}`))
+      .sort()
+  })
+}

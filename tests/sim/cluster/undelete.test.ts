@@ -1,0 +1,211 @@
+// Deleted topics: undelete, purge, expiry and eviction on whole simulated brokers.
+import { alterShareGroupOffsetsApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
+import { PartitionLedger } from '../../safety/ledger.ts'
+import { TransactionalProducer } from '../../safety/producers.ts'
+import type { TopicRef } from '../../safety/session.ts'
+import { forceSnapshot } from './force-snapshot.ts'
+import { withSimCluster } from './scripted.ts'
+import { SimCluster } from './sim-cluster.ts'
+
+const LIMIT = { timeout: 120_000 }
+const settings = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' }
+
+async function filled(cluster: SimCluster, name: string, replicas: number[], value = 'old'): Promise<TopicRef> {
+  const staleIds = Array.from(cluster.image.retained.all(), ({ topic }) => topic.id)
+  const configs = { 'retention.ms': '123456789' }
+  const topic = await cluster.admin.createTopic({ name, assignment: [replicas], configs }, staleIds)
+  await cluster.produce({ topic, index: 0 }, [value])
+  return topic
+}
+
+async function valuesOf(cluster: SimCluster, topic: TopicRef, id?: number): Promise<string[]> {
+  await cluster.healed()
+  return (await cluster.read({ topic, index: 0 }, id)).records.map(({ value }) => String(value))
+}
+
+function directoriesOf(cluster: SimCluster, id: number): string[] {
+  const entries = cluster.machine(id).disk.list('/data')
+  return entries.filter(({ name, isDirectory }) => isDirectory && !name.startsWith('__')).map(({ name }) => name)
+}
+
+async function powerCycle(cluster: SimCluster): Promise<void> {
+  await cluster.stop('power', ...cluster.ids)
+  cluster.start(...cluster.ids)
+  await cluster.healed({ mayHang: true })
+}
+
+test.for([1, 3])(
+  '%i broker(s): records, settings and offsets return after a re-creation and a power loss',
+  LIMIT,
+  brokers =>
+    withSimCluster({ brokers, settings }, async cluster => {
+      const session = cluster.session()
+      const old = await filled(cluster, 't', cluster.ids)
+      await commitOffset(session, 'g', 't', 1)
+      await cluster.admin.deleteTopic(old)
+      const young = await filled(cluster, 't', cluster.ids, 'young')
+      expect(await offsetsOf(session, 'g')).toEqual([])
+      await commitOffset(session, 'g', 't', 2)
+      await powerCycle(cluster)
+      expect(await offsetsOf(session, 'g')).toEqual(['t=2'])
+      expect(await undelete(session, old)).toMatch(/^TOPIC_ALREADY_EXISTS/)
+      expect(await undelete(session, old, { newName: '__consumer_offsets' })).toMatch(/^INVALID_TOPIC/)
+      expect(await undelete(session, old, { replacedId: young.id })).toBe('NONE')
+      expect(await undelete(session, young, { newName: 'u' })).toBe('NONE')
+      await powerCycle(cluster)
+      expect(await valuesOf(cluster, old)).toEqual(['old'])
+      expect(await valuesOf(cluster, { ...young, name: 'u' })).toEqual(['young'])
+      expect(await offsetsOf(session, 'g')).toEqual(['t=1', 'u=2'])
+      expect([...cluster.image.configsOf('topic', 't').keys()]).toEqual([
+        'retention.ms',
+        'streambus.cleanup.paused.until'
+      ])
+    })
+)
+
+test('a broker that missed everything, and gets a snapshot, exchanges the directories of two topics', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const session = cluster.session()
+    const [a, b] = [await filled(cluster, 'a', [1, 2, 3], 'A'), await filled(cluster, 'b', [1, 2, 3], 'B')]
+    const sole = await filled(cluster, 'n'.repeat(249), [3])
+    await cluster.stop('power', 3)
+    for (const topic of [a, b, sole]) await cluster.admin.deleteTopic(topic)
+    expect(await undelete(session, a, { newName: 'b' })).toBe('NONE')
+    expect(await undelete(session, b, { newName: 'a' })).toBe('NONE')
+    expect(await undelete(session, sole)).toContain('broker 3 is unavailable')
+    await forceSnapshot(cluster)
+    cluster.start(3)
+    await cluster.healed()
+    await powerCycle(cluster)
+    expect(await undelete(session, sole, { newName: 'c' })).toBe('NONE')
+    expect(await valuesOf(cluster, { ...a, name: 'b' }, 3)).toEqual(['A'])
+    expect(await valuesOf(cluster, { ...sole, name: 'c' })).toEqual(['old'])
+    expect(directoriesOf(cluster, 3)).toEqual(['a-0', 'b-0', 'c-0'])
+  })
+)
+
+test.for([1, 2] as const)('transactions of version %i that were open at the deletion stay atomic', LIMIT, version =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const session = cluster.session()
+    const [topic, other] = [await filled(cluster, 't', [1, 2, 3]), await filled(cluster, 'other', [2, 3, 1])]
+    const ledgers = [topic, other].map(each => new PartitionLedger({ topic: each, index: 0 }, false))
+    const producers = ['committed', 'aborted', 'open'].map(id => new TransactionalProducer(session, id, version))
+    for (const [i, producer] of producers.entries()) for (const ledger of ledgers) await producer.write(ledger, 2 ** i)
+    await cluster.admin.deleteTopic(topic)
+    await cluster.sleep(100)
+    await producers[0]?.end('commit')
+    await producers[1]?.end('abort')
+    await powerCycle(cluster)
+    expect(await undelete(session, topic, { newName: 'u' })).toBe('NONE')
+    await producers[2]?.end('commit')
+    for (const each of [{ ...topic, name: 'u' }, other]) {
+      await cluster.produce({ topic: each, index: 0 }, ['last'])
+      expect(await valuesOf(cluster, each)).toEqual(['old', expect.any(String), 'last'])
+    }
+  })
+)
+
+test('a purge and the expiry erase files and offsets, which do not expire before', LIMIT, () => {
+  const times = {
+    'delete.topic.retention.ms': '90000',
+    'offsets.retention.minutes': '1',
+    'offsets.retention.check.interval.ms': '1000'
+  }
+  return withSimCluster({ brokers: 1, settings: { ...settings, ...times } }, async cluster => {
+    const session = cluster.session()
+    const deleted = async (name: string): Promise<TopicRef> => {
+      const topic = await filled(cluster, name, [1])
+      await commitOffset(session, 'g', name, 1)
+      await cluster.admin.deleteTopic(topic)
+      return topic
+    }
+    expect(await purge(session, await deleted('p'.repeat(249)))).toBe('NONE')
+    expect(directoriesOf(cluster, 1)).toEqual([])
+    const [expired, kept] = [await deleted('expired'), await deleted('kept')]
+    await cluster.sleep(80_000)
+    expect(await undelete(session, kept)).toBe('NONE')
+    expect(await purge(session, kept)).toBe('RESOURCE_NOT_FOUND')
+    await cluster.sleep(15_000)
+    expect(await undelete(session, expired)).toMatch(/^RESOURCE_NOT_FOUND/)
+    expect(directoriesOf(cluster, 1)).toEqual(['kept-0'])
+    expect(await offsetsOf(session, 'g')).toEqual(['kept=1'])
+    expect(cluster.machine(1).running?.coordinators.groups.runtime.shardOf('g')?.store.count).toBe(1)
+  })
+})
+
+test('a full disk evicts without a controller, and an evicted sole replica never comes back empty', LIMIT, () =>
+  withSimCluster(
+    { brokers: 3, settings: { ...settings, 'log.flush.offset.checkpoint.interval.ms': '500' } },
+    async cluster => {
+      const session = cluster.session()
+      const [sole, replicated] = [await filled(cluster, 'sole', [1]), await filled(cluster, 'replicated', [1, 2])]
+      for (const topic of [sole, replicated]) await cluster.admin.deleteTopic(topic)
+      await cluster.healed()
+      await cluster.stop('kill', 2, 3)
+      const freeSpace = cluster.machine(1).fillDisk('/nothing/')
+      await cluster.sleep(2_000)
+      expect(directoriesOf(cluster, 1)).toEqual([])
+      freeSpace()
+      cluster.start(2, 3)
+      await cluster.healed()
+      expect(await undelete(session, replicated)).toBe('NONE')
+      expect(await valuesOf(cluster, replicated, 1)).toEqual(['old'])
+      expect(await undelete(session, sole)).toContain('broker 1 no longer has its files')
+      expect(await undelete(session, sole, { allowIncomplete: true })).toBe('NONE')
+      await cluster.sleep(1_000)
+      expect(cluster.machine(1).running?.partitions.isOffline('sole', 0)).toBe(true)
+    }
+  )
+)
+
+test('the replica of a decommissioned broker is replaced', LIMIT, () =>
+  withSimCluster({ brokers: 4, settings }, async cluster => {
+    const topic = await filled(cluster, 't', [4, 1, 2])
+    await cluster.admin.deleteTopic(topic)
+    expect(await cluster.leave(4)).toBe(true)
+    expect(await undelete(cluster.session(), topic)).toBe('NONE')
+    expect(await valuesOf(cluster, topic, 3)).toEqual(['old'])
+  })
+)
+
+test('an upgraded cluster erases at once until the operator opts in', LIMIT, () => {
+  const cluster = new SimCluster({ brokers: 1 })
+  cluster.machine(1).maxVersion = 3
+  return cluster.run(async () => {
+    const roundTrip = async (name: string): Promise<string> => {
+      const topic = await filled(cluster, name, [1])
+      await cluster.admin.deleteTopic(topic)
+      return undelete(cluster.session(), topic)
+    }
+    expect(await roundTrip('a')).toContain('metadata.version=29')
+    cluster.machine(1).maxVersion = null
+    await powerCycle(cluster)
+    expect(await cluster.admin.raiseMetadataVersion(29)).toBe('NONE')
+    expect(await roundTrip('b')).toMatch(/^RESOURCE_NOT_FOUND/)
+    expect(directoriesOf(cluster, 1)).toEqual([])
+    await cluster.admin.setConfig(null, 'delete.topic.retention.ms', '60000')
+    expect(await roundTrip('c')).toBe('NONE')
+  })
+})
+
+test('the state of a share group follows the topic until it is purged', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const session = cluster.session()
+    const topic = await filled(cluster, 't', [1])
+    const groups = () => cluster.machine(1).running?.coordinators.groups
+    await offsetsOf(session, 'creates the offsets topic')
+    const topics = [{ topicName: 't', partitions: [{ partitionIndex: 0, startOffset: 1 }] }]
+    await (await session.client.any()).send(alterShareGroupOffsetsApi, { groupId: 'q', topics })
+    await cluster.admin.deleteTopic(topic)
+    await powerCycle(cluster)
+    expect(groups()?.shareGroup('q')?.partitions).toEqual([])
+    expect(await undelete(session, topic, { newName: 'u' })).toBe('NONE')
+    expect(groups()?.shareGroup('q')?.partitions).toMatchObject([{ topic: 'u', progress: { startOffset: 1 } }])
+    await cluster.admin.deleteTopic(topic)
+    await purge(session, { ...topic, name: 'u' })
+    await cluster.sleep(100)
+    expect(groups()?.runtime.shardOf('q')?.share.store.topicsOf('q').size).toBe(0)
+  })
+)
