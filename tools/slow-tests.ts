@@ -25,7 +25,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/client/test/queue': 'cluster worker-faults',
   'packages/console/test':
     'client-pages console-port lost-responses pages partial-pages queue-pages remote-storage schemas',
-  'packages/console/test/changes': 'admin-pages equivalent-commands group-deletion',
+  'packages/console/test/changes': 'admin-pages deleted-topics equivalent-commands group-deletion',
   'packages/console/test/records': 'serialize',
   'packages/protocol/test/compression': 'codec tools',
   'packages/protocol/test/messages': 'abuse round-trip',

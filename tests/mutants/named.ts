@@ -15,6 +15,38 @@ export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'eq
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
+    id: 'u1',
+    name: 'an undeletion makes a lagging replica eligible',
+    file: 'controller/topic-deletion.ts',
+    within: 'undeletedPartition',
+    text: 'completeReplicas(before).includes(nodeId)',
+    replacement: 'true'
+  },
+  {
+    id: 'u2',
+    name: 'an undeleted topic aborts a committed transaction',
+    file: 'controller/topic-deletion.ts',
+    within: 'undeletionRecords',
+    text: '[...outcomes.values()].filter(({ isCommit }) => isCommit)',
+    replacement: '[]'
+  },
+  {
+    id: 'u3',
+    name: 'a transaction hangs after an undeletion',
+    file: 'replica/hosted-partition.ts',
+    within: 'applyRole',
+    text: 'isLeader && roles.undeletions !== undefined',
+    replacement: 'false'
+  },
+  {
+    id: 'u4',
+    name: 'a broker that missed a deletion does not retain the directory',
+    file: 'replica/retained-replicas.ts',
+    within: '#collectOne',
+    text: '!isNeeded(image, topicId) && !image.wasDeleted(topicId)',
+    replacement: 'true'
+  },
+  {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
     file: 'replica/replication/follower-fetch-state.ts',

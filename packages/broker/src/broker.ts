@@ -160,6 +160,7 @@ export class Broker {
     this.#subsystems?.shares.close()
     this.#subsystems?.coordinators.close('NOT_COORDINATOR')
     this.#subsystems?.lag.stop()
+    this.#subsystems?.deletedTopics.stop()
     this.#subsystems?.remote?.stop()
     await Promise.all(stopPromises)
     // Throw a failure only after the cleanup, so that another broker can start on the same directories and ports.
@@ -237,6 +238,7 @@ export class Broker {
     diskWatch.reserveBallast()
     maintenance.start()
     subsystems.mover.start()
+    subsystems.deletedTopics.start()
     subsystems.remote?.start()
     return subsystems
   }

@@ -74,7 +74,13 @@ export const apis = {
 export type AnyApi = ApiSchema<unknown, unknown>
 
 /** StreamBus's own APIs, with keys far above Kafka's. */
-const STREAMBUS_APIS = [messages.exportMetadataApi, messages.holdCommitsApi] as const
+const STREAMBUS_APIS = [
+  messages.exportMetadataApi,
+  messages.holdCommitsApi,
+  messages.listDeletedTopicsApi,
+  messages.undeleteTopicApi,
+  messages.purgeTopicApi
+] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(
   [...Object.values(apis), ...STREAMBUS_APIS].map(schema => [schema.key, schema])

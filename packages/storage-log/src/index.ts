@@ -50,6 +50,7 @@ export {
   partitionDirectoryName,
   SECURE_DIRECTORY
 } from './file-names.ts'
+export { syncLastSegment } from './journal/replay-journal.ts'
 export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'
 export { LogCopy } from './log-copy.ts'

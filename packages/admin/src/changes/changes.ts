@@ -39,6 +39,14 @@ export interface ChangeArguments {
   /** `partitions` is the new total. */
   readonly 'add-partitions': { readonly topic: string; readonly partitions: number }
   readonly 'delete-topic': { readonly topic: string }
+  /** With `replace`, a topic that has `newName` now is deleted in the same step. */
+  readonly 'undelete-topic': {
+    readonly topic: string
+    readonly topicId: string
+    readonly newName: string
+    readonly replace: boolean
+  }
+  readonly 'purge-topic': { readonly topic: string; readonly topicId: string }
   readonly 'delete-group': { readonly group: string }
   readonly 'delete-offsets': { readonly group: string; readonly topic: string }
   readonly 'create-acls': Omit<Acl, 'operation'> & { readonly operations: readonly string[] }
@@ -141,6 +149,26 @@ export interface ReassignmentList {
   readonly missingBrokers: readonly number[]
 }
 
+export interface DeletedTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly partitionCount: number
+  readonly deletedMs: number
+  readonly expiresMs: number
+  /** The size of all replicas, except those on missing brokers. */
+  readonly sizeBytes: number
+  /** The partitions without an available replica that has all committed records. */
+  readonly incompletePartitions: readonly number[]
+}
+
+export interface DeletedTopicList {
+  /** The latest deletion comes first. */
+  readonly topics: readonly DeletedTopic[]
+  /** How long a topic that is deleted now can be undeleted. */
+  readonly retentionMs: number
+  readonly missingBrokers: readonly number[]
+}
+
 export interface Plan extends ChangeDescription {
   /** State that the change depends on and `differences` does not show, such as a topic id. */
   readonly basis?: unknown
@@ -155,6 +183,7 @@ export interface AdminTasks {
   plan(change: AdminChange, isPreview: boolean): Promise<Plan>
   /** Lists the reassignments in progress of one topic, or of all topics for null. */
   reassignments(topic: string | null): Promise<ReassignmentList>
+  deletedTopics?(): Promise<DeletedTopicList>
 }
 
 /** A change was rejected. The message is shown to the user. */

@@ -7,6 +7,8 @@ export {
   type ChangeKind,
   type ChangeOf,
   ChangeRejected,
+  type DeletedTopic,
+  type DeletedTopicList,
   type Difference,
   type Plan,
   type Preview,

@@ -51,6 +51,8 @@ const FIELDS: { readonly [Kind in ChangeKind]: Readonly<Record<keyof ChangeArgum
   'alter-topic-configs': { topic: name, configs: pairs(orNull(isText)) },
   'add-partitions': { topic: name, partitions: isCount },
   'delete-topic': { topic: name },
+  'undelete-topic': { topic: name, topicId: name, newName: name, replace: isBoolean },
+  'purge-topic': { topic: name, topicId: name },
   'delete-group': { group: name },
   'delete-offsets': { group: name, topic: name },
   'create-acls': { ...ACL_FIELDS, operations: list(name) },

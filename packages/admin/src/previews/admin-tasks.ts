@@ -1,7 +1,9 @@
 // Selects the planner for each change that the console previews or applies.
+
 import { type AdminChange, type AdminTasks, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { planCreateAcls, planDeleteAcl } from './acls.ts'
 import type { TaskContext } from './context.ts'
+import { listDeletedTopics, planPurgeTopic, planUndeleteTopic } from './deleted-topics.ts'
 import { planGroupDeletion } from './groups.ts'
 import { planQuotas } from './quotas.ts'
 import { listReassignments, planCancellation, planReassignment, planThrottle } from './reassignments.ts'
@@ -23,6 +25,7 @@ export function adminTasks({ bootstrap, catchUp, onApplied, ...context }: AdminT
   return {
     bootstrap,
     reassignments: topic => listReassignments({ ...context, isPreview: true }, topic),
+    deletedTopics: () => listDeletedTopics(context),
     async plan(change, isPreview) {
       // Plan on current metadata, or a change to the cluster since the user saw the preview would go unnoticed.
       if (!(await catchUp())) throw new ChangeRejected(NO_QUORUM, 503)
@@ -49,6 +52,10 @@ function planChange(context: TaskContext, change: AdminChange): Promise<Plan> {
       return planAddPartitions(context, change)
     case 'delete-topic':
       return planDeleteTopic(context, change)
+    case 'undelete-topic':
+      return planUndeleteTopic(context, change)
+    case 'purge-topic':
+      return planPurgeTopic(context, change)
     case 'delete-group':
     case 'delete-offsets':
       return planGroupDeletion(context, change)

@@ -152,6 +152,7 @@ export class ControllerClient {
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
       execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
+      planUndeletion: (retained, request) => controller.planUndeletion(retained, request),
       applied: () => controller.applied(),
       settled: () => controller.settled()
     }

@@ -1,4 +1,5 @@
 // Creates all request handlers with the parts of the broker that they need.
+
 import type { TopicSettings } from '../config/topic.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
@@ -62,6 +63,7 @@ import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
 import { exportMetadataHandler } from './1000-export-metadata.ts'
 import { holdCommitsHandler } from './1001-hold-commits.ts'
+import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1010-deleted-topics.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -195,6 +197,9 @@ function adminHandlers(services: HandlerServices): AnyHandler[] {
     unregisterBrokerHandler(services),
     listConfigResourcesHandler(services),
     describeTopicPartitionsHandler(services),
+    listDeletedTopicsHandler(services),
+    undeleteTopicHandler(services),
+    purgeTopicHandler(services),
     exportMetadataHandler(services),
     holdCommitsHandler(services)
   ]

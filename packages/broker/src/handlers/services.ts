@@ -1,4 +1,5 @@
 // The parts of the broker that request handlers use. Each handler picks those that it needs.
+
 import type { Clock } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
@@ -7,6 +8,7 @@ import type { SchemaRules } from '../config/topic.ts'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration } from '../controller/controller.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import type { DeletedTopics } from '../coordinator/deleted-topics.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
@@ -49,6 +51,7 @@ export interface HandlerServices {
   readonly isUpToDate?: () => Promise<boolean>
   /** See Peers.mayBeFenced. */
   readonly mayBeFenced?: () => boolean
+  readonly deletedTopics?: DeletedTopics
   readonly addCurrentLeaders?: AddCurrentLeaders
   readonly onAutoCreation?: (topic: string, errorCode: number, context: RequestContext) => void
 

@@ -75,6 +75,9 @@ const partition = {
   removing: optional(ids),
   directories: optional(strings)
 }
+const retention = struct({ deletedMs: number, expiresMs: number })
+const transactionOutcome = { producerId: number, producerEpoch: number, isCommit: boolean }
+const undeletion = struct({ leaderEpoch: number, commits: array(struct(transactionOutcome)) })
 const acl = {
   rule: struct({
     resourceType: string,
@@ -113,13 +116,15 @@ const remoteLog = struct({
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
 export const RECORDS = {
   cluster: { since: 0, shape: struct({ clusterId: string, deletedTopicIds: optional(array(string)) }) },
-  'protocol-version': { since: 1, shape: struct({ version: number }) },
+  'protocol-version': { since: 1, shape: struct({ version: number, initialVersion: since(4, number) }) },
   broker: { since: 0, shape: struct({ ...broker, epoch: optional(number) }) },
   'broker-state': { since: 0, shape: struct(brokerState) },
   'broker-removed': { since: 0, shape: struct({ nodeId: number, epoch: number }) },
-  topic: { since: 0, shape: struct({ name: string, id: string }) },
+  topic: { since: 0, shape: struct({ name: string, id: string, undeletions: since(4, array(undeletion)) }) },
   partition: { since: 0, shape: struct({ topicId: string, ...partition }) },
-  'topic-removed': { since: 0, shape: struct({ topicId: string }) },
+  'topic-removed': { since: 0, shape: struct({ topicId: string, retention: since(4, retention) }) },
+  'topic-purged': { since: 4, shape: struct({ topicId: string }) },
+  'transaction-outcome': { since: 4, shape: struct({ topicId: string, ...transactionOutcome }) },
   config: {
     since: 0,
     shape: struct({
@@ -458,6 +463,14 @@ export const RPCS = {
     struct({ brokerEpoch: number, reports: array(nullable(logReport)) }),
     { since: 1 }
   ),
+  describeRetained: rpc(
+    'describeRetained',
+    [number, nullable(string)],
+    nullable(
+      struct({ topics: map(struct({ partitions: ids, sizeBytes: number })), groupShards: ids, transactionShards: ids })
+    ),
+    { since: 4 }
+  ),
   replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
   verify: rpc('verify', [string, struct(producer), transactionPartitions], ignored),
   addPartitions: rpc(
@@ -467,7 +480,11 @@ export const RPCS = {
   ),
   verifyOffsets: rpc('verifyOffsets', [string, struct(producer), string], ignored),
   addOffsets: rpc('addOffsets', [string, struct(producer), struct({ groupId: string, version: number })], ignored),
-  writeMarker: rpc('writeMarker', [struct({ topic: string, index: number }), marker], stringOrNumber),
+  writeMarker: rpc(
+    'writeMarker',
+    [struct({ topic: string, index: number, topicId: optional(string) }), marker],
+    stringOrNumber
+  ),
   transactionPlaces: rpc('transactionPlaces', [ids], struct({ shards: ids, places: strings })),
   schemaRequest: rpc(
     'schemaRequest',

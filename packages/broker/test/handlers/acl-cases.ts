@@ -159,6 +159,19 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   UnregisterBroker: { version: 0, body: { brokerId: 9 } },
   AddRaftVoter: { version: 1, body: { ...voter, listeners: [], timeoutMs: 1 } },
   RemoveRaftVoter: { version: 0, body: voter },
+  ListDeletedTopics: { version: 0, body: {} },
+  UndeleteTopic: {
+    version: 0,
+    body: {
+      name: 't',
+      topicId: protocol.ZERO_UUID,
+      newName: 'u',
+      replacedId: protocol.ZERO_UUID,
+      allowIncomplete: false,
+      validateOnly: true
+    }
+  },
+  PurgeTopic: { version: 0, body: { name: 't', topicId: protocol.ZERO_UUID } },
   ExportMetadata: { version: 0, body: { includeRecords: true } },
   HoldCommits: { version: 0, body: { holdId: 'x', release: true } },
   DescribeProducers: { version: 0, body: { topics: [{ name: 't', partitionIndexes: [0] }] } },

@@ -72,6 +72,9 @@ export const REQUIRED_ACLS = {
   DescribeShareGroupOffsets: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],
   AlterShareGroupOffsets: ['READ GROUP', 'READ TOPIC'],
   DeleteShareGroupOffsets: ['DELETE GROUP', 'READ TOPIC'],
+  ListDeletedTopics: [],
+  UndeleteTopic: [['DELETE TOPIC', 'DELETE CLUSTER'], ['CREATE TOPIC', 'CREATE CLUSTER'], 'READ TOPIC'],
+  PurgeTopic: [['DELETE TOPIC', 'DELETE CLUSTER']],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']
 } as const satisfies Readonly<Record<string, Requirements>>

@@ -50,6 +50,8 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   partition: { type: 'partition', topicId: 'T', ...partition },
   'partition@1': { type: 'partition', topicId: 'T', ...partition, unverified: [2] },
   'topic-removed': { type: 'topic-removed', topicId: 'T' },
+  'topic-purged': { type: 'topic-purged', topicId: 'T' },
+  'transaction-outcome': { type: 'transaction-outcome', topicId: 'T', producerId: 7, producerEpoch: 1, isCommit: true },
   config: { type: 'config', resource: 'topic', name: 't', key: 'k', value: 'v', isAutomatic: true },
   acl: { type: 'acl', rule },
   'acl-removed': { type: 'acl-removed', rule },
@@ -136,6 +138,10 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
       brokerEpoch: 5,
       reports: [null, { condition: 'verified', lastEpoch: 2, endOffset: 50, highWatermark: 40, epochs: [[2, 10]] }]
     }
+  ],
+  describeRetained: [
+    [9, 'T'],
+    { topics: new Map([['T', { partitions: [0], sizeBytes: 4_096 }]]), groupShards: [1], transactionShards: [2] }
   ],
   replicaSizes: [[[{ topicId: 'T', index: 0 }]], [4_096]],
   verify: [['x', producer, partitions], undefined],

@@ -1,6 +1,7 @@
 // Arguments and help of the `streambus topic` commands.
 import type { Command } from 'commander'
 import { collect, type Definition, examples, INTERNAL_OPTION, integerOption, lazy, SETTINGS_HELP } from './define.ts'
+import { defineUndelete } from './topic-undelete.ts'
 
 const PARTITIONS_MAX = 100_000
 
@@ -10,6 +11,7 @@ export function defineTopic(definition: Definition): void {
   defineListAndDescribe(definition, topic)
   defineCreate(definition, topic)
   defineDelete(definition, topic)
+  defineUndelete(definition, topic)
   defineAlter(definition, topic)
 }
 

@@ -1,4 +1,5 @@
 // Encodes and decodes the records of `__consumer_offsets`.
+import { ZERO_UUID } from '../primitives/uuid.ts'
 import { WireReader } from '../primitives/wire-reader.ts'
 import { WireWriter } from '../primitives/wire-writer.ts'
 import type { MessageCodec } from '../schema/index.ts'
@@ -86,6 +87,8 @@ const FORMATS: { readonly [Kind in GroupRecord['kind']]: Format } = {
   'share-page': format(30_001, tables.sharePageKey, tables.sharePageValue)
 }
 
+const OFFSET_TOPIC_ID_VERSION = 4
+
 const KINDS = new Map<number, GroupRecord['kind']>([
   // Type 0 is the offset commit key of Kafka before 0.9, which has the same fields.
   [0, 'offset'],
@@ -94,7 +97,17 @@ const KINDS = new Map<number, GroupRecord['kind']>([
 
 /** Encodes a record's key and value. Throws EncodeError for a value that the format cannot hold. */
 export function encodeGroupRecord(record: GroupRecord): { key: Buffer; value: Buffer | null } {
-  const { type, key, value, version } = FORMATS[record.kind]
+  return encodeAt(record, FORMATS[record.kind].version)
+}
+
+/** Like `encodeGroupRecord`, but keeps an offset's topic id. That takes a version which some tools cannot read. */
+export function encodeWithTopicId(record: GroupRecord): { key: Buffer; value: Buffer | null } {
+  const hasTopicId = record.kind === 'offset' && (record.value?.topicId ?? ZERO_UUID) !== ZERO_UUID
+  return hasTopicId ? encodeAt(record, OFFSET_TOPIC_ID_VERSION) : encodeGroupRecord(record)
+}
+
+function encodeAt(record: GroupRecord, version: number): { key: Buffer; value: Buffer | null } {
+  const { type, key, value } = FORMATS[record.kind]
   return {
     key: encode(key, type, 0, record),
     value: record.value === null ? null : encode(value, version, version, record.value)

@@ -5,6 +5,7 @@ export {
   type CurrentAssignmentRecord,
   decodeGroupRecord,
   encodeGroupRecord,
+  encodeWithTopicId,
   type GroupRecord,
   type OffsetRecord,
   type RegexRecord,

@@ -26,7 +26,7 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
     if (isPartition) partitions.push(name)
     else if (isDirectory && /-(future|moved)$/.test(name))
       addFinding('info', 'leftover', -1, 'part of an unfinished move between log directories')
-    else if (isDirectory && /-(delete|stray)$/.test(name))
+    else if (isDirectory && /-(delete|stray|retained)$/.test(name))
       addFinding('info', 'leftover', -1, 'a stray or deleted partition directory')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
     else if (isDirectory) addFinding('info', 'unknown-file', -1, 'not a partition directory')

@@ -45,6 +45,7 @@ export const API_NAMES = [
   'JoinGroup',
   'LeaveGroup',
   'ListConfigResources',
+  'ListDeletedTopics',
   'ListGroups',
   'ListOffsets',
   'ListPartitionReassignments',
@@ -55,6 +56,7 @@ export const API_NAMES = [
   'OffsetFetch',
   'OffsetForLeaderEpoch',
   'Produce',
+  'PurgeTopic',
   'RemoveRaftVoter',
   'SaslAuthenticate',
   'SaslHandshake',
@@ -64,6 +66,7 @@ export const API_NAMES = [
   'ShareGroupHeartbeat',
   'SyncGroup',
   'TxnOffsetCommit',
+  'UndeleteTopic',
   'UnregisterBroker',
   'UpdateFeatures',
   'WriteTxnMarkers'

@@ -20,6 +20,8 @@ export function testDefaults(host: string): Settings {
     'cluster.discovery.ms': '0',
     // Tests need fresh metrics on every scrape.
     'metrics.cache.ms': '0',
+    // Tests delete many topics, whose files would fill a disk in memory.
+    'delete.topic.retention.ms': '0',
     'group.initial.rebalance.delay.ms': '0'
   }
 }

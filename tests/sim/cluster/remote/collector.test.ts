@@ -1,6 +1,8 @@
 // The backup's garbage collector deletes unused objects, but none that a retained cut (restore point) needs.
+
 import { packKey, segmentKey } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
+import { purge, undelete } from '../../../safety/deleted-topics.ts'
 import { remoteViewOf } from '../parts.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -17,6 +19,7 @@ function withCollector(script: (cluster: SimCluster) => Promise<void>, own = {},
     'remote.backup.retention.ms': '40000',
     'log.retention.check.interval.ms': '5000',
     'remote.log.manager.task.interval.ms': '5000',
+    'delete.topic.retention.ms': '0',
     ...own
   }
   return withSimCluster({ brokers, settings }, script)
@@ -284,3 +287,23 @@ test("a controller that is paused during a listing deletes none of its successor
     store.faultOf = () => null
     expect((await nextCut(cluster)).values(orders)).toEqual(['a'])
   }))
+
+test('the segments of a deleted topic stay until it is purged, although cuts leave it out', () =>
+  withCollector(
+    async cluster => {
+      const orders = await TieredPartition.create(cluster, [1])
+      await orders.write('abcde')
+      await orders.uploaded('0-2 2-4')
+      await cluster.admin.deleteTopic(orders.topic)
+      await cluster.sleep(3 * MINUTE_MS)
+      verifyCuts(cluster)
+      expect((await nextCut(cluster)).remote.logOf(orders.topic.id, 0)).toBeUndefined()
+      expect(await undelete(cluster.session(), orders.topic)).toBe('NONE')
+      expect((await cluster.read(orders)).records).toHaveLength(5)
+      await cluster.admin.deleteTopic(orders.topic)
+      await purge(cluster.session(), orders.topic)
+      await gone(cluster, keysOf(cluster, 'segments/'))
+    },
+    { 'delete.topic.retention.ms': '3600000' },
+    1
+  ))

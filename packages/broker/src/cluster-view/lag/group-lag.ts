@@ -160,7 +160,7 @@ export class GroupLag implements GroupListener {
     // A share group has no committed offsets, so a lag of 0 would be wrong.
     if (shard === null || group === undefined || group.type === 'share') return null
     const { tracker = new GroupTracker(clock, image), partitionCount = 0 } = this.#tracked.get(groupId) ?? {}
-    const snapshot = tracker.snapshot(group, describe(groupId)?.members ?? [], shard.store.of(groupId))
+    const snapshot = tracker.snapshot(group, describe(groupId)?.members ?? [], shard.retainedOffsets.visible(groupId))
     this.#trackedPartitions += snapshot.consumed.length - partitionCount
     this.#tracked.set(groupId, { tracker, partitionCount: snapshot.consumed.length })
     if (this.#trackedPartitions > TRACKED_PARTITIONS_MAX) this.#untrack(groupId)

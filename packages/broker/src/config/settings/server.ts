@@ -1,5 +1,5 @@
 // Definitions of the settings for the broker's identity, addresses and connection limits.
-import { boolean, int, LONG_MAX, list, long, oneOf, string } from '../setting.ts'
+import { boolean, int, LONG_MAX, list, long, oneOf, optional, string } from '../setting.ts'
 
 const MIB = 1024 * 1024
 
@@ -184,5 +184,14 @@ export const SERVER_SETTINGS = {
     default: true,
     doc: 'Whether a missing topic is created when a client requests its metadata.'
   }),
-  'delete.topic.enable': boolean({ default: true, doc: 'Whether topics may be deleted.' })
+  'delete.topic.enable': boolean({ default: true, doc: 'Whether topics may be deleted.' }),
+  'delete.topic.retention.ms': optional(
+    long({
+      default: 0,
+      min: 0,
+      max: 365 * 86_400_000,
+      dynamic: 'cluster',
+      doc: 'How long a deleted topic can be undeleted. 0: it is erased at once. If not set: 24 hours in a cluster that was created at metadata.version 29 or later, otherwise 0. Requires metadata.version 29.'
+    })
+  )
 } as const

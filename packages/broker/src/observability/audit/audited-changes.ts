@@ -37,7 +37,9 @@ import {
   holdCommitsApi,
   incrementalAlterConfigsApi,
   offsetDeleteApi,
+  purgeTopicApi,
   removeRaftVoterApi,
+  undeleteTopicApi,
   unregisterBrokerApi,
   updateFeaturesApi,
   writeTxnMarkersApi,
@@ -362,6 +364,13 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   auditedApi(updateFeaturesApi, ({ featureUpdates }) =>
     featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
   ),
+  auditedApi(undeleteTopicApi, ({ name, topicId, newName, replacedId }) => [
+    [
+      0,
+      `topic ${name} (${topicId}): undeleted as ${newName}${replacedId === ZERO_UUID ? '' : `, replacing ${replacedId}`}`
+    ]
+  ]),
+  auditedApi(purgeTopicApi, ({ name, topicId }) => [[0, `deleted topic ${name} (${topicId}): purged`]]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

@@ -119,7 +119,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
 /** Logs the records and directories that this broker discards or quarantines. */
 export function quarantineLines(
   log: Log
-): Required<Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray'>> {
+): Required<Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray' | 'onEvicted'>> {
   return {
     onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
       log.warn('the leader lacks uploaded records, so it discards its log and continues at the end of its remote log', {
@@ -134,6 +134,13 @@ export function quarantineLines(
         'after an unclean election the leader discards records that its remote log may lack, and has saved a copy: delete the directory when you no longer need it'
       log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
     },
+    onEvicted: ({ name: topic, id }, directory) =>
+      log.warn('the disk is low on space, so the files of a deleted topic are erased before they expire', {
+        event: 'deleted_topic_evicted',
+        topic,
+        topic_id: id,
+        directory
+      }),
     onStray: directory =>
       log.warn('a directory was quarantined: it may hold the only copy of its records', {
         event: 'stray_directory',

@@ -1,4 +1,5 @@
 // Creates this broker's connections to its cluster, the metadata log and image, and the controller.
+
 import type { LogProbe } from '@streambus/storage-log'
 import type { NetworkPeers } from '../../cluster/network-peers.ts'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
@@ -18,6 +19,7 @@ import { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { LeaderChangeListener } from '../../controller/quorum/metadata-stream.ts'
 import { RecentlyUnfencedBrokers } from '../../controller/recently-unfenced.ts'
 import { internalTopics, topicDefaults } from '../../controller/topic-defaults.ts'
+import { deletedRetentionMs, retentionAt } from '../../controller/topic-deletion.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { MIN_IN_SYNC } from '../../metadata/min-in-sync.ts'
 import { readInto } from '../../net/acceptor.ts'
@@ -113,6 +115,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     ignoresCase: [...context.directoryIds.keys()].some(path => ignoresCase(context.disk, path)),
     queue,
     store: metadata,
+    retention: () => retentionAt(peers.clock.wallMs(), deletedRetentionMs(metadata.image, settings())),
     defaults: () => topicDefaults(context, metadata.image),
     minInSync,
     ...withPauseRule(metadata.image, configRules(context, new TieringPolicy(metadata.image, settings)))

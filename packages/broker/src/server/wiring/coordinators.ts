@@ -1,8 +1,10 @@
 // Creates the group and transaction coordinators, cluster-wide partition access, and the share partitions.
+
 import { GroupQueues, type QueueServices, queueSettings } from '../../cluster-view/queues/group-queues.ts'
 import { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
 import { cachedShareGroupSettings } from '../../config/share-group.ts'
 import { type Coordinators, openCoordinators } from '../../coordinator/coordinators.ts'
+import { DeletedTopics, type DeletedTopicsOptions } from '../../coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
 import type { GroupListener } from '../../coordinator/group/offsets/offset-store.ts'
@@ -48,6 +50,14 @@ export function createCoordinators(
     transactionHosts: bindTransactionHosts(metrics, context.log.named('transactions'))
   })
   return coordinators
+}
+
+export function createDeletedTopics(
+  context: Pick<ContextWith<'peers'>, 'peers'> & DeletedTopicsOptions
+): DeletedTopics {
+  const deletedTopics = new DeletedTopics(context)
+  context.peers.serve(servicesOf({ describeRetained: (...args) => deletedTopics.describeRetained(...args) }))
+  return deletedTopics
 }
 
 /** Creates the cluster-wide PartitionReader and PartitionWriter, and the RPC handlers that serve other brokers. */

@@ -187,6 +187,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
+    deletedTopics: running.deletedTopics,
     reader: running.data.reader,
     transactions,
     parked,

@@ -1,4 +1,5 @@
 // The subsystems that exist while the broker has its log directories open.
+
 import type { LogDirectory } from '@streambus/storage-log'
 import type { Peers, RoutedCommands } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
@@ -9,6 +10,7 @@ import type { TopicSettings } from '../../config/topic.ts'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import type { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
+import type { DeletedTopics } from '../../coordinator/deleted-topics.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
@@ -40,6 +42,7 @@ export interface RunningSubsystems extends MetadataParts {
   /** Creates connections for Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
+  readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
   readonly queues: GroupQueues
   readonly lag: LagMonitor

@@ -40,6 +40,11 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
       ),
     limits: () => diskLimits(context.settings()),
     probe: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
+    retained: {
+      exist: () => !partitions().retained.isEmpty,
+      isErasing: () => partitions().pendingDeletion.replicas > 0,
+      evict: directory => partitions().evictRetained(directory)
+    },
     onStuck: context.onFatal
   })
 }
@@ -98,7 +103,9 @@ export function createReplicaMover(context: ContextWith<'controller' | 'partitio
   })
 }
 
-type MaintenanceContext = ContextWith<'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'>
+type MaintenanceContext = ContextWith<
+  'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'
+>
 
 export function createLogMaintenance(context: MaintenanceContext): LogMaintenance {
   const retentionClock = openRetentionClock(context)

@@ -19,7 +19,7 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
 import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
-import { createCoordinators, createDataAccess, createQueues } from './coordinators.ts'
+import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
 import type { MetadataParts, RunningSubsystems } from './running.ts'
 import {
   createDiskWatch,
@@ -82,6 +82,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   return {
     ...metadata,
     ...storage,
+    deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
     configs,
     mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
     parked: new DelayedFetches(),

@@ -208,7 +208,8 @@ class UnlistedSegments {
       return null
     }
     const sequence = image.remote.logOf(segment.topicId, segment.index)?.sequence ?? 0
-    const isUnreferenced = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
+    const topic = image.topicById(segment.topicId) ?? image.retained.byId(segment.topicId)
+    const isUnreferenced = topic === undefined || segment.sequence < sequence
     return isUnreferenced ? { ...segment, isOrphan: committedSegment !== undefined } : null
   }
 

@@ -23,7 +23,10 @@ const RULE = {
 } as const
 
 /** One record of each type that changes the image. A new type does not compile without a sample. */
-const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-removed'>, MetadataRecord> = {
+const SAMPLES: Record<
+  Exclude<MetadataRecord['type'], 'topic-removed' | 'topic-purged' | 'transaction-outcome' | 'acl-removed'>,
+  MetadataRecord
+> = {
   cluster: { type: 'cluster', clusterId: 'c' },
   'protocol-version': { type: 'protocol-version', version: 1 },
   broker: { type: 'broker', nodeId: 1, host: 'h', port: 9092, rack: 'r', endpoints: { A: ENDPOINT }, isClean: true },

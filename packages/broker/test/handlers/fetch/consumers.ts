@@ -111,6 +111,7 @@ export function applyRoles(plane: DataPlane, roles: ReadonlyMap<number, Partial<
   const image = {
     topicByName: () => ({ ...topic, partitions }),
     wasDeleted: () => false,
+    retained: plane.controller.image.retained,
     remote: plane.controller.image.remote
   }
   plane.partitions.apply(image as unknown as MetadataImage, ['t'])
