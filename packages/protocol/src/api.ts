@@ -81,7 +81,10 @@ const STREAMBUS_APIS = [
   messages.listTopicRestoresApi,
   messages.endTopicRestoreApi,
   messages.appendBatchesApi,
-  messages.restoreGroupOffsetsApi
+  messages.restoreGroupOffsetsApi,
+  messages.listDeletedTopicsApi,
+  messages.undeleteTopicApi,
+  messages.purgeTopicApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

@@ -52,6 +52,7 @@ export {
   STATIC_DEFAULTS_FILE,
   UNFINISHED_RESTORE_FILE
 } from './file-names.ts'
+export { syncLastSegment } from './journal/replay-journal.ts'
 export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'
 export { LogCopy } from './log-copy.ts'

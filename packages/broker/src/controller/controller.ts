@@ -12,8 +12,9 @@ import {
   type TopicImage
 } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
-import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
-import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
+import type { ConfigResource, MetadataRecord, Retention } from '../metadata/records.ts'
+import type { RetainedTopic } from '../metadata/retained-topics.ts'
+import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { isAvailable } from './cluster-commands.ts'
@@ -23,6 +24,7 @@ import { checkProtection, protectionError } from './deletion-protection.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
+import { deletionRecords, type UndeletionRequest, undeletionRecords } from './topic-deletion.ts'
 
 export type { ApiError } from './command-queue.ts'
 
@@ -110,6 +112,8 @@ export interface ControllerOptions {
   readonly spaceProblem: () => string | null
   /** Whether the file system of log.dirs is case-insensitive. Default: false. */
   readonly ignoresCase?: boolean
+  /** The retention of a topic that is deleted now. Null, the default, erases it at once. */
+  readonly retention?: () => Retention | null
   /** Applies an alteration to a resource's current overrides. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings are invalid; null if they are valid. */
@@ -211,19 +215,43 @@ export class Controller {
     return this.#autoCreation.ensure(names)
   }
 
-  /** A deleted topic's id is never reused. */
+  /** No other topic ever gets a deleted topic's id. */
   deleteTopic(topicId: string): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
     return this.#queue.run<{ readonly errorCode: number }>(
       'delete_topic',
       () => {
-        const violation = protectionError(this.#state.topicById(topicId))
+        const topic = this.#state.topicById(topicId)
+        if (topic === undefined) return { records: [], respond: () => ({ errorCode: Errors.UNKNOWN_TOPIC_ID.code }) }
+        const violation = protectionError(topic)
         if (violation !== null) return { records: [], respond: () => violation }
-        const topicExists = this.#state.topicById(topicId) !== undefined
-        const errorCode = topicExists ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
-        return { records: topicExists ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
+        const records = deletionRecords(this.#state, topic, this.#options.retention?.() ?? null)
+        return { records, respond: () => ({ errorCode: Errors.NONE.code }) }
       },
       rejection => rejection
     )
+  }
+
+  /** The records that undelete a topic, for `execute`, or the error that prevents it. */
+  planUndeletion(retained: RetainedTopic, request: UndeletionRequest): MetadataRecord[] | ApiError {
+    const { name, replacedId } = request
+    if (INTERNAL_TOPICS.has(name))
+      return apiError('INVALID_TOPIC_EXCEPTION', `${name} is the name of an internal topic`)
+    if (this.#state.partitionCount + retained.topic.partitions.length > PARTITIONS_MAX)
+      return apiError('INVALID_PARTITIONS', `the cluster would have more than ${PARTITIONS_MAX} partitions`)
+    const records = undeletionRecords(this.#state, retained, request)
+    const namesake = this.#state.topicByName(name)
+    if (namesake === undefined) {
+      const collision = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true).problemOf(name)
+      return this.#nameError(name) ?? (collision === null ? records : apiError('INVALID_TOPIC_EXCEPTION', collision))
+    }
+    if (namesake.id !== replacedId) {
+      const remedy = 'choose another name (--as), or delete that topic in the same step (--replace)'
+      return apiError('TOPIC_ALREADY_EXISTS', `another topic has the name ${name} now: ${remedy}`)
+    }
+    const retention = this.#options.retention?.() ?? null
+    if (retention === null)
+      return apiError('POLICY_VIOLATION', 'the replaced topic could not be undeleted: set delete.topic.retention.ms')
+    return protectionError(namesake) ?? [{ type: 'topic-removed', topicId: namesake.id, retention }, ...records]
   }
 
   /** Raises the number of partitions to `partitionCount`. */

@@ -68,6 +68,7 @@ import { holdCommitsHandler } from './1001-hold-commits.ts'
 import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHandler } from './1010-topic-restores.ts'
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
+import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -215,6 +216,9 @@ function adminHandlers(services: HandlerServices): AnyHandler[] {
     unregisterBrokerHandler(services),
     listConfigResourcesHandler(services),
     describeTopicPartitionsHandler(services),
+    listDeletedTopicsHandler(services),
+    undeleteTopicHandler(services),
+    purgeTopicHandler(services),
     exportMetadataHandler(services),
     holdCommitsHandler(services)
   ]

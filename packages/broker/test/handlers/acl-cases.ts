@@ -179,6 +179,19 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 0,
     body: { groupId: 'g', isShareGroup: false, topicId: protocol.ZERO_UUID, offsets: [] }
   },
+  ListDeletedTopics: { version: 0, body: {} },
+  UndeleteTopic: {
+    version: 0,
+    body: {
+      name: 't',
+      topicId: protocol.ZERO_UUID,
+      newName: 'u',
+      replacedId: protocol.ZERO_UUID,
+      allowIncomplete: false,
+      validateOnly: true
+    }
+  },
+  PurgeTopic: { version: 0, body: { name: 't', topicId: protocol.ZERO_UUID } },
   ExportMetadata: { version: 0, body: { includeRecords: true } },
   HoldCommits: { version: 0, body: { holdId: 'x', release: true } },
   DescribeProducers: { version: 0, body: { topics: [{ name: 't', partitionIndexes: [0] }] } },

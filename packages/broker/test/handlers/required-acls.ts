@@ -77,6 +77,9 @@ export const REQUIRED_ACLS = {
   EndTopicRestore: ['CLUSTER_ACTION CLUSTER'],
   AppendBatches: ['CLUSTER_ACTION CLUSTER'],
   RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
+  ListDeletedTopics: [],
+  UndeleteTopic: [['DELETE TOPIC', 'DELETE CLUSTER'], ['CREATE TOPIC', 'CREATE CLUSTER'], 'READ TOPIC'],
+  PurgeTopic: [['DELETE TOPIC', 'DELETE CLUSTER']],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']
 } as const satisfies Readonly<Record<string, Requirements>>

@@ -11,6 +11,7 @@ import {
   SETTINGS_HELP
 } from './define.ts'
 import { defineTopicRestore } from './topic-restore.ts'
+import { defineUndelete } from './topic-undelete.ts'
 
 const PARTITIONS_MAX = 100_000
 
@@ -20,6 +21,7 @@ export function defineTopic(definition: Definition): void {
   defineListAndDescribe(definition, topic)
   defineCreate(definition, topic)
   defineDelete(definition, topic)
+  defineUndelete(definition, topic)
   defineAlter(definition, topic)
   defineTopicRestore(definition, topic)
 }

@@ -48,6 +48,7 @@ export const API_NAMES = [
   'JoinGroup',
   'LeaveGroup',
   'ListConfigResources',
+  'ListDeletedTopics',
   'ListGroups',
   'ListOffsets',
   'ListPartitionReassignments',
@@ -59,6 +60,7 @@ export const API_NAMES = [
   'OffsetFetch',
   'OffsetForLeaderEpoch',
   'Produce',
+  'PurgeTopic',
   'RemoveRaftVoter',
   'RestoreGroupOffsets',
   'SaslAuthenticate',
@@ -69,6 +71,7 @@ export const API_NAMES = [
   'ShareGroupHeartbeat',
   'SyncGroup',
   'TxnOffsetCommit',
+  'UndeleteTopic',
   'UnregisterBroker',
   'UpdateFeatures',
   'WriteTxnMarkers'

@@ -28,6 +28,7 @@ export const FEATURES = [
   'configs',
   'protection',
   'membership',
+  'undelete',
   'old-version',
   'restore'
 ] as const
@@ -123,6 +124,7 @@ export function settingsOf({
 }: Plan): Record<string, string> {
   return {
     'auto.create.topics.enable': 'false',
+    'delete.topic.retention.ms': features.includes('undelete') ? '3600000' : '0',
     'log.cleaner.backoff.ms': '300',
     'log.cleaner.io.buffer.size': '4096',
     'log.cleaner.replica.wait.max.ms': String(purgeWaitMsMax),

@@ -39,8 +39,10 @@ import {
   holdCommitsApi,
   incrementalAlterConfigsApi,
   offsetDeleteApi,
+  purgeTopicApi,
   removeRaftVoterApi,
   restoreGroupOffsetsApi,
+  undeleteTopicApi,
   unregisterBrokerApi,
   updateFeaturesApi,
   writeTxnMarkersApi,
@@ -377,6 +379,13 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   auditedApi(restoreGroupOffsetsApi, ({ groupId, topicId }, { image }) => [
     [groupId, `group ${groupId}: offsets restored in topic ${image.topicById(topicId)?.name ?? topicId}`]
   ]),
+  auditedApi(undeleteTopicApi, ({ name, topicId, newName, replacedId }) => [
+    [
+      0,
+      `topic ${name} (${topicId}): undeleted as ${newName}${replacedId === ZERO_UUID ? '' : `, replacing ${replacedId}`}`
+    ]
+  ]),
+  auditedApi(purgeTopicApi, ({ name, topicId }) => [[0, `deleted topic ${name} (${topicId}): purged`]]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

@@ -40,6 +40,11 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
       ),
     limits: () => diskLimits(context.settings()),
     probe: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
+    retained: {
+      exist: () => !partitions().retained.isEmpty,
+      isErasing: () => partitions().pendingDeletion.replicas > 0,
+      evict: directory => partitions().evictRetained(directory)
+    },
     onStuck: context.onFatal
   })
 }
