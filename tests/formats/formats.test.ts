@@ -23,6 +23,7 @@ const SETTINGS = {
 const LAST_BATCH = 57
 
 const FIRST_WITH_SHARE_GROUPS = 6
+const FIRST_WITH_DELETED_TOPIC = 8
 
 const written = fs
   .readdirSync(GOLDEN)
@@ -45,6 +46,7 @@ test.each(written)('what format %s has stored opens whole, and writing goes on',
     )
     expect(sent).toMatchObject({ partitions: [{ firstOffset: LAST_BATCH + 3 }] })
     if (Number(path.dirname(place)) >= FIRST_WITH_SHARE_GROUPS) await expectJobs(broker, { isRecent: false })
+    if (Number(path.dirname(place)) >= FIRST_WITH_DELETED_TOPIC) await expectUndelete(broker.bootstrap)
   } finally {
     await broker.stop()
     directory.remove()
@@ -64,6 +66,12 @@ test.each(written.filter(hasStore))('the object store of format %s alone restore
     expect(records[name]).toEqual(seen.records[name])
   expect(groups).toMatchObject(seen.groups)
 })
+
+async function expectUndelete(bootstrap: string): Promise<void> {
+  await printedJson(['topic', 'undelete', 'gone', '--as', 'back', '--bootstrap', bootstrap])
+  expect((await readClientView(bootstrap)).records['back-0']).toHaveLength(60)
+  await expect.poll(async () => (await readClientView(bootstrap)).groups['readers']).toMatchObject({ 'back-0': 9 })
+}
 
 function seenIn(place: string): ClientView {
   return JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as ClientView

@@ -18,6 +18,7 @@ const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
 /** Keeps the logs small, and prevents them from expiring before a later release opens them. */
 const SETTINGS = { 'log.retention.ms': '-1', 'offsets.topic.num.partitions': '2', 'default.replication.factor': '1' }
+const KEEP_DELETED = { 'delete.topic.retention.ms': String(100 * 365 * 86_400_000) }
 const QUICK_STORE = { 'log.retention.check.interval.ms': '200', 'remote.backup.interval.ms': '3000' }
 
 const [, , target] = process.argv
@@ -26,7 +27,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   const dataDir = path.join(target, end, 'disk')
   fs.mkdirSync(dataDir, { recursive: true })
   const store = path.resolve(target, end, 'store')
-  const config = { ...SETTINGS, ...QUICK_STORE, 'remote.storage.url': pathToFileURL(store).href }
+  const config = { ...SETTINGS, ...QUICK_STORE, ...KEEP_DELETED, 'remote.storage.url': pathToFileURL(store).href }
   fs.mkdirSync(store)
   const broker = await SpawnedBroker.start({ dataDir, config })
   await fill(broker)
@@ -74,7 +75,10 @@ async function fill({ bootstrap }: SpawnedBroker): Promise<void> {
     await connection.close()
   }
   await run('group reset-offsets readers --topic orders --to-offset 7 --execute')
+  await run('group reset-offsets readers --topic gone --to-offset 9 --execute')
   await run('topic delete gone')
+  await run('topic create gone -c streambus.deletion.protection=true')
+  await run('group reset-offsets readers --topic gone --to-offset 0 --execute')
 }
 
 /** Writes batches of every codec with keys, headers and nulls. Those of the first partition are idempotent. */
@@ -85,7 +89,8 @@ async function produce(connection: Connection): Promise<void> {
       ['orders', 0],
       ['orders', 1],
       ['latest', 0],
-      ['history', 0]
+      ['history', 0],
+      ['gone', 0]
     ] as const) {
       const builder = new RecordBatchBuilder()
       for (let record = 0; record < 3; record++) {
