@@ -69,8 +69,10 @@ test.each(written.filter(hasStore))('the object store of format %s alone restore
 
 async function expectUndelete(bootstrap: string): Promise<void> {
   await printedJson(['topic', 'undelete', 'gone', '--as', 'back', '--bootstrap', bootstrap])
-  expect((await readClientView(bootstrap)).records['back-0']).toHaveLength(60)
-  await expect.poll(async () => (await readClientView(bootstrap)).groups['readers']).toMatchObject({ 'back-0': 9 })
+  const { records, groups } = await readClientView(bootstrap)
+  expect(records['back-0']).toHaveLength(60)
+  const partitions = expect.arrayContaining([expect.objectContaining({ topic: 'back', lag: 51 })])
+  expect(groups).toContainEqual({ group: 'readers', partitions })
 }
 
 function seenIn(place: string): ClientView {

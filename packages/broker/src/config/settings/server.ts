@@ -189,7 +189,7 @@ export const SERVER_SETTINGS = {
     long({
       default: 0,
       min: 0,
-      max: 365 * 86_400_000,
+      max: 100 * 365 * 86_400_000,
       dynamic: 'cluster',
       doc: 'How long a deleted topic can be undeleted. 0: it is erased at once. If not set: 24 hours in a cluster that was created at metadata.version 29 or later, otherwise 0. Requires metadata.version 29.'
     })
