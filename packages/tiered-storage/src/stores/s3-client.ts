@@ -1,11 +1,11 @@
 // Addresses a bucket, and sends requests to it with credentials and retries.
 import { StoreError, type StoreOperation } from '../object-store.ts'
 import { type Attempt, type RequestOptions, RequestRunner, TransientError } from './requests.ts'
-import type { Environment, S3Config } from './s3-config.ts'
+import { bucketAddress, type Environment, type S3Config } from './s3-config.ts'
 import { CredentialSource } from './s3-credentials.ts'
 import { errorCodeOf, networkError, otherRegionOf, responseError, storeTimeOf } from './s3-errors.ts'
 import { type HttpRequest, type HttpResponse, S3Http } from './s3-http.ts'
-import type { Addressing, S3Location } from './store-url.ts'
+import type { S3Location } from './store-url.ts'
 
 const METHODS = { put: 'PUT', get: 'GET', list: 'GET', delete: 'DELETE' } as const
 const CREDENTIALS_TIMEOUT_MS = 10_000
@@ -24,26 +24,6 @@ export interface S3Request extends Omit<HttpRequest, 'method'> {
   readonly isExpected: (response: HttpResponse) => boolean
   /** If true, an error response that is not retriable is returned, and does not count as a failed request. */
   readonly isOptional?: boolean
-}
-
-/** A bucket's endpoint and base path. Throws a `misconfigured` StoreError. */
-export function bucketAddress(
-  bucket: string,
-  region: string,
-  customEndpoint?: URL,
-  addressing?: Addressing
-): { endpoint: URL; path: string } {
-  const endpoint =
-    customEndpoint ?? new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`)
-  const path = endpoint.pathname.replace(/\/+$/, '')
-  // A custom endpoint may have no wildcard DNS name, and AWS's wildcard certificate does not match a bucket with dots.
-  const defaultAddressing = customEndpoint === undefined && /^[a-z\d-]{3,63}$/.test(bucket) ? 'virtual' : 'path'
-  if ((addressing ?? defaultAddressing) === 'path') return { endpoint, path: `${path}/${bucket}` }
-  // Parsing fails if the endpoint is an IP address.
-  const virtualHost = URL.parse(`${endpoint.protocol}//${bucket}.${endpoint.host}`)
-  if (virtualHost?.host.startsWith(bucket)) return { endpoint: virtualHost, path }
-  const problem = 'virtual-host addressing needs an endpoint with a DNS name, and a lowercase bucket name'
-  throw new StoreError('misconfigured', `${problem}. Put addressing=path in the URL`)
 }
 
 export class S3Client {
@@ -87,7 +67,8 @@ export class S3Client {
 
   async #attempt(request: S3Request, attempt: Attempt): Promise<HttpResponse> {
     const { operation } = request
-    const errorPrefix = `cannot ${operation} ${request.subject} in ${this.#location.url}`
+    const { note } = this.#config
+    const errorPrefix = `cannot ${operation} ${request.subject} in ${this.#location.url}${note ? ` (${note})` : ''}`
     const message = `${errorPrefix}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
     attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()

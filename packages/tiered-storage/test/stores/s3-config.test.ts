@@ -79,7 +79,11 @@ function resolved(query: string, env: Environment = {}): Promise<S3Config> {
     '[services old]\ns3 =\n  endpoint_url = http://old',
     '[profile bare]\noutput = json',
     '[profile endpoint]\nendpoint_url = host:9000',
-    '[profile services]\nservices = typo'
+    '[profile services]\nservices = typo',
+    '[profile region]\nregion = EU (Ireland)',
+    '[profile ca]\nca_bundle = /missing',
+    '[profile ip]\nendpoint_url = http://127.0.0.1\ns3 =\n  addressing_style = virtual',
+    '[profile off]\nendpoint_url = http://off\nignore_configured_endpoint_urls = true'
   ]
   vi.stubEnv('AWS_CONFIG_FILE', fileWith(...profiles))
   return resolveS3Config(parseStoreUrl(`s3://bucket/a?${query}`) as S3Location, env)
@@ -96,7 +100,7 @@ test.each([
   ['profile=default&endpoint=http://url&region=url&addressing=path', ENV, 'url', true, 'path']
 ])('?%s with %j takes the endpoint and region from %s', async (query, env, ...expected) => {
   const [source, isRegionFixed, addressing] = expected
-  const { endpoint, ...config } = await resolved(query, env)
+  const { endpoint, note: _, ...config } = await resolved(query, env)
   expect([endpoint?.host, config]).toEqual([source, { region: source, isRegionFixed, addressing, agent: {} }])
 })
 
@@ -106,6 +110,30 @@ test.each([
   ['services', 'needs the section [services typo]']
 ])('the profile %s is rejected', async (name, message) => {
   await expect(resolved(`profile=${name}`)).rejects.toThrow(message)
+})
+
+test.each([MOCK_KEYS, { AWS_WEB_IDENTITY_TOKEN_FILE: 'token' }, { AWS_PROFILE: 'typo' }, { AWS_PROFILE: 'off' }])(
+  'with %j, no profile redirects the store',
+  async env => {
+    expect(await resolved('', env)).toEqual({ region: 'us-east-1', isRegionFixed: false, agent: {} })
+  }
+)
+
+test.each(['endpoint', 'services', 'region', 'ca', 'ip'])('an invalid AWS_PROFILE is ignored: %s', async name => {
+  expect(await resolved('', { AWS_PROFILE: name })).toMatchObject({
+    endpoint: undefined,
+    note: expect.stringContaining(`the AWS profile ${name} is ignored`)
+  })
+})
+
+test('an error names the profile that supplied the endpoint', async () => {
+  const mock = await tlsMock()
+  const env = { AWS_CONFIG_FILE: fileWith('[default]', `endpoint_url = ${mock.endpoint}`, ...KEYS) }
+  vi.stubEnv('AWS_CONFIG_FILE', env.AWS_CONFIG_FILE)
+  const url = 's3://bucket/a'
+  // Check the endpoint first, so that a regression sends no request to AWS.
+  expect((await resolveS3Config(parseStoreUrl(url) as S3Location, process.env)).endpoint?.origin).toBe(mock.endpoint)
+  await expect((await opened(url, env)).get('a')).rejects.toThrow('from endpoint_url of the AWS profile default')
 })
 
 test('two stores of one process use their own keys, endpoints and CAs', async () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { canonicalStoreUrl } from '../../src/open-store.ts'
-import { bucketAddress } from '../../src/stores/s3-client.ts'
+import { bucketAddress } from '../../src/stores/s3-config.ts'
 import { parseStoreUrl } from '../../src/stores/store-url.ts'
 
 test.each([
