@@ -77,3 +77,14 @@ test('below metadata.version 29, protection is rejected and the setting is never
     expect(cluster.image.topicById(topic.id)?.configs.has(DELETION_PROTECTION)).toBe(false)
   })
 })
+
+test('below metadata.version 29, DeleteRecords needs no metadata quorum', () => {
+  const cluster = new SimCluster({ brokers: 3 })
+  for (const machine of cluster.machines.values()) machine.maxVersion = 3
+  return cluster.run(async ({ admin }) => {
+    await cluster.produce({ topic: await admin.createTopic({ name: 'orders', assignment: [[1]] }), index: 0 }, ['a'])
+    const deleteRecords = await recordDeleter(cluster, 1)
+    await cluster.stop('kill', 2, 3)
+    expect(await deleteRecords('orders')).toEqual(['NONE'])
+  })
+})

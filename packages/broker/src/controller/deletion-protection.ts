@@ -4,6 +4,10 @@ import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import { type ApiError, apiError } from './command-queue.ts'
 
+export function supportsProtection({ protocolVersion }: Pick<MetadataImage, 'protocolVersion'>): boolean {
+  return protocolVersion >= TOPIC_RECOVERY_VERSION
+}
+
 /** The error for deleting `topic`; null if it is not protected. Kafka clients do not retry POLICY_VIOLATION. */
 export function protectionError(topic: TopicImage | undefined): ApiError | null {
   if (topic === undefined || !hasDeletionProtection(topic.configs)) return null
@@ -15,11 +19,11 @@ export function protectionError(topic: TopicImage | undefined): ApiError | null 
  * marks an AlterConfigs request, in which null stands for an omitted setting.
  */
 export function checkProtection<Value extends string | null>(
-  { protocolVersion }: Pick<MetadataImage, 'protocolVersion'>,
+  image: Pick<MetadataImage, 'protocolVersion'>,
   { name, isReplacement = false }: { readonly name: string; readonly isReplacement?: boolean },
   configs: ReadonlyMap<string, Value>
 ): ReadonlyMap<string, Value> | ApiError {
-  const isSupported = protocolVersion >= TOPIC_RECOVERY_VERSION
+  const isSupported = supportsProtection(image)
   if (hasDeletionProtection(configs)) {
     if (name === PROBE_TOPIC) return apiError('INVALID_CONFIG', `${name} cannot be protected: the broker re-creates it`)
     if (isSupported) return configs

@@ -1,7 +1,7 @@
 // Creates all request handlers with the parts of the broker that they need.
-
 import { hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettings } from '../config/topic.ts'
+import { supportsProtection } from '../controller/deletion-protection.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
@@ -110,6 +110,8 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
     offsetForLeaderEpochHandler(services),
     deleteRecordsHandler({
       ...services,
+      // Stale metadata suffices while no topic can be protected. Catch up first, because the version may have been raised.
+      isUpToDate: async () => (await services.isUpToDate?.()) !== false || !supportsProtection(services.image),
       isProtected: topic => hasDeletionProtection(services.image.topicByName(topic)?.configs),
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
     })
