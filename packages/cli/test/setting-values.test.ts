@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { settingValue } from '../src/options/settings.ts'
+import { parseByteRate, settingValue } from '../src/options/settings.ts'
 
 it.each([
   ['retention.ms', '3d', '259200000'],
@@ -48,4 +48,9 @@ it.each([
   ['flush.ms', 'forever', 'a number of milliseconds']
 ])('%s=%s is rejected with the expected format', (name, text, expected) => {
   expect(() => settingValue(name, text)).toThrow(expected)
+})
+
+it("minutes before seconds, and Kafka's largest quota, have only one reading", () => {
+  expect(settingValue('retention.ms', '5M30S')).toBe('330000')
+  expect(parseByteRate('9223372036854775807', '--produce')).toBe(2 ** 63)
 })

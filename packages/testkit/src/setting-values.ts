@@ -4,10 +4,9 @@
 export type SettingValues = Readonly<Record<string, string | number | boolean>>
 
 export function settingsAsText(settings: SettingValues): Record<string, string> {
-  // Otherwise `'log.dirs': process.env.UNSET` would name a directory "undefined".
-  const unsetName = Object.keys(settings).find(name => settings[name] == null)
-  if (unsetName !== undefined) throw new TypeError(`setting ${unsetName} has no value: give it one, or omit it`)
-  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]))
+  // Otherwise `'broker.rack': process.env.UNSET` would name a rack "undefined".
+  const entries = Object.entries(settings).filter(([, value]) => value != null)
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
 }
 
 /** `log.retention.ms` → `STREAMBUS_LOG_RETENTION_MS`. */

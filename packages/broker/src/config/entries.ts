@@ -80,7 +80,9 @@ export function classifyEntries(
   const entriesByUnsupportedFeature = new Map<string, Entry[]>()
   const add = (name: string, entry: Entry): void => {
     const known = rawValues.get(name as SettingName) ?? ofListeners.get(name)
-    if (known !== undefined) reportDuplicate(name, { known, entry }, rules, diagnostics)
+    // Earlier releases accepted a repeated listener setting, so it is reported only if the values differ.
+    if (known !== undefined && (isSettingName(name) || known.text !== entry.text))
+      reportDuplicate(name, { known, entry }, rules, diagnostics)
     if (isSettingName(name)) rawValues.set(name, { text: textFor(name, entry, diagnostics), where: entry.where })
     else ofListeners.set(name, { text: entry.text, where: entry.where })
   }

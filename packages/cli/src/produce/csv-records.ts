@@ -85,6 +85,10 @@ export class CsvRecords {
     }
     if (columns.length === COLUMNS_MAX && HEADER_ROWS.has(headerRow))
       this.#warnOnce(line, 'looks like a header but is not the first row; it and the rows above it are sent as records')
+    if (isFirst && columns[1] === '' && this.#rules.separator === null && this.#separator !== ',') {
+      const reading = 'so it is read as a key with an empty value; -K chooses another separator'
+      this.#warnOnce(line, `ends with ${JSON.stringify(this.#separator)}, ${reading}`)
+    }
     if (columns[1]?.startsWith(' '))
       this.#warnOnce(line, 'has a column that begins with a space, which is sent as data')
     const [value = '', key] = this.#isValueFirst ? columns : columns.toReversed()

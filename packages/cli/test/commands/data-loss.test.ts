@@ -78,7 +78,8 @@ test('retention counts only with the delete policy, and compaction settings only
   await set('cleanup.policy=compact --yes')
   expect(await set('retention.ms=1d')).toBe('')
   expect(await set('delete.retention.ms=1')).toContain('removes tombstones sooner')
-  expect(await set('cleanup.policy=delete')).toContain('loses about 3')
+  expect(await set('cleanup.policy=Compact')).toBe('')
+  expect(await set('cleanup.policy=DELETE')).toContain('loses about 3')
 })
 
 test.each<[string, string, RunOptions]>([

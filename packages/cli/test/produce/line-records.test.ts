@@ -196,6 +196,7 @@ describe('CSV', () => {
 
   it.each([
     ['Report,\nkey,value\na,b', 'line 2 looks like a header'],
+    ['SELECT 1;\nSELECT 2;', 'line 1 ends with ";", so it is read as a key'],
     ['a, b\nc, d', 'line 1 has a column that begins with a space']
   ])('%j gets one warning', (text, warning) => {
     expect(readAll(text, { format: 'csv' }).notices).toEqual([expect.stringContaining(warning)])

@@ -67,16 +67,18 @@ export function byteRateOf(name: string, text: string): number {
     ? `it could mean bits or bytes: write bytes with a capital B, as in ${size.slice(0, -1)}B`
     : numberAmbiguity(size.replace(/(b|bytes?)$/i, ''))
   if (ambiguity !== null) throw new RangeError(`${name} is '${text}'; ${ambiguity}`)
-  return size !== '' && Number.isSafeInteger(Number(size)) ? Number(size) : bytesOf(name, size)
+  return size !== '' && Number.isInteger(Number(size)) ? Number(size) : bytesOf(name, size)
 }
 
 /**
- * Describes both readings of a duration whose minutes could be months: a capital M that does not follow hours (`6M`),
- * or an m before days or weeks (`6m2d`). Null for other text.
+ * Describes both readings of a duration whose minutes could be months: a capital M that neither follows hours nor
+ * precedes seconds (`6M`), or an m before days or weeks (`6m2d`). Null for other text.
  */
 export function durationAmbiguity(text: string): string | null {
   const [, amount] =
-    /^(?:[\d.]+\s*[dwDW][a-zA-Z]*\s*)*(\d+(?:\.\d+)?)\s*(?:M(?![a-zA-Z])|m\s*[\d.]+\s*[dwDW])/.exec(text.trim()) ?? []
+    /^(?:[\d.]+\s*[dwDW][a-zA-Z]*\s*)*(\d+(?:\.\d+)?)\s*(?:M(?![a-zA-Z]|\s*[\d.]+\s*[sS])|m\s*[\d.]+\s*[dwDW])/.exec(
+      text.trim()
+    ) ?? []
   if (amount === undefined) return null
   return `it could mean minutes or months: write ${amount}m for minutes, or ${Math.round(Number(amount) * 30)}d for months of 30 days`
 }

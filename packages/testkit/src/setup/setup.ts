@@ -153,7 +153,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       ...testDefaults(host),
       'log.dirs': isCluster === true ? path.join(this.dataDir, String(index + 1)) : this.dataDir,
       ...(logger !== undefined && { 'log.level': levelOf(logger) }),
-      ...settingsAsText({ ...config, ...nodeConfig }),
+      ...settingsAsText(config),
+      ...settingsAsText(nodeConfig),
       ...(logger !== undefined && { 'log.format': 'json' })
     }))
     if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
