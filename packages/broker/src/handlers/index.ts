@@ -110,7 +110,7 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
     offsetForLeaderEpochHandler(services),
     deleteRecordsHandler({
       ...services,
-      // Stale metadata suffices while no topic can be protected. Catch up first, because the version may have been raised.
+      // Stale metadata suffices while no topic can be protected. Catch up first, in case the version was raised.
       isUpToDate: async () => (await services.isUpToDate?.()) !== false || !supportsProtection(services.image),
       isProtected: topic => hasDeletionProtection(services.image.topicByName(topic)?.configs),
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)

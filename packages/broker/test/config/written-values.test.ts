@@ -128,3 +128,8 @@ test.each([
 ])('%j is rejected as ambiguous', async (fileText, message) => {
   expect(await problemOf({ fileText })).toContain(message)
 })
+
+test('a listener setting may be repeated with the same value', async () => {
+  const fileText = 'listener.name.plaintext.ssl.client.auth: none\n'.repeat(2)
+  expect((await loadConfig({ fileText })).ofListeners.size).toBe(1)
+})

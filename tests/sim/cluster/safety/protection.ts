@@ -30,7 +30,7 @@ export class Protection {
       this.#protectedIds.add(ref.id)
     }
     // The oracle is not told of these requests, so it also detects a deletion that is not acknowledged.
-    // In an upgraded cluster, an isolated leader may have missed the new metadata.version, and then accepts DeleteRecords.
+    // After an upgrade, an isolated leader that has missed the new metadata.version accepts DeleteRecords.
     for (const ledger of plan.version === null ? partitions : [])
       holds(!(await this.#admin.deleteRecords(ledger, -1)), 'LOST', () => `protected topic ${ref.name} is emptied`)
     const error = await this.#admin.deleteTopic(ref)
