@@ -28,7 +28,8 @@ groups:
     interval: 30s
     rules:
       - alert: HighProduceLatency
-        expr: histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[5m])) > 0.1
+        # The shorter window keeps one spike, which stays in the 5m window for the whole `for`, from firing the alert.
+        expr: histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[5m])) > 0.1 and histogram_quantile(0.99, rate(streambus_produce_latency_seconds_bucket[3m])) > 0.1
         for: 5m
         labels:
           severity: warning
