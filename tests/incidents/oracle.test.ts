@@ -112,8 +112,8 @@ const shortened = (rule: object): { expr: string; for: string } =>
   parse(shortenRules(stringify({ groups: [{ rules: [rule] }] }))).groups[0].rules[0]
 
 test('only the windows that are no longer than `for` are shortened', () => {
-  expect(shortened({ expr: 'rate(a[5m]) / rate(a[10m]) / rate(a[2m])', for: '5m' })).toEqual({
-    expr: 'rate(a[130s]) / rate(a[10m]) / rate(a[2m])',
+  expect(shortened({ expr: 'rate(a[5m]) / rate(a[10m]) / rate(a[2m]) / rate(a[3m])', for: '5m' })).toEqual({
+    expr: 'rate(a[130s]) / rate(a[10m]) / rate(a[2m]) / rate(a[78s])',
     for: '130s'
   })
 })

@@ -6,6 +6,7 @@ import { mapDurations, parseDuration } from '../../tools/promql/index.ts'
 export const INTERVAL_MS = 5_000
 /** The diagnosis runs in real time, so the durations that decide whether it precedes an alert must not change. */
 const UNCHANGED_MS_MAX = 120_000
+const WINDOW_MS_MIN = 60_000
 
 interface Rule {
   readonly expr: string
@@ -18,11 +19,16 @@ export function shortenRules(text: string): string {
   return stringify({ groups: groups.map(group => ({ ...group, interval, rules: group.rules.map(shortenRule) })) })
 }
 
-/** A window that is no longer than `for` shrinks with it. Otherwise a single spike would fire the alert. */
+/** A window that is no longer than `for` shrinks in proportion. Otherwise a single spike would fire the alert. */
 function shortenRule(rule: Rule): Rule {
   if (rule.for === undefined) return rule
   const forMs = parseDuration(rule.for)
-  const expr = mapDurations(rule.expr, window => (parseDuration(window) <= forMs ? shorten(window) : window))
+  const scale = parseDuration(shorten(rule.for)) / forMs
+  const expr = mapDurations(rule.expr, window => {
+    const windowMs = parseDuration(window)
+    if (windowMs > forMs || windowMs <= UNCHANGED_MS_MAX) return window
+    return `${Math.round(Math.max(WINDOW_MS_MIN, scale * windowMs) / 1_000)}s`
+  })
   return { ...rule, expr, for: shorten(rule.for) }
 }
 
