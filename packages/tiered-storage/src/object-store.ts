@@ -67,3 +67,17 @@ export interface StoreOptions {
 
 /** Opens a store without sending a request. Rejects with a `misconfigured` StoreError if the URL is malformed. */
 export type OpenStore = (url: string, options?: StoreOptions) => Promise<ObjectStore>
+
+/** A store that forwards every method to `store`, except those in `overrides`. */
+export function wrapStore(store: ObjectStore, overrides: Partial<ObjectStore>): ObjectStore {
+  return {
+    url: store.url,
+    put: (key, parts, options) => store.put(key, parts, options),
+    get: (key, range) => store.get(key, range),
+    list: prefix => store.list(prefix),
+    delete: keys => store.delete(keys),
+    ...(store.versioning && { versioning: store.versioning.bind(store) }),
+    close: () => store.close(),
+    ...overrides
+  }
+}

@@ -11,9 +11,9 @@ import {
 
 /**
  * `lost-response`: the request takes effect and fails. `late`: it fails, and takes effect after `LATE_MS`. `corrupt`: a
- * GET returns a flipped bit.
+ * GET returns a flipped bit. `unmounted`: reads find no objects, and writes fail.
  */
-export type StoreFault = 'unavailable' | 'denied' | 'lost-response' | 'late' | 'corrupt'
+export type StoreFault = 'unavailable' | 'denied' | 'lost-response' | 'late' | 'corrupt' | 'unmounted'
 
 export interface SimRequest {
   readonly operation: StoreOperation
@@ -69,7 +69,8 @@ export class SimStore {
       }
     }
     const sized = (key: string) => ({ key, sizeBytes: this.objects.get(`${url}/${key}`)?.length ?? 0 })
-    const list = (prefix: string) => send('list', prefix, () => this.keys(url, prefix).map(sized))
+    const list = (prefix: string) =>
+      send('list', prefix, fault => (fault === 'unmounted' ? [] : this.keys(url, prefix).map(sized)))
     return {
       url,
       put: async (key, parts, options) => {
@@ -95,6 +96,9 @@ export class SimStore {
     const fault = this.faultOf(request)
     await this.#sleep(latencyMs)
     if (fault === null || fault === 'corrupt') return run(fault)
+    if (fault === 'unmounted' && request.operation === 'list') return run(fault)
+    if (fault === 'unmounted' && request.operation === 'get')
+      throw new StoreError('not-found', `${request.path} does not exist`)
     if (fault === 'lost-response' || fault === 'late') {
       void this.#sleep(fault === 'late' ? LATE_MS : 0)
         .then(() => run(null))

@@ -10,6 +10,7 @@ import type {
   RemoteSegment,
   RemoteStoreRecord
 } from '../metadata/remote-table.ts'
+import { TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import type { ApiError } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
@@ -68,28 +69,38 @@ export function claimStore(
   previousId: string | null
 ): Promise<ApiError | null> {
   const { image } = controller
-  return updateStore(
-    controller,
-    { storeId },
-    store => (store?.storeId ?? null) === previousId && !hasOwnSegments(image)
-  )
+  return updateStore(controller, store => {
+    if ((store?.storeId ?? null) !== previousId || hasOwnSegments(image)) return null
+    if (store === null || image.protocolVersion < TOPIC_RECOVERY_VERSION) return { storeId }
+    const { former, ...current } = store
+    const nextFormer = current.lastCutMs === undefined ? former : current
+    return {
+      ...(former?.storeId === storeId ? former : { storeId }),
+      ...(nextFormer !== undefined && nextFormer.storeId !== storeId && { former: nextFormer })
+    }
+  })
 }
 
 /** Records in the metadata that the object store `storeId` has a complete backup as of `lastCutMs`. */
 export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
-  return updateStore(controller, { storeId, lastCutMs }, store => store?.storeId === storeId)
+  return updateStore(controller, store =>
+    store?.storeId === storeId ? { storeId, lastCutMs, ...(store.former && { former: store.former }) } : null
+  )
 }
 
 /** Records that the backup as of `lastCutMs` is about to be deleted. Does nothing if a newer backup is recorded. */
 export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
-  const expiredStore = { storeId, lastCutMs, isCutExpired: true }
-  return updateStore(controller, expiredStore, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
+  return updateStore(controller, store =>
+    store?.storeId === storeId && store.lastCutMs === lastCutMs ? { ...store, isCutExpired: true } : null
+  )
 }
 
-/** Commits `next` as the object store's metadata if `isExpected` accepts the current metadata. */
-function updateStore(controller: Controller, next: StoreState, isExpected: (store: StoreState | null) => boolean) {
-  const record = { type: 'remote-store', ...next } as const
-  const decide = () => ({ records: isExpected(controller.image.remote.store) ? [record] : [], respond: () => null })
+/** Commits the object store's metadata that `update` returns, unless that is null. */
+function updateStore(controller: Controller, update: (store: StoreState | null) => StoreState | null) {
+  const decide = () => {
+    const next = update(controller.image.remote.store)
+    return { records: next === null ? [] : [{ type: 'remote-store', ...next } as const], respond: () => null }
+  }
   return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 

@@ -28,6 +28,11 @@ export interface RemoteStoreRecord {
    * uses it to detect a cluster that runs on an outdated copy of the log directories.
    */
   readonly isCutExpired?: boolean
+  /**
+   * The last earlier store that had a cut; since metadata.version 29. It may only be unmounted. Without its last cut, a
+   * cluster that returns to it would look like a stale copy.
+   */
+  readonly former?: Pick<RemoteStoreRecord, 'storeId' | 'lastCutMs' | 'isCutExpired'>
 }
 
 /** Keeps a snapshot's records small. */

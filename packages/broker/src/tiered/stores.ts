@@ -9,6 +9,7 @@ import {
   readOwner,
   SEGMENTS_PREFIX,
   StoreError,
+  wrapStore,
   writeOwner
 } from '@streambus/tiered-storage'
 import type { Commands } from '../controller/controller.ts'
@@ -248,7 +249,8 @@ function notMountedError({ url }: ObjectStore): StoreError {
 
 /**
  * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. `put` resolves only if
- * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different.
+ * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different. `list` and
+ * `get` check it too: the collector would forget the cuts that an unmounted store hides, and later delete them.
  */
 function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
   const requireOwner = async (): Promise<void> => {
@@ -256,8 +258,7 @@ function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): 
     onLost()
     throw notMountedError(store)
   }
-  return {
-    url: store.url,
+  return wrapStore(store, {
     async put(key, parts, options) {
       await requireOwner()
       await store.put(key, parts, options)
@@ -268,9 +269,15 @@ function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): 
         throw cause.kind === 'not-found' ? new StoreError('unavailable', message, { cause }) : cause
       })
     },
-    get: (key, range) => store.get(key, range),
-    list: prefix => store.list(prefix),
-    delete: keys => store.delete(keys),
-    close: () => store.close()
-  }
+    get: (key, range) =>
+      store.get(key, range).catch(async (error: StoreError) => {
+        if (error.kind === 'not-found') await requireOwner()
+        throw error
+      }),
+    async *list(prefix) {
+      await requireOwner()
+      yield* store.list(prefix)
+      await requireOwner()
+    }
+  })
 }

@@ -308,3 +308,39 @@ test("a daily cut keeps a deleted topic's objects, also while the backup is off,
     },
     { 'remote.backup.daily.cuts': '1', 'remote.backup.interval.ms': '0', 'remote.backup.retention.ms': '5000' }
   ))
+
+test('a file store that is briefly unmounted keeps its cuts', () =>
+  withCollector(
+    async cluster => {
+      const { objects } = cluster.store
+      const cutPaths = (): string[] => [...objects.keys()].filter(path => path.includes('/cuts/'))
+      await cluster.sleep(20_000)
+      const [dailyCut] = cutPaths()
+      // The store is unmounted just as the collector lists the cuts.
+      let untilMs: number | undefined
+      cluster.store.faultOf = ({ path }) => {
+        if (path.endsWith('cuts/')) untilMs ??= cluster.nowMs + 500
+        return cluster.nowMs < (untilMs ?? 0) ? 'unmounted' : null
+      }
+      await cluster.sleep(MINUTE_MS)
+      expect(cutPaths()).toContain(dailyCut)
+    },
+    { 'remote.storage.url': 'file:///mnt/store', 'remote.backup.daily.cuts': '2' }
+  ))
+
+test('a cluster that starts while its file store is unmounted continues its backup once the store is back', () =>
+  withCollector(
+    async cluster => {
+      await cluster.sleep(20_000)
+      const { storeId, lastCutMs = 0 } = cluster.image.remote.store ?? {}
+      await cluster.stop('kill', ...cluster.ids)
+      cluster.store.faultOf = () => 'unmounted'
+      cluster.start(...cluster.ids)
+      await cluster.sleep(20_000)
+      cluster.store.faultOf = () => null
+      await cluster.sleep(MINUTE_MS)
+      expect(cluster.image.remote.store?.storeId).toBe(storeId)
+      expect(cluster.image.remote.store?.lastCutMs).toBeGreaterThan(lastCutMs + 20_000)
+    },
+    { 'remote.storage.url': 'file:///mnt/store' }
+  ))

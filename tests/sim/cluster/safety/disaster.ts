@@ -19,7 +19,7 @@ import {
 import { type StoredCut, storedCuts } from '../remote/stored-cuts.ts'
 import type { Context } from './context.ts'
 import { KeptCuts, requireIntact, type Saved } from './kept-cuts.ts'
-import { STORE_URL } from './store-faults.ts'
+import { storeUrlOf } from './store-faults.ts'
 
 const POLL_MS = 50
 const COPY_CHANCE = 0.03
@@ -34,6 +34,7 @@ type Plan = ReturnType<typeof restorePlanner>
 
 export class Disaster {
   readonly #context: Context
+  readonly #url: string
   readonly #clock
   readonly #random
   readonly #keptCuts: KeptCuts
@@ -45,6 +46,7 @@ export class Disaster {
 
   constructor(context: Context) {
     this.#context = context
+    this.#url = storeUrlOf(context.cluster)
     this.#keptCuts = new KeptCuts(context)
     this.#clock = context.cluster.newProcess()
     this.#random = context.cluster.random.fork('disaster')
@@ -77,9 +79,9 @@ export class Disaster {
     for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
     for (const copy of copies) await this.#verify(copy)
     const saved = await this.#open(this.#random.pick(copies))
-    this.#restoredCut = storedCuts(cluster.store, STORE_URL).at(-1)
+    this.#restoredCut = storedCuts(cluster.store, this.#url).at(-1)
     const missing = await this.#restore(saved)
-    settings['remote.storage.url'] = `${STORE_URL}-restored`
+    settings['remote.storage.url'] = `${this.#url}-restored`
     // Some brokers start much later than the broker that was not restored.
     cluster.start(...cluster.ids.filter((id, at) => at === 0 || id === missing || this.#random.chance(0.5)))
     await cluster.sleep(missing < 0 ? 0 : LATE_START_MS)
@@ -101,7 +103,7 @@ export class Disaster {
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
     await cluster.until(() => (isCopied() ? null : 'segments are still in the old prefix'))
-    for (const key of cluster.store.keys(STORE_URL)) cluster.store.objects.delete(`${STORE_URL}/${key}`)
+    for (const key of cluster.store.keys(this.#url)) cluster.store.objects.delete(`${this.#url}/${key}`)
     await this.#checkRecords(Date.parse(saved.createdAt))
   }
 
@@ -109,15 +111,15 @@ export class Disaster {
     const { store } = this.#context.cluster
     store.objects.clear()
     for (const [path, bytes] of bucket) store.objects.set(path, bytes)
-    return savedCut({ store: store.open(STORE_URL), openStore: async url => store.open(url), clock: this.#clock, at })
+    return savedCut({ store: store.open(this.#url), openStore: async url => store.open(url), clock: this.#clock, at })
   }
 
   async #verify(bucket: Bucket): Promise<void> {
     const { cluster, count } = this.#context
     await this.#open(bucket)
-    const cuts = await listCuts(cluster.store.open(STORE_URL))
+    const cuts = await listCuts(cluster.store.open(this.#url))
     const paths = [...bucket.keys()]
-    const arrivalOf = (key: string): number => paths.indexOf(`${STORE_URL}/${key}`)
+    const arrivalOf = (key: string): number => paths.indexOf(`${this.#url}/${key}`)
     for (const { key, sequence, term } of cuts) {
       // Skips a deposed controller's cut that arrived after its successor's. Garbage collection will delete it.
       if (cuts.some(other => other.key > key && other.term > term && arrivalOf(other.key) < arrivalOf(key))) continue

@@ -6,7 +6,7 @@ import { SimStore } from '../../kit/sim-store.ts'
 import { holds } from '../../kit/violation.ts'
 import { planClusterRestore, restorePlanner, type savedCut, verifyLogs, withLeasedCut } from '../parts.ts'
 import type { Context } from './context.ts'
-import { STORE_URL } from './store-faults.ts'
+import { storeUrlOf } from './store-faults.ts'
 
 const MONDAY_MS = Date.parse('2023-11-20T00:00:00Z')
 const REHEARSAL_CHANCE = 0.02
@@ -30,6 +30,7 @@ export async function requireIntact(saved: Saved): Promise<void> {
 
 export class KeptCuts {
   readonly #context: Context
+  readonly #url: string
   readonly #clock
   readonly #random
   /** The cluster's objects, without the store's faults. */
@@ -41,6 +42,7 @@ export class KeptCuts {
   constructor(context: Context) {
     const { cluster } = context
     this.#context = context
+    this.#url = storeUrlOf(context.cluster)
     this.#clock = cluster.newProcess()
     this.#random = cluster.random.fork('kept cuts')
     this.#store = Object.assign(new SimStore(this.#clock), { objects: cluster.store.objects })
@@ -59,7 +61,7 @@ export class KeptCuts {
   async check(settings: Record<string, string>): Promise<void> {
     await this.#rehearsal
     if (!Object.keys(settings).some(name => name.endsWith('.cuts'))) return
-    const cuts = await listCuts(this.#store.open(STORE_URL))
+    const cuts = await listCuts(this.#store.open(this.#url))
     for (const [isNewWeek, firstMs] of this.#firstCutMs) {
       const isKept = cuts.some(({ atMs }) => atMs <= firstMs && atMs >= MONDAY_MS === isNewWeek)
       holds(isKept, 'BROKEN_CUT', () => `the first cut of its day, at ${firstMs}, has expired`)
@@ -70,7 +72,7 @@ export class KeptCuts {
   async #rehearse(recordedMs: number): Promise<void> {
     const { cluster, count } = this.#context
     const openStore = async (url: string) => this.#store.open(url)
-    const store = this.#store.open(STORE_URL)
+    const store = this.#store.open(this.#url)
     await withLeasedCut({ store, openStore, clock: this.#clock, prng: this.#random, onWarning() {} }, async saved => {
       // A cut that is not recorded may be a deposed controller's, which no lease keeps.
       if (Date.parse(saved.createdAt) !== recordedMs) return

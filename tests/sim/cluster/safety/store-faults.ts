@@ -4,11 +4,13 @@ import type { Random } from '../../kit/random.ts'
 import type { StoreFault } from '../../kit/sim-store.ts'
 import type { Context } from './context.ts'
 
-export const STORE_URL = 's3://bucket/first'
+/** A quarter of the seeds have a file store, which can be unmounted. */
+export function storeUrlOf({ seed }: { readonly seed: number }): string {
+  return seed % 4 === 0 ? 'file:///mnt/first' : 's3://bucket/first'
+}
 
 /** The intervals are short, so that one run has many uploads, backups and garbage collections. */
 export const STORE_SETTINGS = {
-  'remote.storage.url': STORE_URL,
   'remote.log.manager.task.interval.ms': '300',
   'remote.backup.interval.ms': '1000',
   'remote.backup.retention.ms': '4000'
@@ -25,10 +27,12 @@ export function drawTiering(random: Random): Configs {
 export function disturbStore({ cluster, random, count }: Context): void {
   const { store } = cluster
   const storeRandom = random.fork(`store ${cluster.nowMs}`)
-  const kind = random.pick(['store outage', 'slow store', 'flaky store'])
+  const drawnKind = random.pick(['store outage', 'slow store', 'flaky store'])
+  const kind = storeUrlOf(cluster).startsWith('file:') && drawnKind !== 'flaky store' ? 'unmounted store' : drawnKind
   count(kind)
   cluster.trace.add(`FAULT: ${kind}`)
   if (kind === 'slow store') store.latencyMs = () => storeRandom.pick([5, 200, 3_000])
+  else if (kind === 'unmounted store') store.faultOf = () => 'unmounted'
   else if (kind === 'store outage') store.faultOf = () => 'unavailable'
   else store.faultOf = () => (storeRandom.chance(0.3) ? storeRandom.pick(FAULTS) : null)
 }
