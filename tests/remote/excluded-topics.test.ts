@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { startBroker } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { cli } from './parts.ts'
+import { cli, readManifest, run, type savedDirectory, writeManifest } from './parts.ts'
 import { testStore } from './test-store.ts'
 import { place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
 
@@ -46,4 +46,27 @@ test('an excluded topic is reported, and restored empty at its end offset, where
     expect(JSON.parse(await restored.send('consume history --json'))).toMatchObject({ offset: 6 })
     expect(await restored.send('consume history --group reader')).toBe('new\n')
   }
+})
+
+test('an excluded partition whose end offset is unknown starts at its highest committed offset', async () => {
+  const root = place()
+  const { send } = await start(`${root}/original`)
+  await send('topic create cache -c streambus.backup.enable=false')
+  await send('produce cache', 'a\nb\n')
+  await send('group reset-offsets reader --topic cache --to-latest --execute')
+  await send(`backup --cluster ${root}/backup`)
+  // These are the offsets that a backup has for a partition without a leader.
+  const manifest = readManifest(`${root}/backup`) as Parameters<typeof savedDirectory>[2]
+  Object.assign(manifest.topics.find(({ name }) => name === 'cache')!.partitions[0]!, { startOffset: 0, endOffset: 0 })
+  fs.rmSync(`${root}/backup/backup.json`)
+  writeManifest(`${root}/backup`, manifest)
+
+  const command = ['restore', `${root}/backup`, '--log-dirs', `${root}/new`]
+  const onInterrupt = (interrupt: () => void): unknown =>
+    fs.existsSync(`${root}/new/cache-0`) ? interrupt() : setImmediate(onInterrupt, interrupt)
+  expect((await run(command, { onInterrupt })).exitCode).toBe(130)
+  await cli(command)
+  const restored = await start(`${root}/new`)
+  await restored.send('produce cache', 'c\nd\ne\n')
+  expect(await restored.send('consume cache --group reader')).toBe('c\nd\ne\n')
 })

@@ -2,7 +2,7 @@
 
 import { nodeClock } from '@streambus/base/node'
 import { ManualClock } from '@streambus/testkit'
-import { listCutsAndLeases } from '@streambus/tiered-storage'
+import { listCutsAndLeases, writeOwner } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
 import { SimStore } from '../sim/kit/sim-store.ts'
 import { batchAt, partitionOf, putCut, putPack, putSegment } from './built-cut.ts'
@@ -11,6 +11,7 @@ import { ExpiredCutError, planClusterRestore, restorePlanner, verifyLogs, withLe
 async function setup() {
   const bucket = new SimStore(nodeClock)
   const store = bucket.open('s3://bucket/a')
+  await writeOwner(store, { clusterId: 'old', storeId: 'store' })
   const [segment, extents] = [await putSegment(store, 0), await putPack(store, 1, [batchAt(1)])]
   const cut = await putCut(store, { sequence: 1, partitions: [partitionOf(extents)], segments: [segment] })
   const [clock, warnings] = [new ManualClock(), [] as string[]]
@@ -70,4 +71,29 @@ test('a restore with a read-only key warns and continues, and an expiry names th
   expect(await verifyWithout()).toEqual([])
   expect(warnings).toEqual([expect.stringContaining('cut-1-1 has no lease')])
   await expect(verifyWithout(keys.cut, keys.pack)).rejects.toThrow(/expired.*Allow PutObject/)
+})
+
+test('a lease whose PUT meets a short outage is written within seconds, without a warning', async () => {
+  const { bucket, options, leases, warnings } = await setup()
+  bucket.faultOf = ({ operation }) => (operation === 'put' ? 'unavailable' : null)
+  await withLeasedCut(options, async () => {
+    bucket.faultOf = () => null
+    options.clock.advance(5_000)
+    await expect.poll(leases).toHaveLength(1)
+  })
+  expect(warnings).toEqual([])
+})
+
+test.for(['pack', 'segment'] as const)('the read of a %s waits while the store is unmounted', async kind => {
+  const { bucket, options } = await setup()
+  const objects = new Map(bucket.objects)
+  const mount = (): void => {
+    for (const [path, object] of objects) bucket.objects.set(path, object)
+  }
+  const problems = await withLeasedCut({ ...options, clock: nodeClock, outage: { onRetry: mount } }, saved => {
+    const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: [1], restoreId: '' })
+    bucket.objects.clear()
+    return kind === 'pack' ? verifyLogs(saved, () => {}) : saved.cut!.checkRemote({ plan, isDeep: true, onBytes() {} })
+  })
+  expect(problems).toEqual([])
 })

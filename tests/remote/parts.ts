@@ -2,10 +2,11 @@
 
 export { reconcileRemoteLogs } from '../../packages/backup/src/bucket/adopt-remote-logs.ts'
 export { readExtents } from '../../packages/backup/src/bucket/extent-reader.ts'
-export { ExpiredCutError, withLeasedCut } from '../../packages/backup/src/bucket/leased-cut.ts'
+export { withLeasedCut } from '../../packages/backup/src/bucket/leased-cut.ts'
 export { retryingStore } from '../../packages/backup/src/bucket/retrying-store.ts'
 export { savedCut } from '../../packages/backup/src/bucket/saved-cut.ts'
-export { readManifest, savedDirectory } from '../../packages/backup/src/index.ts'
+export { ExpiredCutError, readManifest, savedDirectory } from '../../packages/backup/src/index.ts'
+export { writeManifest } from '../../packages/backup/src/manifest.ts'
 export { openOfflineLog } from '../../packages/backup/src/offline-log.ts'
 export { planClusterRestore, restoreBrokers } from '../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../packages/backup/src/restore/verify-logs.ts'

@@ -7,7 +7,6 @@ import { testStore } from './test-store.ts'
 import { place, QUICK_TIERING } from './tiered-topic.ts'
 
 const PAUSE = 'streambus.cleanup.paused.until'
-const MONTH_MS = 30 * 86_400_000
 
 async function start(dataDir: string, config: Record<string, string | number> = {}) {
   const broker = await startBroker({ dataDir, config: { ...QUICK_TIERING, ...config } })
@@ -41,9 +40,9 @@ test.each(['bucket', 'cluster', 'broker'])('the restore of a %s backup', async k
   expect(output).toMatch(/log.retention.ms=-1.*offsets.retention.minutes=99.*paused for 24h.*: brief, forever\n/s)
   expect(output).not.toMatch(/WARNING|dropped|message.max.bytes/)
   const { broker, command } = await start(target)
-  const kept = async (): Promise<unknown[]> => {
+  const kept = async (duration: string): Promise<unknown[]> => {
     await command('group list')
-    await broker.advanceTime(MONTH_MS)
+    await broker.advanceTime(duration)
     return [
       await command('consume forever'),
       await command('consume brief'),
@@ -55,9 +54,10 @@ test.each(['bucket', 'cluster', 'broker'])('the restore of a %s backup', async k
   fs.writeFileSync(`${target}.yaml`, exported)
   await command(`apply -f ${target}.yaml --prune --admin none`)
   expect(await command('topic describe brief')).toContain('cleanup is paused')
-  expect(await kept()).toEqual(['a\n', 'a\n', true])
-  for (const topic of ['brief', 'forever']) await command(`topic alter ${topic} --delete-config ${PAUSE}`)
-  await expect.poll(kept, { timeout: 10_000 }).toEqual(['a\n', '', false])
+  expect(await kept('23h')).toEqual(['a\n', 'a\n', true])
+  await command(`topic alter brief -c ${PAUSE}=31d`)
+  expect(await kept('30d')).toEqual(['a\n', 'a\n', true])
+  expect(await kept('30d')).toEqual(['a\n', '', false])
 })
 
 test('without the static defaults, a topic whose retention is unknown stays paused', async () => {
@@ -72,6 +72,15 @@ test('without the static defaults, a topic whose retention is unknown stays paus
     const { settings } = JSON.parse(await cli(restore(pause, '--cleanup-pause', pause, '--json')))
     expect(settings).toEqual({ clusterDefaults: null, startupSettings: {}, pausedTopics })
   }
-  for (const pause of ['6M', '24', '', '2030-02-30T00:00Z', '2030-01-01T00:00'])
+  for (const pause of ['6M', '24', '', '2030-02-30T00:00Z', '2030-01-01T00:00', '2020-01-01T00:00Z'])
     expect((await run(restore('b', '--cleanup-pause', pause))).exitCode).toBe(2)
+})
+
+test('--cleanup-pause none also ends a pause that the backup has', async () => {
+  const root = place()
+  const { command } = await start(`${root}/old`)
+  await command(`topic create orders -c ${PAUSE}=removed`)
+  await command(`backup ${root}/backup`)
+  await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/new`, '--cleanup-pause', 'none'])
+  expect(await (await start(`${root}/new`)).command('topic describe orders')).not.toContain('paused')
 })

@@ -141,8 +141,10 @@ test('a restore whose cut has expired since its interruption names the remedy', 
   const { store, cutKey } = await storeWithCut()
   const command = ['restore', store.url, '--log-dirs', place()]
   await run(command, CTRL_C)
-  await putCut(store, { sequence: 2, partitions: [partitionOf([])] })
   await store.delete([cutKey])
+  // An empty store may only be unmounted.
+  expect((await run(command)).stderr).toContain('holds no StreamBus cluster')
+  await putCut(store, { sequence: 2, partitions: [partitionOf([])] })
   expect((await run(command)).stderr).toMatch(/cut-1-1 has expired.*to start over/)
 })
 

@@ -7,3 +7,6 @@ export class BackupUsageError extends Error {}
 export class CorruptBackupError extends Error {}
 
 export class StoreUnreachableError extends Error {}
+
+/** The cluster deleted the cut while it was being read. The backup is not corrupt. */
+export class ExpiredCutError extends Error {}

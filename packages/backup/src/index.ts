@@ -5,7 +5,7 @@ export type { PartitionRemoteLog } from '@streambus/tiered-storage'
 export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
 export { verifyLogDirs } from './directory/copy-logs.ts'
 export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
-export { BackupUsageError, CorruptBackupError, StoreUnreachableError } from './errors.ts'
+export { BackupUsageError, CorruptBackupError, ExpiredCutError, StoreUnreachableError } from './errors.ts'
 export type { CopiedMetadata, RestorePlan, RestorePlanner, TaskHost } from './host.ts'
 export {
   clusterIdOf,

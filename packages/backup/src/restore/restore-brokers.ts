@@ -4,6 +4,7 @@ import { LogDirectory, partitionDirectoryName, writeTopicId } from '@streambus/s
 import { CorruptBackupError } from '../errors.ts'
 import type { RestorePlan, RestorePlanner } from '../host.ts'
 import type { RestoreCheckpoints, RestorePosition } from '../unfinished-restore.ts'
+import { excludedStartOffsets } from './excluded-logs.ts'
 import { type RestorePartitionOptions, restorePartition, truncateReplicas } from './restore-partition.ts'
 import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
 
@@ -69,7 +70,13 @@ export async function restoreBrokers(options: RestoreBrokersOptions): Promise<re
   const openDirectories = new Map<string, LogDirectory>()
   try {
     for (const path of [...logDirs.values()].flat()) openDirectories.set(path, LogDirectory.open(disk, path))
-    const logs = placeLogs(options)
+    const startOffsets = await excludedStartOffsets(options)
+    const logs = placeLogs(options).map(placed => {
+      const offset = startOffsets.get(placed.log)
+      return offset === undefined
+        ? placed
+        : { ...placed, log: { ...placed.log, startOffset: offset, endOffset: offset } }
+    })
     const { endOffsets, skipped } = await restoreLogs(options, logs, resumePosition(options, logs))
     const rows = logs.map(({ log: { topic, topicId, index, startOffset } }, position) => {
       const end = endOffsets[position] as number

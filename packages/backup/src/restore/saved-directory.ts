@@ -18,6 +18,7 @@ export function savedDirectory(disk: Disk, backup: string, manifest: ClusterMani
     for (const [index, savedPartition] of partitions.entries())
       files.set({ topic, index, ...topicFields, ...savedPartition }, savedPartition)
   const read: ReadLog = async (log, { onBatches, onCorruption }) => {
+    if (log.isExcluded === true) return
     try {
       await readFile(disk, partitionPath(backup, log.topicId, log.index), files.get(log) as SavedPartition, onBatches)
     } catch (error) {

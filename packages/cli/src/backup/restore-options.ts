@@ -3,6 +3,7 @@
 import type { ClusterRestoreOptions } from '@streambus/backup'
 import { CLEANUP_PAUSE, parsePause, TOPIC_SETTINGS } from '@streambus/broker/config'
 import { NO_PAUSE } from '@streambus/broker/restored-metadata'
+import type { Call } from '../io.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface RestoreOptions extends ClusterRestoreOptions {
@@ -25,13 +26,16 @@ const TARGET_OPTIONS = [
 ] as const
 
 /** Throws UsageError for an option that is invalid or would have no effect. */
-export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
+export function checkOptions({ io, options }: Call<RestoreOptions>, source: 'bucket' | 'cluster' | 'broker'): void {
   const reject = (names: readonly (keyof RestoreOptions)[], reason: string): void => {
     const option = names.find(name => options[name] !== undefined)
     if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${reason}`)
   }
   const { cleanupPause = NO_PAUSE } = options
-  if (cleanupPause !== NO_PAUSE && parsePause(cleanupPause) === null)
+  const pause = parsePause(cleanupPause)
+  if (pause !== null && 'endMs' in pause && pause.endMs <= io.clock.wallMs())
+    reject(['cleanupPause'], `${cleanupPause} is in the past; use a later time, a duration or ${NO_PAUSE}`)
+  if (cleanupPause !== NO_PAUSE && pause === null)
     reject(
       ['cleanupPause'],
       `is '${cleanupPause}'; expected ${NO_PAUSE}, ${TOPIC_SETTINGS[CLEANUP_PAUSE].setting.allowed}`

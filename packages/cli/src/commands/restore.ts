@@ -6,6 +6,7 @@ import { formatBytes, formatDuration, formatTimestamp } from '@streambus/admin/f
 import {
   BackupUsageError,
   type BrokerManifest,
+  ExpiredCutError,
   namedDirectories,
   readManifest,
   readUnfinishedRestore,
@@ -46,7 +47,7 @@ export function restore(call: Call<RestoreOptions>): Promise<number> {
 }
 
 async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promise<number> {
-  checkOptions(call.options, 'bucket')
+  checkOptions(call, 'bucket')
   const { list, nodeId } = call.options
   const host = taskHost(call)
   const { clock } = call.io
@@ -73,8 +74,10 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
           )
         return restoreOrVerifyCluster(call, backup, host)
       })
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         if (!isResumed || isCutFound || !(error instanceof BackupUsageError)) throw error
+        // A store without any cut may only be unmounted, and the operator must then keep the directories.
+        await bucket.requireCuts(store)
         throw new UsageError(
           `${at} has expired, so its restore cannot resume: empty ${call.options.logDirs} to start over`
         )
@@ -88,7 +91,7 @@ async function restoreFromDirectory(call: Call<RestoreOptions>, location: string
   if (fs.existsSync(path.join(source, 'cluster.json')))
     throw new UsageError(`${source} is an object store: give its URL, ${pathToFileURL(source).href}`)
   const manifest = readManifest(source)
-  checkOptions(options, 'logDirs' in manifest ? 'broker' : 'cluster')
+  checkOptions(call, 'logDirs' in manifest ? 'broker' : 'cluster')
   if (!('logDirs' in manifest))
     return restoreOrVerifyCluster(call, savedDirectory(nodeDisk, source, manifest), taskHost(call))
   if (options.verify === true) return verifyBroker(call, source, manifest)
@@ -135,7 +138,9 @@ async function withResumeNotices<T>(
     if (!(error instanceof BackupUsageError) && unfinishedIn(logDirs) !== null)
       printNotice(
         call,
-        'the restore is unfinished: run the same command to resume it, or empty --log-dirs to start over'
+        error instanceof ExpiredCutError
+          ? 'the restore cannot resume: empty --log-dirs to start over'
+          : 'the restore is unfinished: run the same command to resume it, or empty --log-dirs to start over'
       )
     throw error
   })

@@ -6,7 +6,7 @@ import type { MetadataState } from '../../metadata/image.ts'
 import { savedStaticDefaults, savedTopicSettings, staticDefaultsRecord } from '../../metadata/saved-settings.ts'
 import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
 
-/** The value of `--cleanup-pause` that adds no pause. */
+/** The value of `--cleanup-pause` with which no topic is paused, even if it was in the backup. */
 export const NO_PAUSE = 'none'
 
 export interface RestoredSettings {
@@ -24,11 +24,18 @@ export interface RestoredSettings {
  */
 export function restoreSettings(state: MetadataState, cleanupPause?: string): RestoredSettings {
   const pausedTopics: Record<string, string[]> = {}
-  for (const topic of cleanupPause === NO_PAUSE ? [] : [...state.topics()]) {
+  for (const topic of Array.from(state.topics())) {
     const { name } = topic
     if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) continue
     const value = cleanupPause ?? savedTopicSettings(state, topic).pause
-    state.apply({ type: 'config', resource: 'topic', name, key: CLEANUP_PAUSE, value })
+    state.apply({
+      type: 'config',
+      resource: 'topic',
+      name,
+      key: CLEANUP_PAUSE,
+      value: value === NO_PAUSE ? null : value
+    })
+    if (value === NO_PAUSE) continue
     pausedTopics[value] ??= []
     pausedTopics[value].push(name)
   }
