@@ -1,7 +1,7 @@
 // `advanceTime`: makes the brokers treat their stored data as older, and waits for retention, compaction and expiry.
 // Each simulated jump forward in time is called a time skip.
 
-import { inspect } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
 import { durationAmbiguity, spelledDurationOf } from '@streambus/client'
@@ -68,10 +68,12 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
     return agent.addTimeSkips(skips)
   }
   await waitForReplication(rig)
+  const hasPauses = (await agreedCleanupPauses(rig)).size > 0
   let doneMs = 0
   for (const untilMs of new Set(STEP_FRACTIONS.map(share => Math.ceil(durationMs * share)))) {
     const atMs = await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1)
     timeSkips.push({ atMs, durationMs: untilMs - doneMs })
+    if (hasPauses) await shortenCleanupPauses(rig, untilMs - doneMs)
     doneMs = untilMs
     await callAllAgents(rig, sendSkips)
     await waitUntilDone(() => callAllAgents(rig, agent => agent.expireCoordinatorState()))
@@ -79,6 +81,21 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
     await callAllAgents(rig, agent => agent.expireLogs())
   }
   await callAllAgents(rig, agent => agent.saveTimeSkips())
+}
+
+async function shortenCleanupPauses(rig: Rig, durationMs: number): Promise<void> {
+  await rig.agents[0]?.shortenCleanupPauses(durationMs)
+  await agreedCleanupPauses(rig)
+}
+
+/** Waits until all brokers have the same cleanup pauses, and returns them. */
+async function agreedCleanupPauses(rig: Rig): Promise<ReadonlyMap<string, string>> {
+  let pauses: ReadonlyMap<string, string>[] = []
+  await waitUntilDone(async () => {
+    pauses = await callAllAgents(rig, agent => agent.cleanupPauses())
+    return pauses.map(each => (isDeepStrictEqual(each, pauses[0]) ? null : 'the brokers have different cleanup pauses'))
+  })
+  return pauses[0] ?? new Map()
 }
 
 /** Picks a timestamp later than `afterMs`, waits until the wall clock has passed it, and returns it. */

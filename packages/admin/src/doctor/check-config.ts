@@ -1,4 +1,5 @@
 // `doctor` checks: unknown, unsafe or differing settings in the configuration file, the running brokers and topics.
+import { CLEANUP_PAUSE, UNTIL_REMOVED } from '@streambus/protocol'
 import { findUnsafeSettings, type UnsafeSetting } from './config-rules.ts'
 import type { BrokerFacts, Config, DoctorFacts, FileFacts, Settings, TopicFacts } from './facts.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
@@ -134,6 +135,11 @@ function checkTopic({ name, replicas, settings }: TopicFacts): Finding[] {
   if (settings.get('flush.policy') === 'os') {
     const message = `${name}: flush.policy=os: acks=all is acknowledged before fsync`
     findings.push(warning(TOPICS_CHECK, message, 'set it to synced, unless you accept losing records on power loss'))
+  }
+  if (settings.get(CLEANUP_PAUSE)?.trim() === UNTIL_REMOVED) {
+    const message = `${name}: retention and compaction are paused indefinitely, so the topic only grows`
+    const command = `streambus topic alter ${name} --delete-config ${CLEANUP_PAUSE}`
+    findings.push(warning(TOPICS_CHECK, message, `check its retention, and then run \`${command}\``))
   }
   const hasDeletePolicy = (settings.get('cleanup.policy') ?? 'delete').includes('delete')
   const zeroSetting = ['retention.ms', 'retention.bytes'].find(key => settings.get(key) === '0')

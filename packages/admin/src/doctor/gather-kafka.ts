@@ -2,7 +2,7 @@
 import tls from 'node:tls'
 import type { Clock } from '@streambus/base'
 import { check } from '@streambus/client'
-import { describeConfigsApi, describeLogDirsApi, errorByCode, metadataApi } from '@streambus/protocol'
+import { CLEANUP_PAUSE, describeConfigsApi, describeLogDirsApi, errorByCode, metadataApi } from '@streambus/protocol'
 import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
 import { readFencedBrokers } from '../cluster/cluster-state.ts'
 import { ConfigResourceType, isOverride } from '../requests/configs.ts'
@@ -32,7 +32,14 @@ const BROKERS_MAX = 100
 /** Settings are read for at most this many topics. */
 const TOPICS_MAX = 1_000
 /** The topic settings that are checked. */
-const TOPIC_SETTINGS = ['flush.policy', 'min.insync.replicas', 'retention.ms', 'retention.bytes', 'cleanup.policy']
+const TOPIC_SETTINGS = [
+  'flush.policy',
+  'min.insync.replicas',
+  'retention.ms',
+  'retention.bytes',
+  'cleanup.policy',
+  CLEANUP_PAUSE
+]
 /** Failures that suggest another protocol on the port. */
 const WRONG_PROTOCOL_FAILURES: ReadonlySet<WireFailure> = new Set([
   'not-kafka',

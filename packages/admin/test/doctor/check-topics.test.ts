@@ -14,6 +14,8 @@ describe('settings of topics', () => {
     [{ 'retention.ms': '0' }, 'warning'],
     [{ 'retention.bytes': '0' }, 'warning'],
     [{ 'retention.ms': '0', 'cleanup.policy': 'compact' }, 'ok'],
+    [{ 'streambus.cleanup.paused.until': 'removed' }, 'warning'],
+    [{ 'streambus.cleanup.paused.until': '2030-01-31T18:00Z' }, 'ok'],
     [{ 'retention.ms': '-1' }, 'ok'],
     [{ 'flush.policy': 'synced', 'min.insync.replicas': '1' }, 'ok']
   ])('%j are %s', (settings, state) => {

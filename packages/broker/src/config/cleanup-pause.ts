@@ -1,12 +1,12 @@
 // Defines the topic setting that pauses retention, compaction and group offset expiry, so that restored records can be
 // read. A topic is paused for as long as it has the setting; the active controller removes it when its time has passed.
+import { CLEANUP_PAUSE, UNTIL_REMOVED } from '@streambus/protocol'
 import { type Setting, string } from './setting.ts'
 
-export const CLEANUP_PAUSE = 'streambus.cleanup.paused.until'
+export { CLEANUP_PAUSE, UNTIL_REMOVED }
+
 /** The pause of a restored topic. */
 export const RESTORE_PAUSE = '24h'
-/** The value of a pause that lasts until the operator removes the setting. */
-export const UNTIL_REMOVED = 'removed'
 
 const UNIT_MS = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const
 const DURATION = /^([1-9]\d{0,4})([smhd])$/
