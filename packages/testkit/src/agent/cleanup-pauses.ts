@@ -1,4 +1,4 @@
-// Shortens the cleanup pauses of topics for `advanceTime`. A pause ends by the wall clock, which a time skip leaves alone.
+// Shortens the cleanup pauses of topics for `advanceTime`. A pause ends by the wall clock, which does not skip.
 import { CLEANUP_PAUSE, parsePause } from '@streambus/broker/config'
 import type { AgentContext } from './context.ts'
 
