@@ -33,6 +33,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/scheduling',
     'client',
     'protocol',
+    'protocol/group-records',
     'protocol/records',
     'protocol/transaction-records',
     'schema-registry/log',

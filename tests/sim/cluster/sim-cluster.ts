@@ -54,6 +54,7 @@ export interface SimClusterOptions {
 
 export class SimCluster {
   readonly trace: Trace
+  readonly seed: number
   readonly random: Random
   readonly loop: EventLoop
   readonly admin: Admin
@@ -78,6 +79,7 @@ export class SimCluster {
   constructor(options: SimClusterOptions) {
     const { seed = 1, delayMsMax = 1, diskMsMax = 1, linesMax = 80 } = options
     this.#options = options
+    this.seed = seed
     this.random = new Random(seed)
     this.diskMsMax = diskMsMax
     const timeline = new Timeline(this.random.fork('ties'))

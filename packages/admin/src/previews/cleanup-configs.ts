@@ -1,8 +1,8 @@
 // Predicts a topic's effective cleanup settings (retention, compaction, tiering) after changes of topics and brokers.
-import { describeConfigsApi } from '@streambus/protocol'
+import { CLEANUP_PAUSE, describeConfigsApi } from '@streambus/protocol'
 import { type ConfigEntry, ConfigResourceType, type ConfigUpdate, RESOURCES_PER_REQUEST } from '../requests/configs.ts'
 import type { Sender } from '../requests/sender.ts'
-import { CLEANUP_PAUSE, type EffectiveConfigValues } from './topic-warnings.ts'
+import type { EffectiveConfigValues } from './topic-warnings.ts'
 
 /** The cleanup settings of a topic, each with the dynamic broker setting that provides its default. */
 const CLEANUP_CONFIGS: ReadonlyMap<string, string | null> = new Map([

@@ -1,10 +1,8 @@
 // Warns of topic configurations that lose data, or reduce durability or availability.
 
-import { hasDeletionProtection } from '@streambus/protocol'
+import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
 import { counted } from '../format.ts'
 import { addedPolicies, dataLossWarnings } from './config-diff.ts'
-
-export const CLEANUP_PAUSE = 'streambus.cleanup.paused.until'
 
 /** Effective values by configuration name. */
 export type EffectiveConfigValues = ReadonlyMap<string, string | null>

@@ -1,5 +1,6 @@
+import { CLEANUP_PAUSE } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { CLEANUP_PAUSE, configWarnings } from '../../src/previews/topic-warnings.ts'
+import { configWarnings } from '../../src/previews/topic-warnings.ts'
 
 const tiering = (value: string) => new Map([['remote.storage.enable', value]])
 

@@ -88,6 +88,7 @@ const acl = {
 }
 const credential = struct({ salt: string, storedKey: string, serverKey: string, iterations: number })
 const quotaEntity = struct({ user: optional(nullable(string)), clientId: optional(nullable(string)) })
+const remoteStore = { storeId: string, lastCutMs: optional(number), isCutExpired: optional(boolean) }
 const remoteSegment = struct({
   baseOffset: number,
   endOffset: number,
@@ -137,7 +138,7 @@ export const RECORDS = {
   'producer-ids': { since: 0, shape: struct({ next: number }) },
   'remote-store': {
     since: 3,
-    shape: struct({ storeId: string, lastCutMs: optional(number), isCutExpired: optional(boolean) })
+    shape: struct({ ...remoteStore, former: since(TOPIC_RECOVERY_VERSION, struct(remoteStore)) })
   },
   'remote-log': { since: 3, shape: remoteLog }
 } as const

@@ -25,7 +25,7 @@ import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
 import { Processes } from './processes.ts'
 import { applyRules } from './rules/watch.ts'
 import { checkService } from './service.ts'
-import { STORE_SETTINGS } from './store-faults.ts'
+import { STORE_SETTINGS, storeUrlOf } from './store-faults.ts'
 import { Workload } from './workload.ts'
 
 /** How long a replica of a healthy cluster may serve less than it should, while it detects corruption. */
@@ -47,7 +47,8 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   // An object store requires the latest protocol version.
   const hasStore = plan.features.includes('restore') && plan.version === null
   const calendar = hasStore ? drawCalendar(seed) : null
-  const settings = { ...settingsOf(plan), ...(hasStore && STORE_SETTINGS), ...calendar?.settings }
+  const storeSettings = hasStore && { ...STORE_SETTINGS, 'remote.storage.url': storeUrlOf({ seed }) }
+  const settings = { ...settingsOf(plan), ...storeSettings, ...calendar?.settings }
   const cluster = new SimCluster({ ...plan, ...calendar, seed, linesMax, settings })
   for (const machine of cluster.machines.values()) machine.maxVersion = plan.version
   const { trace, loop } = cluster
