@@ -16,6 +16,8 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const MIB = 1 << 20
 const CONFIG = {
+  // As in a new cluster, a deleted topic keeps its files until they are evicted.
+  'delete.topic.retention.ms': '86400000',
   'log.dir.free.warn.bytes': '0',
   // Producers fill the disk to the last byte.
   'log.dir.free.refuse.bytes': '0',

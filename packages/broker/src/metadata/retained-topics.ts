@@ -15,7 +15,7 @@ export class RetainedTopics {
   version = 0
   partitionCount = 0
   readonly #byId = new Map<string, RetainedTopic>()
-  readonly #byName = new Map<string, readonly RetainedTopic[]>()
+  readonly #byName = new Map<string, RetainedTopic[]>()
 
   get size(): number {
     return this.#byId.size
@@ -38,7 +38,9 @@ export class RetainedTopics {
   add(topic: TopicImage, retention: Retention): void {
     const retained: RetainedTopic = { ...retention, topic, outcomes: new Map() }
     this.#byId.set(topic.id, retained)
-    this.#byName.set(topic.name, [...this.named(topic.name), retained])
+    const namesakes = this.#byName.get(topic.name) ?? []
+    namesakes.push(retained)
+    this.#byName.set(topic.name, namesakes)
     this.partitionCount += topic.partitions.length
     this.version++
   }
@@ -46,16 +48,20 @@ export class RetainedTopics {
   /** Also increases `version` for an unknown id, because a snapshot has an undeleted topic without its deletion. */
   remove(topicId: string): void {
     this.version++
-    const topic = this.#byId.get(topicId)?.topic
-    if (topic === undefined) return
+    const retained = this.#byId.get(topicId)
+    if (retained === undefined) return
+    const { topic } = retained
     this.#byId.delete(topicId)
-    const others = this.named(topic.name).filter(each => each.topic !== topic)
-    if (others.length === 0) this.#byName.delete(topic.name)
-    else this.#byName.set(topic.name, others)
+    const namesakes = this.#byName.get(topic.name) ?? []
+    namesakes.splice(namesakes.indexOf(retained), 1)
+    if (namesakes.length === 0) this.#byName.delete(topic.name)
     this.partitionCount -= topic.partitions.length
   }
 
   clear(): void {
-    for (const topicId of this.#byId.keys()) this.remove(topicId)
+    this.version += this.size
+    this.partitionCount = 0
+    this.#byId.clear()
+    this.#byName.clear()
   }
 }

@@ -266,7 +266,11 @@ export class ReplicaManager {
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     // Creating a partition discards the journal entries with its name, which a deleted topic may still need.
     const newTopics = this.retained.isCurrent(image) ? topics : []
-    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, this.#isAssigned.bind(this))
+    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, (topic, index) => {
+      const isAssigned = this.#isAssigned(topic, index)
+      if (!isAssigned) this.retained.addCandidate(topic, index)
+      return isAssigned
+    })
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return directoriesCreated === null ? apply() : directoriesCreated.then(apply).then(() => {})
   }
@@ -304,9 +308,9 @@ export class ReplicaManager {
     }
   }
 
-  /** Erases a deleted topic's files in `directory` to free disk space. Returns false if there are none. */
-  evictRetained(directory: LogDirectory): boolean {
-    return this.#image !== null && this.retained.evict(this.#image, directory)
+  /** See `RetainedReplicas.evict`. */
+  evictRetained(directory: LogDirectory, isUrgent: boolean): Iterable<number> {
+    return this.#image === null ? [] : this.retained.evict(this.#image, directory, isUrgent)
   }
 
   takeAssignments(): readonly DirectoryAssignment[] {
@@ -438,6 +442,7 @@ export class ReplicaManager {
     const { index } = image
     const onCorruption = (): void =>
       void this.#corruptLogs.set(partitionKey(entry, image), { topicId: entry.id, index })
+    this.retained.addCandidate(entry.name, index)
     try {
       const remote = this.#remoteOf(entry.id, index)
       for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
@@ -544,6 +549,7 @@ export class ReplicaManager {
     const { replica, leadership } = hosted
     endFollowerReader(hosted, error)
     this.#opener.forget(replica)
+    this.retained.addCandidate(replica.topic, replica.index)
     replica.markClosed()
     leadership?.end(error)
     this.#options.replication?.unfollow(replica)

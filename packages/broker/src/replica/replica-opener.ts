@@ -104,7 +104,8 @@ export class ReplicaOpener {
     const log = Log.open({
       ...this.#logOptions(logDir, topic.name, index, settings),
       ...logDir.checkpointOf(topic.name, index),
-      ...(undeleted && { recoveryPoint: undeleted.recoveryPoint }),
+      // An undeleted log is opened after startup; see `syncingNow`.
+      ...(undeleted && { recoveryPoint: undeleted.recoveryPoint, syncsLater: false }),
       ...(checkedLog == null
         ? { cleanStart: logDir.cleanStart && !this.#uncleanLogPaths.has(directory) }
         : { ...checkedLog, cleanStart: true })

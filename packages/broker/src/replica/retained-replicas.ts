@@ -21,17 +21,23 @@ import type { ReplicaRemover } from './replica-remover.ts'
 
 /** How long the files of a topic that is about to be undeleted are exempt from eviction. */
 const PIN_MS = 10_000
+const LARGE_REPLICA_BYTES = 1024 * 1024
+/** Beyond this many candidates, `collect` lists the log directories instead. */
+const CANDIDATES_MAX = 10_000
 
 interface RetainedReplica extends RetainedDirectory {
   readonly logDir: LogDirectory
   readonly sizeBytes: number
 }
 
-/** A partition directory under its ordinary name. */
-interface ReplicaDirectory {
-  readonly logDir: LogDirectory
+interface PartitionName {
   readonly topic: string
   readonly partition: number
+}
+
+/** A partition directory under its ordinary name. */
+interface ReplicaDirectory extends PartitionName {
+  readonly logDir: LogDirectory
 }
 
 export interface RetainedReplicasOptions extends ReplicaOpenerOptions {
@@ -56,6 +62,11 @@ export class RetainedReplicas {
   readonly #pinnedUntilMs = new Map<string, number>()
   /** The replicas that `retain` has yet to close. */
   #closing = new Set<Replica>()
+  /**
+   * The partitions that may have a directory without an open log; null if they are unknown. This spares each deletion
+   * a listing of the log directories, which grow with the number of retained topics.
+   */
+  #candidates: Map<string, PartitionName> | null = null
   #isStopped = false
   #isLoaded = false
   #collectedVersion = 0
@@ -85,6 +96,12 @@ export class RetainedReplicas {
     return this.#replicasByTopicId.get(topicId) ?? []
   }
 
+  /** Called when a partition's directory is about to be created or opened, and when its log is closed. */
+  addCandidate(topic: string, partition: number): void {
+    if (this.#candidates?.size === CANDIDATES_MAX) this.#candidates = null
+    this.#candidates?.set(`${topic}-${partition}`, { topic, partition })
+  }
+
   pin(topicId: string): void {
     if (this.of(topicId).length > 0) this.#pinnedUntilMs.set(topicId, this.#options.clock.monotonicMs() + PIN_MS)
   }
@@ -94,6 +111,8 @@ export class RetainedReplicas {
     const { directories } = this.#options
     const renamed: ReplicaDirectory[] = []
     this.#closing = new Set(replicas)
+    // Another replica of the topic may have gone offline since the last `collect`.
+    this.#collectedVersion = -1
     for (const replica of this.#closing) {
       const { topic, topicId, index: partition, log, highWatermark } = replica
       const logDir = directories.find(each => each.partitionPath(topic, partition) === log.directory) as LogDirectory
@@ -107,7 +126,6 @@ export class RetainedReplicas {
       if (result === null) {
         log.closeUnclean()
         onFailed(replica)
-        this.#collectedVersion = -1
       }
       this.#closing.delete(replica)
       yield
@@ -134,7 +152,10 @@ export class RetainedReplicas {
     while (this.#collectedVersion !== image.retained.version) {
       const { version } = image.retained
       let failure: DiskError | null = null
-      for (const logDir of directories) failure = (yield* this.#collectIn(logDir, image)) ?? failure
+      const candidates = this.#failure === null ? this.#candidates : null
+      this.#candidates = new Map()
+      for (const logDir of directories)
+        failure = (yield* this.#collectIn(logDir, image, candidates?.values())) ?? failure
       this.#failure = failure
       this.#collectedVersion = version
     }
@@ -188,17 +209,26 @@ export class RetainedReplicas {
     }
   }
 
-  /** Starts to erase, in one log directory, the topic that was deleted first. Returns false if there is none. */
-  evict(image: MetadataImage, logDir: LogDirectory): boolean {
+  /**
+   * Starts to erase one replica of a log directory per step, oldest deletion first, and yields its size. With
+   * `isUrgent`, small replicas come last, because erasing thousands of them would take minutes and free little.
+   */
+  *evict(image: MetadataImage, logDir: LogDirectory, isUrgent: boolean): Generator<number, void> {
+    if (isUrgent) yield* this.#evictFrom(image, logDir, LARGE_REPLICA_BYTES)
+    yield* this.#evictFrom(image, logDir, 0)
+  }
+
+  *#evictFrom(image: MetadataImage, logDir: LogDirectory, bytesMin: number): Generator<number, void> {
     const nowMs = this.#options.clock.monotonicMs()
     for (const { topic } of image.retained.all()) {
       if ((this.#pinnedUntilMs.get(topic.id) ?? 0) > nowMs) continue
-      const erased = this.of(topic.id).filter(each => each.logDir === logDir && this.#erase(each))
-      if (erased.length === 0) continue
-      this.#options.onEvicted?.(topic, logDir.path)
-      return true
+      let count = 0
+      for (const replica of this.of(topic.id)) {
+        if (replica.logDir !== logDir || replica.sizeBytes < bytesMin || !this.#erase(replica)) continue
+        if (count++ === 0) this.#options.onEvicted?.(topic, logDir.path)
+        yield replica.sizeBytes
+      }
     }
-    return false
   }
 
   *#load(logDir: LogDirectory): Generator<void, void> {
@@ -208,7 +238,11 @@ export class RetainedReplicas {
     }
   }
 
-  *#collectIn(logDir: LogDirectory, image: MetadataImage): Generator<void, DiskError | null> {
+  *#collectIn(
+    logDir: LogDirectory,
+    image: MetadataImage,
+    candidates?: Iterable<PartitionName>
+  ): Generator<void, DiskError | null> {
     let failure: DiskError | null = null
     const attempt = <T>(work: () => T): T | null => {
       try {
@@ -219,7 +253,7 @@ export class RetainedReplicas {
         return null
       }
     }
-    for (const { topic, partition } of attempt(() => logDir.partitions()) ?? []) {
+    for (const { topic, partition } of candidates ?? attempt(() => logDir.partitions()) ?? []) {
       if (this.#isStopped || this.#isOpen({ logDir, topic, partition })) continue
       attempt(() => this.#collectOne({ logDir, topic, partition }, image))
       yield
@@ -231,6 +265,8 @@ export class RetainedReplicas {
     const { disk } = this.#options
     const { logDir, topic, partition } = directory
     const path = logDir.partitionPath(topic, partition)
+    if (!disk.exists(path)) return
+    this.addCandidate(topic, partition)
     if (disk.exists(`${path}/${RETAINING_MARKER}`)) {
       moveToRetained(disk, path, `${logDir.path}/${readWhole(disk, `${path}/${RETAINING_MARKER}`).toString()}`)
       for (const _ of this.#load(logDir));

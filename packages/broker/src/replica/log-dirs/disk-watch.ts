@@ -5,7 +5,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
-import { type SpaceProbe, SpaceWatch, spacePressure } from './space-watch.ts'
+import { type SpaceProbe, SpaceWatch, spaceShortage } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
 const CHECK_INTERVAL_MS = 1_000
@@ -14,8 +14,10 @@ const SPACE_CHECK_MS_MIN = 50
 /** The assumed maximum write rate, from which the check interval is computed. */
 const WRITE_BYTES_PER_MS = 100_000
 
-/** Keeps the event loop responsive while many small topics are evicted. */
+/** Keeps the event loop responsive while many replicas are evicted. */
 const EVICTIONS_PER_CHECK_MAX = 20
+/** How much one check evicts while writes fail, if the free space does not show how much is missing. */
+const QUOTA_EVICTION_BYTES = 64 * 1024 * 1024
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
 
@@ -32,8 +34,8 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
     exist(): boolean
     /** Whether files are being erased, whose space is not free yet. */
     isErasing(): boolean
-    /** Starts to erase one topic. Returns false if the directory has none. */
-    evict(directory: LogDirectory): boolean
+    /** Starts to erase one replica per step, and yields its size. */
+    evict(directory: LogDirectory, isUrgent: boolean): Iterable<number>
   }
 }
 
@@ -124,9 +126,9 @@ export class DiskWatch {
   }
 
   #checkSpace(): void {
-    for (const [directory, state] of this.#states) if (!state.isStalled) this.#evictIfLow(directory, state)
-    this.#ballastWatch.check()
     let headroomBytes = Number.POSITIVE_INFINITY
+    for (const [directory, state] of this.#states) if (this.#evictIfLow(directory, state)) headroomBytes = 0
+    this.#ballastWatch.check()
     for (const { space, state } of this.#monitors) {
       // statfs on an unresponsive device may block indefinitely.
       if (!state.isStalled) headroomBytes = Math.min(headroomBytes, space.check())
@@ -135,16 +137,24 @@ export class DiskWatch {
     this.#spaceTimer = this.#options.clock.after(delayMs, () => this.#checkSpace())
   }
 
-  #evictIfLow(directory: LogDirectory, state: DirectoryState): void {
+  /** Returns true if more replicas have to be evicted than one check may. */
+  #evictIfLow(directory: LogDirectory, state: DirectoryState): boolean {
     const { disk, limits, retained } = this.#options
-    for (let count = 0; count < EVICTIONS_PER_CHECK_MAX && retained?.exist() === true; count++) {
-      const space = tryDisk(() => disk.space(directory.path))
-      const pressure = space === null ? 'none' : spacePressure(space, limits())
-      // A disk quota fails writes although the file system has free space.
-      const isLow = pressure === 'low' || (count === 0 && state.isOutOfSpace)
-      const isDue = pressure === 'critical' || (isLow && !retained.isErasing())
-      if (!isDue || !retained.evict(directory)) return
+    if (state.isStalled || retained?.exist() !== true) return false
+    const space = tryDisk(() => disk.space(directory.path))
+    const { lowBytes = 0, urgentBytes = 0 } = space === null ? {} : spaceShortage(space, limits())
+    // A disk quota fails writes although the file system has free space.
+    const quotaBytes = state.isOutOfSpace ? QUOTA_EVICTION_BYTES : 0
+    // Count the evicted bytes instead of measuring again, because large files free their space asynchronously.
+    let missingBytes = retained.isErasing() ? urgentBytes : Math.max(lowBytes, urgentBytes, quotaBytes)
+    if (missingBytes <= 0) return false
+    let count = 0
+    for (const bytes of retained.evict(directory, urgentBytes > 0 || state.isOutOfSpace)) {
+      missingBytes -= bytes
+      if (missingBytes <= 0) return false
+      if (++count === EVICTIONS_PER_CHECK_MAX) return true
     }
+    return false
   }
 
   #checkStalls(): void {

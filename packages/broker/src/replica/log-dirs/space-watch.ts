@@ -20,16 +20,20 @@ export function rejectThresholdBytes({ totalBytes }: DiskSpace, refuseBytes: num
   return Math.min(refuseBytes, totalBytes * REJECT_FRACTION_MAX)
 }
 
-/**
- * How urgently the files of deleted topics must give way: `low` before the broker would warn, and `critical` shortly
- * before it would reject producers.
- */
-export function spacePressure(space: DiskSpace, { warnBytes, refuseBytes }: DiskLimits): 'none' | 'low' | 'critical' {
-  const { availableBytes, totalBytes } = space
-  const criticalBytes =
-    2 * rejectThresholdBytes(space, refuseBytes || DISK_SETTINGS['log.dir.free.refuse.bytes'].default)
-  if (availableBytes < criticalBytes) return 'critical'
-  return availableBytes < Math.min(warnBytes, totalBytes * WARN_FRACTION_MAX) * RECOVERY_FACTOR ? 'low' : 'none'
+/** How many bytes the files of deleted topics must free. Zero or less means none. */
+export interface SpaceShortage {
+  /** To stay clear of the warning. Infinity if inodes are short, because every replica frees only a few. */
+  readonly lowBytes: number
+  /** To stay clear of rejecting producers. */
+  readonly urgentBytes: number
+}
+
+export function spaceShortage(space: DiskSpace, { warnBytes, refuseBytes }: DiskLimits): SpaceShortage {
+  const { availableBytes, totalBytes, inodes } = space
+  const rejectBytes = rejectThresholdBytes(space, refuseBytes || DISK_SETTINGS['log.dir.free.refuse.bytes'].default)
+  const lacksInodes = inodes !== null && inodes.free < inodes.total * WARN_FRACTION_MAX
+  const lowBytes = Math.min(warnBytes, totalBytes * WARN_FRACTION_MAX) * RECOVERY_FACTOR - availableBytes
+  return { lowBytes: lacksInodes ? Number.POSITIVE_INFINITY : lowBytes, urgentBytes: 2 * rejectBytes - availableBytes }
 }
 
 export interface SpaceProbe {

@@ -43,7 +43,7 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
     retained: {
       exist: () => !partitions().retained.isEmpty,
       isErasing: () => partitions().pendingDeletion.replicas > 0,
-      evict: directory => partitions().evictRetained(directory)
+      evict: (directory, isUrgent) => partitions().evictRetained(directory, isUrgent)
     },
     onStuck: context.onFatal
   })
