@@ -1,5 +1,5 @@
 // Deleted topics: undelete, purge, expiry and eviction on whole simulated brokers.
-import { alterShareGroupOffsetsApi } from '@streambus/protocol'
+import { alterShareGroupOffsetsApi, DELETION_PROTECTION } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
@@ -180,6 +180,7 @@ test('an upgraded cluster erases at once until the operator opts in', LIMIT, () 
       return undelete(cluster.session(), topic)
     }
     expect(await roundTrip('a')).toContain('metadata.version=29')
+    expect(await cluster.admin.setConfig(null, 'delete.topic.retention.ms', '60000')).toBe('INVALID_CONFIG')
     cluster.machine(1).maxVersion = null
     await powerCycle(cluster)
     expect(await cluster.admin.raiseMetadataVersion(29)).toBe('NONE')
@@ -207,5 +208,25 @@ test('the state of a share group follows the topic until it is purged', LIMIT, (
     await purge(session, { ...topic, name: 'u' })
     await cluster.sleep(100)
     expect(groups()?.runtime.shardOf('q')?.share.store.topicsOf('q').size).toBe(0)
+  })
+)
+
+test('neither a protected topic nor an unfinished restore is replaced', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const [topic, guarded] = [await filled(cluster, 't', [1]), await filled(cluster, 'guarded', [1])]
+    const hidden = await filled(cluster, 'hidden', [1])
+    const records = [{ type: 'topic-restore', topicId: hidden.id, restoreId: 'r' }] as const
+    await cluster.machine(1).running?.controller.execute(
+      'create_topics',
+      () => ({ records, respond: () => null }),
+      () => null
+    )
+    await cluster.admin.setConfig(guarded, DELETION_PROTECTION, 'true')
+    await cluster.admin.deleteTopic(topic)
+    const replace = ({ name, id }: TopicRef): Promise<string> =>
+      undelete(cluster.session(), topic, { newName: name, replacedId: id })
+    expect(await replace(guarded)).toMatch(/^POLICY_VIOLATION/)
+    expect(await replace(hidden)).toContain('is being restored')
+    expect(await undelete(cluster.session(), topic, { newName: 'hidden' })).toContain('is being restored')
   })
 )

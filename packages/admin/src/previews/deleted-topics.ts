@@ -1,5 +1,15 @@
 // Lists deleted topics for the console, and plans their undeletion and purge.
-import { Errors, listDeletedTopicsApi, purgeTopicApi, undeleteTopicApi, ZERO_UUID } from '@streambus/protocol'
+
+import {
+  Errors,
+  listDeletedTopicsApi,
+  OFFSETS_TOPIC,
+  PROBE_TOPIC,
+  purgeTopicApi,
+  TRANSACTIONS_TOPIC,
+  undeleteTopicApi,
+  ZERO_UUID
+} from '@streambus/protocol'
 import {
   type ChangeOf,
   ChangeRejected,
@@ -7,8 +17,11 @@ import {
   type DeletedTopicList,
   type Plan
 } from '../changes/changes.ts'
-import { counted, formatTimestamp } from '../format.ts'
+import { counted, formatDuration, formatTimestamp } from '../format.ts'
+import type { Sender } from '../requests/sender.ts'
 import { requireSuccess, type TaskContext } from './context.ts'
+
+const NEVER_RETAINED = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, PROBE_TOPIC]
 
 export async function listDeletedTopics({ sender }: Pick<TaskContext, 'sender'>): Promise<DeletedTopicList> {
   const response = await sender.send(listDeletedTopicsApi, {})
@@ -16,6 +29,19 @@ export async function listDeletedTopics({ sender }: Pick<TaskContext, 'sender'>)
   if (response.errorCode !== Errors.UNSUPPORTED_VERSION.code) requireSuccess([response])
   const { topics, retentionMs, missingBrokers } = response
   return { topics: topics.toReversed(), retentionMs, missingBrokers }
+}
+
+/** Says whether and how the deletion of these topics could be undone. */
+export async function undeletionNotice(sender: Sender, names: readonly string[]): Promise<string> {
+  if ((await sender.versionOf(listDeletedTopicsApi)) === null) return 'The deletion cannot be undone.'
+  const list = await listDeletedTopics({ sender }).catch(() => null)
+  if (list === null) return 'It is unknown whether the deletion can be undone.'
+  if (list.retentionMs === 0)
+    return 'The deletion cannot be undone: this cluster erases deleted topics at once (delete.topic.retention.ms).'
+  const internalName = names.find(name => NEVER_RETAINED.includes(name))
+  if (internalName !== undefined) return `The deletion of the internal topic ${internalName} cannot be undone.`
+  const command = `streambus topic undelete ${names.length === 1 ? names[0] : 'NAME'}`
+  return `For ${formatDuration(list.retentionMs)}, "${command}" can undo the deletion, unless the disks run low on space.`
 }
 
 export async function planUndeleteTopic(context: TaskContext, change: ChangeOf<'undelete-topic'>): Promise<Plan> {

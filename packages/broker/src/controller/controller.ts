@@ -24,7 +24,7 @@ import { checkProtection, protectionError } from './deletion-protection.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
-import { deletionRecords, type UndeletionRequest, undeletionRecords } from './topic-deletion.ts'
+import { deletionRecords, retentionSettingError, type UndeletionRequest, undeletionRecords } from './topic-deletion.ts'
 
 export type { ApiError } from './command-queue.ts'
 
@@ -240,7 +240,7 @@ export class Controller {
       return apiError('INVALID_PARTITIONS', `the cluster would have more than ${PARTITIONS_MAX} partitions`)
     const records = undeletionRecords(this.#state, retained, request)
     const namesake = this.#state.topicByName(name)
-    if (namesake === undefined) {
+    if (namesake === undefined || isHidden(namesake)) {
       const collision = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true).problemOf(name)
       return this.#nameError(name) ?? (collision === null ? records : apiError('INVALID_TOPIC_EXCEPTION', collision))
     }
@@ -335,6 +335,8 @@ export class Controller {
     const requested = this.#options.configChanges(alteration, currentConfigs)
     const changes = 'errorCode' in requested ? requested : checkProtection(this.#state, alteration, requested)
     if ('errorCode' in changes) return changes
+    const unsupported = retentionSettingError(this.#state, changes)
+    if (unsupported !== null) return unsupported
     const records = [...changes]
       .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
       .map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))

@@ -1,4 +1,5 @@
 // Builds the metadata records that delete and undelete topics.
+
 import { CLEANUP_PAUSE, RESTORE_PAUSE, UNTIL_REMOVED } from '../config/cleanup-pause.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { type MetadataImage, type PartitionImage, type TopicImage, topicRecords } from '../metadata/image.ts'
@@ -6,8 +7,9 @@ import { replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import { TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
+import { metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import { isAvailable } from './cluster-commands.ts'
+import { type ApiError, apiError } from './command-queue.ts'
 import { completeReplicas, elect, withChange } from './election.ts'
 
 const NEW_CLUSTER_RETENTION_MS = 24 * 3_600_000
@@ -34,6 +36,19 @@ export function deletedRetentionMs(
   if (image.protocolVersion < TOPIC_RECOVERY_VERSION) return 0
   const configuredMs = settings['delete.topic.retention.ms']
   return configuredMs ?? (image.initialVersion >= TOPIC_RECOVERY_VERSION ? NEW_CLUSTER_RETENTION_MS : 0)
+}
+
+/** Rejects a retention that the cluster would ignore, because the operator would rely on it. */
+export function retentionSettingError(
+  image: MetadataImage,
+  changes: ReadonlyMap<string, string | null>
+): ApiError | null {
+  if (changes.get('delete.topic.retention.ms') == null || image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
+  const command = `streambus feature set metadata.version=${metadataLevelOf(TOPIC_RECOVERY_VERSION)}`
+  return apiError(
+    'INVALID_CONFIG',
+    `to set delete.topic.retention.ms, first upgrade all brokers and run \`${command}\``
+  )
 }
 
 export function retentionAt(nowMs: number, retentionMs: number): Retention | null {

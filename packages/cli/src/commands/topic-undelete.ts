@@ -20,6 +20,7 @@ import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
 const POLL_MS = 100
+const CHOICES_MAX = 5
 
 type DeletedTopic = ListDeletedTopicsResponse['topics'][number]
 
@@ -140,7 +141,9 @@ function onlyOne(topics: readonly DeletedTopic[]): DeletedTopic {
     ({ topicId, deletedMs, sizeBytes }) =>
       `--id ${topicId} (deleted ${formatTimestamp(deletedMs)}, ${formatBytes(sizeBytes)})`
   )
-  throw new UsageError(`${topics.length} deleted topics are named ${topic.name}: add ${choices.join(' or ')}`)
+  const option =
+    topics.length > CHOICES_MAX ? '--id with an id from `streambus topic list-deleted`' : choices.join(' or ')
+  throw new UsageError(`${topics.length} deleted topics are named ${topic.name}: add ${option}`)
 }
 
 function retentionText({ retentionMs }: ListDeletedTopicsResponse): string {

@@ -63,6 +63,12 @@ test('the console follows the ACLs, prints a working command, and is audited', a
   expect(await bob.preview({ ...change, topic: 'mine' })).toMatchObject({ status: 404 })
   await streambus('acl add bob read --topic secret')
   await bob.change(change)
+  const deletionPreview = async (): Promise<string> =>
+    JSON.stringify(await bob.preview({ kind: 'delete-topic', topic: 'mine' }))
+  await streambus('config set broker default delete.topic.retention.ms=0')
+  expect(await deletionPreview()).toContain('cannot be undone')
+  await streambus('config set broker default delete.topic.retention.ms=24h')
+  expect(await deletionPreview()).toContain('streambus topic undelete mine')
   await streambus('topic delete mine')
   const command = changeCommand({ ...change, topic: 'mine', newName: 'secret' }, broker.bootstrap) ?? ''
   for (const { args } of parseInShell(command)) await cli(broker, args)
