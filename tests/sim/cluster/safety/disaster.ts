@@ -40,6 +40,8 @@ export class Disaster {
   readonly #bucketCopies: Bucket[] = []
   /** A wall time by which each record was known to be committed. */
   readonly #committedMs = new Map<Entry, number>()
+  /** By topic id: the leader epoch of its last undeletion, and a wall time by which that had happened. */
+  readonly #undeletions = new Map<string, { readonly epoch: number; readonly wallMs: number }>()
   #isWatching = true
   #restoredCut: StoredCut | undefined
 
@@ -56,6 +58,7 @@ export class Disaster {
       await cluster.sleep(POLL_MS)
       if (!this.#isWatching) return
       this.#keptCuts.poll()
+      this.#noteUndeletions()
       for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
         if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
       if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
@@ -103,6 +106,19 @@ export class Disaster {
     await cluster.until(() => (isCopied() ? null : 'segments are still in the old prefix'))
     for (const key of cluster.store.keys(STORE_URL)) cluster.store.objects.delete(`${STORE_URL}/${key}`)
     await this.#checkRecords(Date.parse(saved.createdAt))
+  }
+
+  #noteUndeletions(): void {
+    for (const { id, undeletions } of this.#context.cluster.image.topics()) {
+      const epoch = undeletions?.at(-1)?.leaderEpoch
+      if (epoch !== undefined && epoch !== this.#undeletions.get(id)?.epoch)
+        this.#undeletions.set(id, { epoch, wallMs: this.#clock.wallMs() })
+    }
+  }
+
+  /** A cut from before a topic's last undeletion may lack the topic, or have it under another name. */
+  #wasDeletedAt(cutMs: number, { topic: { id, name } }: PartitionLedger): boolean {
+    return cutMs <= (this.#undeletions.get(id)?.wallMs ?? 0) && this.#context.cluster.image.topicById(id)?.name !== name
   }
 
   #open(bucket: Bucket, at?: string): Promise<Saved> {
@@ -182,7 +198,7 @@ export class Disaster {
   async #checkRecords(cutMs: number): Promise<void> {
     const { model } = this.#context
     const views = new Map<PartitionLedger, readonly Entry[]>()
-    for (const ledger of model.partitions.filter(each => !each.isUnchecked))
+    for (const ledger of model.partitions.filter(each => !each.isUnchecked && !this.#wasDeletedAt(cutMs, each)))
       views.set(ledger, await this.#readSettled(ledger))
     const transactions = new Set([...views.values()].flat().map(({ transaction }) => transaction))
     for (const [ledger, served] of views) {

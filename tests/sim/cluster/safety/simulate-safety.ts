@@ -9,7 +9,7 @@ import { Random } from '../../kit/random.ts'
 import { holds, Violation } from '../../kit/violation.ts'
 import { Committer, TOPIC } from '../committer.ts'
 import type { ClusterOutcome } from '../outcome.ts'
-import { SimCluster } from '../sim-cluster.ts'
+import { HEAL_MS_MAX, SimCluster } from '../sim-cluster.ts'
 import type { Context } from './context.ts'
 import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
@@ -146,12 +146,14 @@ class SafetyRun {
     await playEpisode({ ...this.#context, ...parts, ledger, topic }, this.#forfeits)
     this.#workload.endTransaction()
     await cluster.sleep(0)
+    // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
+    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     // Waits for the scrubber: until it has run, a corrupt log can still become a partition's only complete replica.
     if (oracle.fault !== null) {
-      await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
+      await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
       await cluster.sleep(SCRUB_MS)
     }
-    await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)))
+    await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
     if (this.#forfeits.length > 0) await this.#deleteLostTopics()

@@ -1,10 +1,11 @@
 // The feature `undelete`: deletes a topic and brings it back, while its clients, its ledgers and all faults continue.
-import { DELETION_PROTECTION, hasDeletionProtection } from '@streambus/protocol'
+
 import { Admin } from '../../../safety/admin.ts'
 import { commitOffset, offsetsOf, purge, undelete } from '../../../safety/deleted-topics.ts'
 import type { Session, TopicRef } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION } from '../parts.ts'
+import { isProtected } from './protection.ts'
 import type { Scene, Step } from './scene.ts'
 
 const PAUSES_MS = [0, 0, 30, 300, 1_000, 2_500]
@@ -19,6 +20,8 @@ function startRoundTrip(scene: Scene): void {
   if (has('disk-pressure') && (has('damage') || has('rollback'))) return
   if (cluster.image.protocolVersion < LATEST_VERSION || operator.isChangingMembers) return
   if (topic.isDeleted || topic.running.size > 0) return
+  // Without its protection, a delayed request of the protection check could delete the topic or its records.
+  if (isProtected(scene, topic.ref)) return
   count('delete and undelete')
   // Other admin requests name the topic, and so could change the topic that takes its name.
   topic.isDeleted = true
@@ -69,9 +72,6 @@ class RoundTrip {
     const { cluster } = this.#scene
     const { id } = this.#ref
     while (cluster.image.topicById(id) !== undefined) {
-      const topic = cluster.image.topicById(id)
-      if (topic && hasDeletionProtection(topic.configs))
-        await new Admin(this.#session).setConfig(topic, DELETION_PROTECTION, null)
       const machine = cluster.machines.get(cluster.controllerId ?? -1)
       const running = machine?.isServing === true ? machine.running : null
       let isPending = running !== null
