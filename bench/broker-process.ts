@@ -59,6 +59,8 @@ export class BrokerProcess {
     const address = options.address ?? { host: '127.0.0.1', port: await freePort() }
     const admin = { host: '127.0.0.1', port: await freePort() }
     const env = {
+      // A pass deletes its topics to free the disk and the page cache.
+      STREAMBUS_DELETE_TOPIC_RETENTION_MS: '0',
       ...process.env,
       STREAMBUS_LISTENERS: `PLAINTEXT://${address.host}:${address.port}`,
       STREAMBUS_ADMIN_LISTENER: `${admin.host}:${admin.port}`,

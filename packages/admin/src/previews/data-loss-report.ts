@@ -1,7 +1,10 @@
 // Describes how much data a change would remove, and which groups read that data.
+
 import type { ClusterClient } from '@streambus/wire-client'
 import { counted, formatBytes, formatCount, printable } from '../format.ts'
+import { viaAnyBroker } from '../requests/sender.ts'
 import { estimateDataLoss, type PartitionLoss, type ProposedChanges } from './data-loss.ts'
+import { undeletionNotice } from './deleted-topics.ts'
 import { findTopicReaders, type TopicReader } from './topic-readers.ts'
 
 const HIDDEN_READERS = 'Readers may be missing: a coordinator is unavailable, or the ACLs hide groups.'
@@ -20,6 +23,8 @@ export async function dataLossReport(cluster: ClusterClient, changes: ProposedCh
     return [`topic ${topic}: ${amountText(losses)}`, ...details.map(line => `  ${line}`)]
   })
   const warnings = [...lossesByTopic.values()].flat().flatMap(({ causes }) => causes.map(({ warning }) => warning))
+  const { deletedTopics = [] } = changes
+  if (deletedTopics.length > 0) warnings.push(await undeletionNotice(viaAnyBroker(cluster), deletedTopics))
   return [...lines, ...(isComplete ? [] : [HIDDEN_READERS]), ...new Set(warnings)].map(printable)
 }
 

@@ -1,4 +1,5 @@
 // Plans the creation, configuration, expansion and deletion of a topic.
+
 import { deleteTopicsApi, hasDeletionProtection, protectedTopicMessage } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
@@ -14,6 +15,7 @@ import {
   type TaskContext,
   type TopicImage
 } from './context.ts'
+import { undeletionNotice } from './deleted-topics.ts'
 import { originalReplicas } from './reassignments.ts'
 import { measure } from './replica-sizes.ts'
 import { configWarnings, type EffectiveConfigValues, TOPIC_DELETION } from './topic-warnings.ts'
@@ -129,7 +131,11 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
   return {
     change,
     differences: [{ name: 'Topic', before: `${name}, ${counted(partitions.length, 'partition')}`, after: null }],
-    warnings: [...internalWarnings(context, topic), TOPIC_DELETION.warning],
+    warnings: [
+      ...internalWarnings(context, topic),
+      TOPIC_DELETION.warning,
+      await undeletionNotice(context.sender, [name])
+    ],
     confirmation: name,
     ...(context.isPreview && {
       volume: { action: 'delete', ...(await measure(context.replicaSizes, partitionsToDelete)) }

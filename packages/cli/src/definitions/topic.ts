@@ -75,7 +75,13 @@ function defineDelete(definition: Definition, topic: Command): void {
     .option('--if-exists', 'do not fail if a topic does not exist')
     .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicDelete))
-    .addHelpText('after', examples([['streambus topic delete orders clicks', 'on a terminal, prompts first']]))
+    .addHelpText(
+      'after',
+      examples([
+        ['streambus topic delete orders clicks', 'on a terminal, prompts first'],
+        ['streambus topic undelete orders', 'undoes it, if the cluster keeps deleted topics']
+      ])
+    )
 }
 
 function defineAlter(definition: Definition, topic: Command): void {

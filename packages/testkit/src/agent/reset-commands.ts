@@ -79,6 +79,10 @@ async function restore(context: AgentContext, baseline: Baseline): Promise<void>
     const topicsToCreate = Array.from(desiredTopics.values()).filter(({ name }) => !unchangedTopics.has(name))
     const records = [
       ...topicsToRemove.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
+      ...Array.from(
+        controller.image.retained.all(),
+        ({ topic }) => ({ type: 'topic-purged', topicId: topic.id }) as const
+      ),
       ...revertingRecords(controller.image.records(), baseline.metadata),
       ...topicsToCreate.flatMap(topic => topicRecords(topic, randomUuid(nodePrng)))
     ]

@@ -5,8 +5,12 @@ import { type PartitionRemoteLog, RemoteTable } from '../../metadata/remote-tabl
 
 const TIERING_SWITCHES = ['remote.storage.enable', 'remote.log.storage.system.enable']
 
+/** Omits deleted topics, whose segments a purge may have removed from the store. */
 export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
-  return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
+  return [...image.remote.all()].flatMap(each => {
+    const topic = image.topicById(each.topicId)?.name
+    return topic === undefined ? [] : [{ topic, ...each }]
+  })
 }
 
 /**
