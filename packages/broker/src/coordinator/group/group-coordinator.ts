@@ -37,6 +37,8 @@ export interface FetchedOffset extends TopicPartition {
 export interface GroupCoordinatorOptions {
   readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion' | 'retained'>
   readonly patterns: LazyPatterns
+  /** Waits until this broker has all committed metadata. Resolves with false if no controller confirms that. */
+  readonly isUpToDate?: (() => Promise<boolean>) | undefined
 }
 
 /** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
@@ -109,11 +111,17 @@ export class GroupCoordinator {
     caller: OffsetRequestMember,
     requestedPartitions: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
-    const { retained } = this.#options.topics
+    const { topics, isUpToDate } = this.#options
+    const { retained } = topics
     const { version } = retained
     const offsets = await this.#readOffsets(groupId, caller, requestedPartitions)
-    // Confirming the leadership has updated the metadata. A consumer of a topic that was just undeleted would reset
-    // its position if it got no offset.
+    // A consumer of a topic that was just undeleted would reset its position if it got no offset. The read has updated
+    // the metadata, unless the offsets partition has a single replica.
+    const mayBeUndeleted = ({ topic }: TopicPartition): boolean =>
+      retained.named(topic).length > 0 || topics.topicByName(topic) === undefined
+    const hasHiddenOffsets = this.#runtime.shardOf(groupId)?.retainedOffsets.hasAny(groupId) === true
+    if (hasHiddenOffsets && offsets.some(mayBeUndeleted) && (await isUpToDate?.()) === false)
+      throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'this broker may have missed an undeletion')
     return retained.version === version ? offsets : this.#readOffsets(groupId, caller, requestedPartitions)
   }
 

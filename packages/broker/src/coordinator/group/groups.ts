@@ -35,6 +35,7 @@ export interface GroupsOptions {
   readonly probe: GroupProbe
   readonly hostProbe: ShardProbe
   readonly pendingLeadership?: PendingLeadership
+  readonly isUpToDate?: () => Promise<boolean>
 }
 
 /** This broker's group coordinator, with read-only views of its groups. */
@@ -46,7 +47,7 @@ export class Groups {
   #sweptVersion = -1
 
   constructor(options: GroupsOptions) {
-    const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener } = options
+    const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener, isUpToDate } = options
     this.#topics = controller.image
     const visibleTopics = withoutHiddenTopics(controller.image)
     this.topic = new InternalTopic(OFFSETS_TOPIC, controller, () => ({
@@ -79,7 +80,7 @@ export class Groups {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
-    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns })
+    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns, isUpToDate })
     controller.onImage(changedTopics => {
       this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()

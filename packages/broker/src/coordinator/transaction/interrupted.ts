@@ -1,7 +1,8 @@
 // Stores in the metadata how a transaction has ended whose topic was deleted, and so could not get its marker.
 
 import type { Commands } from '../../controller/controller.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+import { isHidden } from '../../metadata/hidden-topics.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RetainedTopic } from '../../metadata/retained-topics.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
@@ -11,25 +12,37 @@ import type { Transaction } from './transaction.ts'
 /** How long after a deletion a leader that has not learned of it is assumed to begin transactions. */
 const DELETION_DELAY_MS = 10_000
 
+/** A topic that is being restored from a backup accepts neither transactions nor their markers. */
+export function visibleTopic(image: MetadataImage, name: string): TopicImage | undefined {
+  const topic = image.topicByName(name)
+  return isHidden(topic) ? undefined : topic
+}
+
+/** One key for each visible topic of the transaction. It changes when the topic is re-created or undeleted. */
+export function topicKeysOf(image: MetadataImage, transaction: Transaction): string[] {
+  return [...transaction.partitions.keys()].flatMap(name => {
+    const topic = visibleTopic(image, name)
+    return topic === undefined ? [] : [`${topic.id}/${topic.undeletions?.at(-1)?.leaderEpoch ?? 0}`]
+  })
+}
+
 /** Whether the transaction may be open in the logs of the deleted topic. A transaction knows its topics by name. */
 export function isInterrupted(image: MetadataImage, transaction: Transaction, retained: RetainedTopic): boolean {
   const { topic, deletedMs, outcomes } = retained
   // A producer's transactions are sequential, so only the first one to end after the deletion can be open there.
   if (!transaction.partitions.has(topic.name) || outcomes.has(transaction.producerId)) return false
-  return image.topicByName(topic.name) === undefined || transaction.startedMs <= deletedMs + DELETION_DELAY_MS
+  return visibleTopic(image, topic.name) === undefined || transaction.startedMs <= deletedMs + DELETION_DELAY_MS
 }
 
 export function isDeletedName(image: MetadataImage, name: string): boolean {
-  return image.retained.named(name).length > 0 && image.topicByName(name) === undefined
+  return image.retained.named(name).length > 0 && visibleTopic(image, name) === undefined
 }
 
-/** Whether a marker of the transaction may have missed a retained topic. */
+/** Whether a marker of the transaction may have missed a retained topic, or one whose restore has just ended. */
 export function hasDeletedTopic(image: MetadataImage, transaction: Transaction): boolean {
-  if (image.retained.size === 0) return false
-  return (
-    [...transaction.partitions.keys()].some(name => isDeletedName(image, name)) ||
-    outcomeRecords(image, transaction).length > 0
-  )
+  for (const name of transaction.partitions.keys())
+    if (isDeletedName(image, name) || isHidden(image.topicByName(name))) return true
+  return image.retained.size > 0 && outcomeRecords(image, transaction).length > 0
 }
 
 function outcomeRecords(image: MetadataImage, transaction: Transaction): MetadataRecord[] {

@@ -22,7 +22,15 @@ import {
   type OpenTransactionPartitions,
   producerPartitionKey
 } from './hanging.ts'
-import { hasDeletedTopic, haveLeadersClosed, isDeletedName, isInterrupted, storeOutcome } from './interrupted.ts'
+import {
+  hasDeletedTopic,
+  haveLeadersClosed,
+  isDeletedName,
+  isInterrupted,
+  storeOutcome,
+  topicKeysOf,
+  visibleTopic
+} from './interrupted.ts'
 import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
@@ -70,7 +78,7 @@ export class Transactions {
       ...options,
       offsets: groups.runtime,
       topicIdOf({ topic, index }) {
-        const { id, partitions: images = [] } = controller.image.topicByName(topic) ?? {}
+        const { id, partitions: images = [] } = visibleTopic(controller.image, topic) ?? {}
         return index < images.length ? id : undefined
       },
       others,
@@ -234,17 +242,18 @@ export class Transactions {
     // A coordinator with a later epoch, even on this broker, rewrites the markers and completes the transaction.
     const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
     const { image } = this.#options.controller
-    let version: number
+    let topicKeys: ReadonlySet<string>
+    const isNew = (key: string): boolean => !topicKeys.has(key)
     do {
-      version = image.retained.version
+      topicKeys = new Set(topicKeysOf(image, transaction))
       await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
       while (hasDeletedTopic(image, transaction) && isCurrent()) {
         const isClosed = await haveLeadersClosed(this.#options, transaction)
         if (isClosed && (await storeOutcome(this.#options.controller, transaction, isCurrent))) break
         await this.markers.pause()
       }
-      // A topic that was skipped as deleted may have been undeleted, and then needs its markers.
-    } while (version !== image.retained.version && isCurrent())
+      // A topic that was skipped may have been undeleted or restored meanwhile, and then needs its markers.
+    } while (topicKeysOf(image, transaction).some(isNew) && isCurrent())
     while (isCurrent() && !(await this.#tryComplete(transaction))) await this.markers.pause()
   }
 

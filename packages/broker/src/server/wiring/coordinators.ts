@@ -43,6 +43,7 @@ export function createCoordinators(
     clock,
     others: peers,
     pendingLeadership: (topic, index) => pendingLeadership(context, topic, index),
+    isUpToDate: () => peers.isUpToDate(),
     patterns: new LazyPatterns(),
     groupProbe: bindGroups({ metrics, log, timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),

@@ -18,8 +18,6 @@ interface OrphanedOffset {
   readonly partition: number
   /** The committed or pending offset to delete. A later commit belongs to a recreated topic, and is kept. */
   readonly committed: CommittedOffset | OffsetRecord
-  /** The offset of a retained topic is deleted only if the topic is purged before RetainedOffsets has moved it. */
-  readonly topicState: ReturnType<RetainedOffsets['watchOwner']>
 }
 
 /**
@@ -38,20 +36,20 @@ export class OrphanedOffsets {
     this.#timers = timers
   }
 
+  /** Leaves the offsets of retained topics to `retained`. */
   topicsDeleted(topics: ReadonlySet<string>, retained: RetainedOffsets): GroupResult {
     for (const groupId of this.#store.groupIds()) {
       for (const [topic, partitions] of this.#store.of(groupId)) {
         if (!topics.has(topic)) continue
         for (const [partition, committed] of partitions) {
-          const topicState = retained.watchOwner(topic, committed.topicId)
-          this.#orphans.push({ groupId, topic, partition, committed, topicState })
+          if (!retained.isKept(topic, committed.topicId)) this.#orphans.push({ groupId, topic, partition, committed })
         }
       }
     }
     for (const record of this.#pendingOffsets.pendingRecords()) {
       const { groupId, topic, partition } = record
-      const topicState = retained.watchOwner(topic, record.value?.topicId)
-      if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record, topicState })
+      if (topics.has(topic) && !retained.isKept(topic, record.value?.topicId))
+        this.#orphans.push({ groupId, topic, partition, committed: record })
     }
     return this.#writeTombstones()
   }
@@ -62,16 +60,16 @@ export class OrphanedOffsets {
       this.#orphans.length === 0 ? [] : this.#pendingOffsets.pendingRecords()
     )
     this.#orphans = this.#orphans.filter(
-      ({ groupId, topic, partition, committed, topicState }) =>
-        topicState() !== 'undeleted' &&
-        (this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed))
+      ({ groupId, topic, partition, committed }) =>
+        this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed)
     )
     if (this.#orphans.length === 0) return nothing()
     const tombstones = new TombstoneBatch()
     const { records } = tombstones
-    const erased = this.#orphans.filter(({ topicState }) => topicState() === 'erased')
-    for (const { groupId, topic, partition } of erased) if (!tombstones.add(groupId, topic, partition)) break
-    this.#timers.set(SWEEP_TIMER_KEY, erased.length > records.length ? 0 : RETRY_MS, () => this.#writeTombstones())
+    for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
+    this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () =>
+      this.#writeTombstones()
+    )
     return { records, response: undefined }
   }
 }

@@ -64,17 +64,16 @@ export class RetainedOffsets {
     return name !== null && (name !== topic || isHiddenName(name))
   }
 
-  /** Returns a function that reports the current state of the deleted topic to which an offset belongs now. */
-  watchOwner(topic: string, topicId: string | undefined): () => 'retained' | 'undeleted' | 'erased' {
-    const ownerId = this.#ownerId(topic, topicId) ?? ''
-    return () =>
-      this.#image.retained.byId(ownerId) ? 'retained' : this.#image.topicById(ownerId) ? 'undeleted' : 'erased'
+  /** Whether the group has offsets under a hidden name. */
+  hasAny(groupId: string): boolean {
+    return this.#image.retained.size > 0 && [...this.#store.of(groupId).keys()].some(isHiddenName)
   }
 
   /** The group's offsets as clients see them, even before the moves are written. */
   visible(groupId: string): GroupOffsets {
     const stored = this.#store.of(groupId)
-    if (this.#isSettled && ![...stored.keys()].some(isHiddenName)) return stored
+    if (this.#isSettled)
+      return this.hasAny(groupId) ? new Map([...stored].filter(([topic]) => !isHiddenName(topic))) : stored
     const offsets = new Map<string, Map<number, CommittedOffset>>()
     for (const [topic, partitions] of stored) {
       for (const [partition, offset] of partitions) {
@@ -106,8 +105,31 @@ export class RetainedOffsets {
   /** Called when the shard is loaded, and when the metadata changes. */
   reconcile(): void {
     if (this.#isSettled) return
+    this.#rememberOwners()
     if (this.#misplaced().next().done === true) this.#settledVersion = this.#image.retained.version
     else this.#timers.set(TIMER_KEY, 0, () => this.#moveBatch())
+  }
+
+  /**
+   * Adds the topic id, in memory, to the offsets of retained topics. After a purge, the metadata no longer shows to which
+   * topic an offset without an id belongs, and a new topic of the same name would inherit it.
+   */
+  #rememberOwners(): void {
+    for (const groupId of this.#store.groupIds()) {
+      for (const [topic, partitions] of this.#store.of(groupId)) {
+        const topicId = isHiddenName(topic) ? undefined : this.#ownerId(topic)
+        if (topicId === undefined) continue
+        for (const [partition, offset] of partitions)
+          if (offset.topicId === undefined) this.#store.put(groupId, topic, partition, { ...offset, topicId })
+      }
+    }
+    this.#pending.update(record => {
+      const { topic, value } = record
+      const topicId = this.#ownerId(topic)
+      return value?.topicId === ZERO_UUID && topicId !== undefined
+        ? { ...record, value: { ...value, topicId } }
+        : record
+    })
   }
 
   #moveBatch(): GroupResult {
@@ -118,10 +140,11 @@ export class RetainedOffsets {
       const { groupId, topic, partition } = location
       isSettled = false
       const offset = this.#store.get(groupId, topic, partition)
-      // A tombstone would also discard the offset of an open transaction.
-      if (offset === undefined || this.#pending.has(groupId, topic, partition)) continue
-      records.push(...this.#moveRecords(location, offset, name))
-      characters += MOVE_CHARACTERS + 2 * groupId.length + offset.metadata.length
+      if (name === null) records.push(tombstone(groupId, topic, partition))
+      // The tombstone of a move would also discard the offset of an open transaction.
+      else if (offset === undefined || this.#pending.has(groupId, topic, partition)) continue
+      else records.push(...this.#moveRecords(location, offset, name))
+      characters += MOVE_CHARACTERS + 2 * groupId.length + (offset?.metadata.length ?? 0)
       if (characters >= BATCH_CHARACTERS_MAX) break
     }
     if (isSettled) this.#settledVersion = this.#image.retained.version
@@ -129,13 +152,7 @@ export class RetainedOffsets {
     return { records, response: undefined }
   }
 
-  #moveRecords(
-    { groupId, topic, partition }: Location,
-    committed: CommittedOffset,
-    name: string | null
-  ): GroupRecord[] {
-    const removal = tombstone(groupId, topic, partition)
-    if (name === null) return [removal]
+  #moveRecords({ groupId, topic, partition }: Location, committed: CommittedOffset, name: string): GroupRecord[] {
     const ownerId = this.#ownerId(topic, committed.topicId) as string
     // Every move passes through the hidden name, so that two topics can exchange their names.
     const target = isHiddenName(topic) ? name : HIDDEN_PREFIX + ownerId
@@ -145,15 +162,16 @@ export class RetainedOffsets {
     const { offset, leaderEpoch, metadata, commitMs: commitTimestamp, expireMs: expireTimestamp } = committed
     const topicId = this.idToStore(target, ownerId)
     const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }
-    return [{ kind: 'offset', groupId, topic: target, partition, value }, removal]
+    return [{ kind: 'offset', groupId, topic: target, partition, value }, tombstone(groupId, topic, partition)]
   }
 
   /** The committed and pending offsets that are not stored under their proper `name`. Default: those of all groups. */
   *#misplaced(groupIds?: readonly string[]): Generator<Location & { readonly name: string | null }> {
     for (const groupId of groupIds ?? this.#store.groupIds()) {
       for (const [topic, partitions] of this.#store.of(groupId)) {
+        const defaultName = this.#properName(topic, undefined)
         for (const [partition, { topicId }] of partitions) {
-          const name = this.#properName(topic, topicId)
+          const name = topicId === undefined ? defaultName : this.#properName(topic, topicId)
           if (name !== topic) yield { groupId, topic, partition, name }
         }
       }

@@ -1,0 +1,127 @@
+// How the group and transaction coordinators treat deleted topics, on whole simulated brokers.
+import { coordinatorOf } from '@streambus/client'
+import { beginTopicRestoreApi, OFFSETS_TOPIC, offsetFetchApi, txnOffsetCommitApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
+import { PartitionLedger } from '../../safety/ledger.ts'
+import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
+import { errorName, type TopicRef } from '../../safety/session.ts'
+import type { Machine } from './machine.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+const LIMIT = { timeout: 120_000 }
+const settings = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' }
+
+function create(cluster: SimCluster, name: string, replicas = cluster.ids): Promise<TopicRef> {
+  const staleIds = Array.from(cluster.image.retained.all(), ({ topic }) => topic.id)
+  return cluster.admin.createTopic({ name, assignment: [replicas] }, staleIds)
+}
+
+function coordinatorsOf(cluster: SimCluster): NonNullable<Machine['running']>['coordinators'] {
+  const { running } = cluster.machine(1)
+  if (running === null) throw new Error('broker 1 is not running')
+  return running.coordinators
+}
+
+async function openTransaction(cluster: SimCluster, topic: TopicRef): Promise<TransactionalProducer> {
+  const producer = new TransactionalProducer(cluster.session(), 'p', 1)
+  await producer.write(new PartitionLedger({ topic, index: 0 }, false), 1)
+  return producer
+}
+
+test('the deletion of another topic does not repeat the markers of a transaction', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const [topic, other] = [await create(cluster, 't'), await create(cluster, 'other')]
+    const producer = await openTransaction(cluster, topic)
+    // The marker for this topic stays pending while its only replica is down.
+    await producer.write(new PartitionLedger({ topic: await create(cluster, 'offline', [3]), index: 0 }, false), 1)
+    await cluster.stop('kill', 3)
+    await cluster.sleep(5_000)
+    await producer.end('commit')
+    await cluster.admin.deleteTopic(other)
+    cluster.start(3)
+    await cluster.healed()
+    await cluster.sleep(1_000)
+    expect((await cluster.read({ topic, index: 0 })).endOffset).toBe(2)
+  })
+)
+
+test('a transaction completes while its deleted topic is being restored from a backup', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const topic = await create(cluster, 't')
+    const producer = await openTransaction(cluster, topic)
+    await cluster.admin.deleteTopic(topic)
+    const request = { name: 't', restoreId: 'r', partitionCount: 1, replicationFactor: 1, configs: [] }
+    const connection = await cluster.session().client.any()
+    expect((await connection.send(beginTopicRestoreApi, { ...request, validateOnly: false })).errorCode).toBe(0)
+    await producer.end('commit')
+    await cluster.sleep(1_000)
+    expect([...coordinatorsOf(cluster).transactions.all()]).toMatchObject([{ state: 'CompleteCommit' }])
+  })
+)
+
+test('a single-replica coordinator that has missed the undeletion does not report a missing offset', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings: { ...settings, 'offsets.topic.replication.factor': '1' } }, async cluster => {
+    const session = cluster.session()
+    await offsetsOf(session, 'creates the offsets topic')
+    const coordinatorId = cluster.image.topicByName(OFFSETS_TOPIC)?.partitions[0]?.leader ?? -1
+    const otherId = (coordinatorId % 3) + 1
+    const topic = await create(cluster, 't', [otherId])
+    await cluster.produce({ topic, index: 0 }, ['old'])
+    await commitOffset(session, 'g', 't', 1)
+    await cluster.admin.deleteTopic(topic)
+    await cluster.sleep(500)
+    const connection = await coordinatorOf(session.client, 'g')
+    const fetchOffset = async (): Promise<number | string> => {
+      const request = { groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }], requireStable: false }
+      const { errorCode, topics } = await connection.send(offsetFetchApi, request, { version: 7 })
+      return topics[0]?.partitions[0]?.committedOffset ?? errorName(errorCode)
+    }
+    expect(await fetchOffset()).toBe(-1)
+    cluster.isolate(coordinatorId)
+    await cluster.sleep(15_000)
+    expect(await undelete(cluster.session(), topic, { allowIncomplete: true })).toBe('NONE')
+    expect(await fetchOffset()).toBe('COORDINATOR_LOAD_IN_PROGRESS')
+    cluster.reconnect()
+    await cluster.healed()
+    expect(await offsetsOf(session, 'g')).toEqual(['t=1'])
+  })
+)
+
+test('a re-created topic does not inherit a commit that was validated before the deletion', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const session = cluster.session()
+    const topic = await create(cluster, 't')
+    await offsetsOf(session, 'creates the offsets topic')
+    await cluster.admin.deleteTopic(topic)
+    await create(cluster, 't')
+    await cluster.sleep(100)
+    const caller = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
+    const commits = [{ topic: 't', topicId: topic.id, partition: 0, offset: 2, leaderEpoch: -1, metadata: null }]
+    const { coordinator } = coordinatorsOf(cluster).groups
+    const errors = await coordinator.commitOffsets('g', caller, { commits, retentionMs: -1 })
+    expect(await offsetsOf(session, 'g')).toEqual([])
+    expect(errors).toEqual(['UNKNOWN_TOPIC_OR_PARTITION'])
+  })
+)
+
+test.for(['before', 'after'])('a re-created topic inherits no offset after a purge %s a commit', LIMIT, order =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const session = cluster.session()
+    const topic = await create(cluster, 't')
+    await commitOffset(session, 'g', 't', 1)
+    const producer = await initProducerId(session, 'p')
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 2, committedMetadata: '' }] }]
+    const request = { transactionalId: 'p', groupId: 'g', ...producer, topics }
+    const response = await (await session.client.any()).send(txnOffsetCommitApi, request, { version: 5 })
+    expect(response.topics[0]?.partitions[0]?.errorCode).toBe(0)
+    await cluster.admin.deleteTopic(topic)
+    if (order === 'before') await purge(session, topic)
+    await coordinatorsOf(cluster).transactions.coordinator.endWithEpoch('p', producer, true)
+    if (order === 'after') await purge(session, topic)
+    await create(cluster, 't')
+    await cluster.sleep(2_000)
+    expect(await offsetsOf(session, 'g')).toEqual([])
+  })
+)
