@@ -111,8 +111,8 @@ export class RetainedOffsets {
   }
 
   /**
-   * Adds the topic id, in memory, to the offsets of retained topics. After a purge, the metadata no longer shows to which
-   * topic an offset without an id belongs, and a new topic of the same name would inherit it.
+   * Adds the topic id, in memory, to the offsets of retained topics. After a purge, the metadata no longer shows to
+   * which topic an offset without an id belongs, and a new topic of the same name would inherit it.
    */
   #rememberOwners(): void {
     for (const groupId of this.#store.groupIds()) {
