@@ -69,7 +69,7 @@ function describeError(error: unknown): ErrorReport {
 const HINTS: readonly (readonly [RegExp, string])[] = [
   [/^topic \S+ does not exist \(/, '`streambus topic list` lists the topics'],
   [/ does not exist \(GROUP_ID_NOT_FOUND\)/, '`streambus group list` lists the groups'],
-  [/\(TOPIC_ALREADY_EXISTS\)$/, '--if-not-exists ignores this error'],
+  [/(?<!\(--replace\) )\(TOPIC_ALREADY_EXISTS\)$/, '--if-not-exists ignores this error'],
   [
     /the batch is larger .*\(MESSAGE_TOO_LARGE\)/,
     "use a smaller --batch-bytes, or raise the topic's max.message.bytes"

@@ -166,6 +166,8 @@ export class MetadataState implements MetadataImage {
   records({ withRetained = false } = {}): MetadataRecord[] {
     const records: MetadataRecord[] = []
     const deletedTopicIds = [...this.#deletedTopicIds]
+    // A restored cluster must know of these deletions, or it would keep the topics' share group state forever.
+    if (!withRetained) for (const { topic } of this.retained.all()) deletedTopicIds.push(topic.id)
     const deletionFields = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
     if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deletionFields })
     const { protocolVersion: version, initialVersion } = this
