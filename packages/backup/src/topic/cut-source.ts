@@ -1,11 +1,8 @@
 // Reads single topics from a cut of the continuous backup, with one ranged request for each of their extents.
 import { assert } from '@streambus/base'
 import { type Extent, type ObjectStore, readExtent } from '@streambus/tiered-storage'
-import { cutName, requireCuts } from '../bucket/choose-cut.ts'
-import { FIRST_RESPONSE_WAIT_MS, retryingStore } from '../bucket/retrying-store.ts'
-import { type SavedCutOptions, savedCut } from '../bucket/saved-cut.ts'
 import { asCorruption } from '../bucket/store-access.ts'
-import { BackupUsageError, CorruptBackupError } from '../errors.ts'
+import { CorruptBackupError } from '../errors.ts'
 import { nameOfLog, type SavedCluster, type SavedLog } from '../restore/saved-cluster.ts'
 import { prefetch } from './prefetch.ts'
 import { clusterSource, type ReadCatalog, type SourceLog, type TopicSource } from './source.ts'
@@ -37,18 +34,4 @@ async function download(store: ObjectStore, log: SavedLog, extent: Extent): Prom
   throw new CorruptBackupError(
     `${nameOfLog(log)}, offsets ${extent.baseOffset} to ${extent.endOffset - 1}: ${result.message}`
   )
-}
-
-/** The name of the latest cut that has records of all the topics. The cuts taken after a topic's deletion lack it. */
-export async function latestCutWith(names: readonly string[], options: SavedCutOptions): Promise<string> {
-  const cuts = await requireCuts(retryingStore(options.store, options, FIRST_RESPONSE_WAIT_MS))
-  for (const at of cuts.map(cutName).reverse()) {
-    const saved = await savedCut({ ...options, at }).catch(async (error: unknown) => {
-      const hasExpired = !(await requireCuts(options.store)).some(cut => cutName(cut) === at)
-      if (!hasExpired) throw error
-    })
-    if (names.every(name => saved?.logs.some(({ topic, isExcluded }) => topic === name && !isExcluded))) return at
-  }
-  const problem = `none of the ${cuts.length} cuts in ${options.store.url} has ${names.join(' and ')}`
-  throw new BackupUsageError(`${problem}: check the name, and whether the topic was left out of the backup`)
 }

@@ -1,5 +1,5 @@
 // Finds the committed offsets of consumer groups and share groups in a backup's `__consumer_offsets`.
-import { OFFSETS_TOPIC } from '@streambus/protocol'
+import { OFFSETS_TOPIC, ZERO_UUID } from '@streambus/protocol'
 import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import { isControl, isTransactional, readProducerId, readRecords } from '@streambus/protocol/records'
 import { batchesOf, type SourceLog, type TopicSource } from './source.ts'
@@ -64,12 +64,14 @@ async function* effectiveCommits(log: SourceLog, namesById: ReadonlyMap<string, 
 function offsetIn(record: GroupRecord | null, namesById: ReadonlyMap<string, string>): SavedOffset | null {
   if (record?.kind === 'offset') {
     const { groupId, topic, partition, value } = record
+    // An offset with another topic id belongs to a deleted topic of the same name.
+    const isOfTopic = value !== null && (value.topicId === ZERO_UUID || namesById.get(value.topicId) === topic)
     return {
       groupId,
       isShareGroup: false,
       topic,
       partition,
-      offset: value?.offset ?? -1,
+      offset: isOfTopic ? value.offset : -1,
       metadata: value?.metadata ?? ''
     }
   }

@@ -70,8 +70,8 @@ export function clusterSource(
   return { point: cut?.name ?? createdAt, createdAt, catalog, logsOf }
 }
 
-export function excludedError(name: string): BackupUsageError {
-  return new BackupUsageError(`the records of topic ${name} were left out of the backup`)
+export function excludedError(name: string, remedy = ''): BackupUsageError {
+  return new BackupUsageError(`the records of topic ${name} were left out of the backup${remedy}`)
 }
 
 /** The size of the leading batches that lie entirely below `offset`. */

@@ -1,15 +1,17 @@
 import { ZERO_UUID } from '@streambus/protocol'
-import { encodeGroupRecord } from '@streambus/protocol/group-records'
+import { encodeWithTopicId } from '@streambus/protocol/group-records'
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { readGroupOffsets } from '../../src/topic/group-offsets.ts'
 
+const TOPIC_ID = Buffer.alloc(16, 1).toString('base64url')
+const DELETED_ID = Buffer.alloc(16, 2).toString('base64url')
 const PRODUCER = { producerId: 5, producerEpoch: 0 }
 
-function commit(offset: number | null, isTransactional = false, topic = 't'): Buffer {
-  const fields = { leaderEpoch: 3, metadata: '', commitTimestamp: 0, expireTimestamp: -1, topicId: ZERO_UUID }
+function commit(offset: number | null, isTransactional = false, topic = 't', topicId = ZERO_UUID): Buffer {
+  const fields = { leaderEpoch: 3, metadata: '', commitTimestamp: 0, expireTimestamp: -1, topicId }
   const value = offset === null ? null : { offset, ...fields }
-  const record = encodeGroupRecord({ kind: 'offset', groupId: 'g', topic, partition: 0, value })
+  const record = encodeWithTopicId({ kind: 'offset', groupId: 'g', topic, partition: 0, value })
   return new RecordBatchBuilder()
     .append({ ...record, timestamp: 0 })
     .build(isTransactional ? { ...PRODUCER, baseSequence: 0, isTransactional } : {})
@@ -21,6 +23,9 @@ function marker(isCommit: boolean): Buffer {
 
 test.each<[string, Buffer[], number[], number[]]>([
   ['a commit in another topic', [commit(1), commit(2, false, 'other')], [], [1]],
+  ['a commit with the topic id', [commit(1, false, 't', TOPIC_ID)], [], [1]],
+  ['a commit in a deleted topic of the same name', [commit(1, false, 't', DELETED_ID)], [], []],
+  ["the move of a deleted topic's offset", [commit(1), commit(2, false, `deleted:${DELETED_ID}`)], [], [1]],
   ['a tombstone', [commit(1), commit(null)], [], []],
   ['a committed transaction', [commit(1), commit(2, true), marker(true)], [], [2]],
   ['an aborted transaction', [commit(1), commit(2, true), marker(false), marker(true)], [], [1]],
@@ -33,6 +38,6 @@ test.each<[string, Buffer[], number[], number[]]>([
     yield Buffer.concat(batches)
   }
   const log = { startOffset: 0, endOffset: batches.length, bytes: 0, unmarkedProducerIds, read }
-  const offsets = await readGroupOffsets({ logsOf: async () => [log] }, new Map([['id', 't']]))
+  const offsets = await readGroupOffsets({ logsOf: async () => [log] }, new Map([[TOPIC_ID, 't']]))
   expect(offsets.map(({ offset }) => offset)).toEqual(expected)
 })
