@@ -30,6 +30,7 @@ export function appendBatchesHandler({
     const writeError = validateWrite(leader, expectedOffset)
     if (writeError !== null) return reject(writeError)
     try {
+      // The batches are a view of the connection's buffer, so no `await` may precede this call.
       leader.appendImported(request.batches)
       if (request.endTransactions) leader.endImportedTransactions(request.committedProducerIds, request.markerTimestamp)
       const endOffset = leader.replica.log.logEndOffset

@@ -19,6 +19,10 @@ export function withoutHiddenTopics(image: MetadataImage): MetadataImage {
     return 'topicId' in record && isHidden(image.topicById(record.topicId))
   }
   return withOverrides(image, {
+    // Metadata reads this for every topic, which is too often to go through the Proxy.
+    get brokers() {
+      return image.brokers
+    },
     topicByName: name => unlessHidden(image.topicByName(name)),
     topicById: id => unlessHidden(image.topicById(id)),
     topics: () => [...image.topics()].filter(topic => !isHidden(topic)),
@@ -26,13 +30,16 @@ export function withoutHiddenTopics(image: MetadataImage): MetadataImage {
   })
 }
 
-/** Unlike an object spread, keeps the getters, methods and later changes of `target`. */
+/**
+ * Unlike an object spread, keeps the getters, methods and later changes of `target`. Returns `overrides` with a Proxy
+ * of `target` as its prototype, so only the inherited members pay for the Proxy.
+ */
 export function withOverrides<T extends object>(target: T, overrides: Partial<T>): T {
-  return new Proxy(target, {
+  const prototype = new Proxy(target, {
     get(_, key): unknown {
-      if (Object.hasOwn(overrides, key)) return Reflect.get(overrides, key)
       const value: unknown = Reflect.get(target, key)
       return typeof value === 'function' ? value.bind(target) : value
     }
   })
+  return Object.setPrototypeOf(overrides, prototype) as T
 }

@@ -4,12 +4,12 @@ import {
   api,
   array,
   boolean,
-  bytes,
   fields,
   int16,
   int32,
   int64,
   message,
+  records,
   responseTo,
   string,
   uuid
@@ -84,7 +84,7 @@ const appendRequest = message({
     boolean('endTransactions', { fallback: false }),
     int64('markerTimestamp', { fallback: -1 }),
     array('committedProducerIds', 'int64'),
-    bytes('batches')
+    records('batches')
   ]
 })
 
