@@ -74,7 +74,9 @@ export function listTopicRestoresHandler({
 }: Services<'image' | 'isUpToDate'>): HandlerOf<typeof listTopicRestoresApi> {
   const empty = { clusterId: '', brokerCount: 0, topics: [] }
   return handler(listTopicRestoresApi, async (_, { access }) => {
-    if (!mayRestore(access)) return { ...RESTORE_DENIED, ...empty }
+    // Describe is enough for `doctor`, as it is for DescribeLogDirs, which also names all topics.
+    if (!access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME) && !mayRestore(access))
+      return { ...RESTORE_DENIED, ...empty }
     if ((await isUpToDate?.()) === false) return { ...NO_CONTROLLER, ...empty }
     const topics = hiddenTopics(image).map(({ name, id: topicId, restoreId = '', partitions }) => {
       return { name, topicId, restoreId, leaderIds: partitions.map(({ leader }) => leader) }
