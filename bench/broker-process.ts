@@ -145,7 +145,9 @@ async function becomesReady(child: ChildProcess, address: Address): Promise<void
   throw new Error(`the broker was not ready after ${READY_MS_MAX} ms`)
 }
 
-export function cpuMsOf(pid: number): number {
+/** The CPU time of a process, or of its child processes that have exited. */
+export function cpuMsOf(pid: number, scope: 'self' | 'children' = 'self'): number {
   const fields = fs.readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
-  return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
+  const [userTicks, systemTicks] = fields.slice(scope === 'self' ? 11 : 13)
+  return (Number(userTicks) + Number(systemTicks)) * MS_PER_TICK
 }

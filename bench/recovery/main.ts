@@ -8,8 +8,10 @@ import { openStore } from '@streambus/tiered-storage/open'
 import type { ClusterClient } from '@streambus/wire-client'
 import { startMinio } from '../../tests/remote/minio.ts'
 import { eventually } from '../../tools/wait.ts'
+import { cpuMsOf } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, record, table } from '../figures.ts'
+import { descendantCpuSeconds } from '../overhead/cpu-time.ts'
 import { type SecureCluster, withSecureCluster } from './secure-cluster.ts'
 
 const HELP = `usage: npm run bench recovery -- [options]
@@ -17,7 +19,8 @@ const HELP = `usage: npm run bench recovery -- [options]
 Starts MinIO and five brokers with --secure, and backs up a topic with six partitions. Times \`topic restore\` of
 it against a plain download of the packs, one after the other, and then \`topic undelete\`. Times include the CLI's
 startup. Meanwhile a client writes and reads another topic, and counts every error, also those that it retries.
-Needs MinIO (see docs/TIERED-STORAGE.md), the ports 21092 to 21493, and free disk of seven times the topic's size.
+Also prints the CPU time of the processes during each download and restore, to show whether the machine is the limit.
+Needs Linux, MinIO (see docs/TIERED-STORAGE.md), the ports 21092 to 21493, and seven times the topic's size on disk.
 
   --megabytes N  the topic's size (default 1000)
   --quick        50 MB: a smoke test`
@@ -91,11 +94,22 @@ async function useOtherTopic(client: ClusterClient, signal: AbortSignal, note: N
 }
 
 async function measure(
-  { cli, client: options }: SecureCluster,
-  store: ObjectStore,
+  { cli, client: options, pid }: SecureCluster,
+  { store, minioPid }: { readonly store: ObjectStore; readonly minioPid: number },
   records: number,
   note: Note
 ): Promise<void> {
+  const cpuMeters = Object.entries({
+    CLI: () => cpuMsOf(process.pid, 'children') / 1000,
+    brokers: () => descendantCpuSeconds(pid),
+    MinIO: () => cpuMsOf(minioPid) / 1000,
+    benchmark: () => cpuMsOf(process.pid) / 1000
+  })
+  const noteRate = async (name: string, system: string, run: () => Promise<number>): Promise<void> => {
+    const starts = cpuMeters.map(([subject, read]) => ({ subject, read, seconds: read() }))
+    note(name, system, 'MB/s', await run())
+    for (const { subject, read, seconds } of starts) note(`${name}, ${system}`, subject, 'CPU s', read() - seconds)
+  }
   await cli(`topic create orders -p ${PARTITIONS.length} -r 1`)
   await cli(`topic create other -p ${PARTITIONS.length} -r 3`)
   await withClient(options, client => fill(client, records))
@@ -103,12 +117,17 @@ async function measure(
   const stop = new AbortController()
   const otherClient = withClient(options, client => useOtherTopic(client, stop.signal, note))
   await withClient(options, async client => {
+    const dryRun = `topic restore orders --from ${store.url} --as copy --dry-run`
+    // The first run fills the compile cache. The second shows the part of a restore's time that is not copying.
+    await cli(dryRun)
+    note('topic restore --dry-run', 'CLI', 's', await secondsOf(() => cli(dryRun)))
     for (const factor of [1, 3]) {
       const name = `replication factor ${factor}`
-      note(name, BASELINE, 'MB/s', await downloadRate(store))
+      await noteRate(name, BASELINE, () => downloadRate(store))
       // The backup of the first copy would compete with the second restore.
       const restore = `topic restore orders --from ${store.url} --as copy-${factor} -r ${factor} -c streambus.backup.enable=false`
-      note(name, 'topic restore', 'MB/s', (records * RECORD_BYTES) / MB / (await secondsOf(() => cli(restore))))
+      const megabytes = (records * RECORD_BYTES) / MB
+      await noteRate(name, 'topic restore', async () => megabytes / (await secondsOf(() => cli(restore))))
       await requireRecords(client, `copy-${factor}`, records)
     }
     note('topic delete', 'CLI', 's', await secondsOf(() => cli('topic delete copy-3')))
@@ -126,7 +145,7 @@ await runBench(HELP, readOptions, async ({ records }) => {
   const figures: Figures = new Map()
   const note: Note = (name, system, unit, sample) => record(figures, { name, system, unit }, sample)
   try {
-    await withSecureCluster(store.url, cluster => measure(cluster, store, records, note))
+    await withSecureCluster(store.url, cluster => measure(cluster, { store, minioPid: minio.pid }, records, note))
   } finally {
     store.close()
     await minio.stop()

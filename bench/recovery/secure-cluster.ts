@@ -7,11 +7,14 @@ import { promisify } from 'node:util'
 import type { ClientOptions } from '@streambus/client'
 import { temporaryDirectory } from '../temporary-directory.ts'
 
-const MAIN = fileURLToPath(new URL('../../packages/cli/src/main.ts', import.meta.url))
+/** The entry point that users run, which enables Node's compile cache. */
+const MAIN = fileURLToPath(new URL('../../packages/cli/bin/streambus.js', import.meta.url))
 /** The other brokers' ports follow in steps of 100. */
 const ADDRESS = '127.0.0.1:21092'
 
 export interface SecureCluster {
+  /** The parent process of the brokers. */
+  readonly pid: number
   readonly client: ClientOptions
   /** Runs a `streambus` command as the admin, in a new process. Resolves with its output. */
   readonly cli: (line: string) => Promise<string>
@@ -44,6 +47,7 @@ export async function withSecureCluster(
     const login = { mechanism: 'SCRAM-SHA-512', username: 'admin', password } as const
     const connection = ['-b', ADDRESS, '--command-config', `${secure}/admin.properties`]
     await use({
+      pid: brokers.pid as number,
       client: { bootstrap: ADDRESS, clientId: 'bench', security: { tls, login } },
       cli: async line => (await promisify(execFile)(process.execPath, [MAIN, ...connection, ...line.split(' ')])).stdout
     })

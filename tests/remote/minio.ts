@@ -18,6 +18,7 @@ const MISSING =
   'MinIO was not found. Put `minio` on PATH or name it in STREAMBUS_MINIO. To install it: `micromamba create -p /tmp/minio -c conda-forge minio-server`, then STREAMBUS_MINIO=/tmp/minio/bin/minio'
 
 export interface Minio {
+  readonly pid: number
   /** http://127.0.0.1:port */
   readonly endpoint: string
   /** The variables that a client of the store needs. */
@@ -79,6 +80,7 @@ export async function startMinio({ port, parent = os.tmpdir(), region }: MinioOp
     throw error
   }
   return {
+    pid: server.pid as number,
     endpoint: `http://${host}`,
     env: {
       AWS_ACCESS_KEY_ID: credentials.accessKeyId,
