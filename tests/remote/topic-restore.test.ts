@@ -1,15 +1,29 @@
 // `streambus topic restore` with real brokers, from each kind of backup.
 import fs from 'node:fs'
-import { alterShareOffsets, fetchShareOffsets, withClient } from '@streambus/client'
+import { pathToFileURL } from 'node:url'
+import {
+  alterShareOffsets,
+  commitOffsets,
+  fetchCommitted,
+  fetchShareOffsets,
+  readPartition,
+  TransactionalProducer,
+  withClient
+} from '@streambus/client'
 import { startBroker } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { cli, expectAtomic, run, Transfers } from './parts.ts'
 import { testStore } from './test-store.ts'
 import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
 
-async function start(url = '') {
-  const root = place()
-  const config = { ...QUICK_TIERING, 'remote.backup.interval.ms': 300, 'remote.storage.url': url }
+async function start(url = '', root = place()) {
+  const config = {
+    ...QUICK_TIERING,
+    'remote.backup.interval.ms': 300,
+    'remote.storage.url': url,
+    'delete.topic.retention.ms': 3_600_000,
+    'audit.log.path': `${root}/audit.log`
+  }
   const broker = await startBroker({ dataDir: `${root}/data`, config })
   onTestFinished(() => broker.kill())
   const { bootstrap } = broker
@@ -97,8 +111,91 @@ test('a deleted topic comes back from the last cut that has it, or from a chosen
   expect(description).not.toContain('max.message.bytes')
 })
 
+test('a re-created or excluded topic requires --at, and group offsets stay apart from those of deleted topics', async () => {
+  const { url } = await testStore()
+  const { root, broker, bootstrap, command, failure } = await start(url)
+  const options = { bootstrap, clientId: 'test' }
+  const commit = (offset: number) =>
+    withClient(options, client => commitOffsets(client, 'g', [{ topic: 't', partition: 0, offset }]))
+  await command('produce t', 'one\ntwo\nthree\n')
+  await commit(2)
+  await nextCut(url)
+  await command('topic delete t')
+  await nextCut(url)
+  await command('produce t', 'new\n')
+  await commit(1)
+  const laterCut = await nextCut(url)
+  const restore = `topic restore t --from ${url} --all-groups`
+  const rejection = await failure(`${restore} --as later`)
+  expect(rejection).toMatch(/^2 .*created again/)
+  await command(`${restore} --as later --at ${laterCut}`)
+  const [{ id }] = JSON.parse(await command('topic list-deleted --json'))
+  await command('topic delete t')
+  await command(`topic purge t --id=${id} --yes`)
+  await command(`${restore} --at ${/cut-\S+/.exec(rejection)?.[0]}`)
+  await command('topic undelete t --as undeleted')
+  expect(await command('consume t')).toBe('one\ntwo\nthree\n')
+  const [group] = await withClient(options, client => fetchCommitted(client, ['g']))
+  expect(group?.offsets.map(({ topic, offset }) => `${topic} ${offset}`).sort()).toEqual([
+    'later 1',
+    't 2',
+    'undeleted 1'
+  ])
+  await nextCut(url)
+  await command('config set topic later streambus.backup.enable=false')
+  await nextCut(url)
+  expect(await failure(`topic restore later --from ${url} --as stale`)).toMatch(/^2 .*left out of the backup.*--at/)
+  await broker.stop()
+  const audit = fs
+    .readFileSync(`${root}/audit.log`, 'utf8')
+    .replace(/^.*validate_only.*$/gm, '')
+    .match(/topic t: restore \w+|offsets restored in topic t/g)
+  expect(audit).toEqual(['topic t: restore begun', 'offsets restored in topic t', 'topic t: restore completed'])
+})
+
+test('a restored topic is restored again, although two of its producers then have the same id', async () => {
+  let backup = ''
+  for (const [generation, expected] of ['', '0', '0,1', '0,1,2'].entries()) {
+    const { root, bootstrap, command } = await start()
+    await command(generation === 0 ? 'topic create t' : `topic restore t --from ${backup}`)
+    await withClient({ bootstrap, clientId: 'test' }, async client => {
+      const producer = await TransactionalProducer.open(client, 'x', 600_000)
+      const send = (value: string) =>
+        producer.send('t', 0, [{ key: null, value: Buffer.from(value), timestamp: Date.now() }])
+      const records = await readPartition(client, { topic: 't', partition: 0, offset: 0, isCommitted: true })
+      expect(records.map(({ value }) => String(value)).join()).toBe(expected)
+      await send(`${generation}`)
+      await producer.commit()
+      await send('open')
+    })
+    backup = `${root}/backup`
+    await command(`backup ${backup}${generation === 1 ? ' --cluster' : ''}`)
+  }
+})
+
+test('a cut of a restored cluster has segments in the prefix of the original cluster', async () => {
+  const [newStore, root] = [await testStore(), place()]
+  const oldStore = { url: pathToFileURL(`${root}/store`).href }
+  fs.mkdirSync(`${root}/store`)
+  const original = await start(oldStore.url)
+  const history = await writeHistory(original.bootstrap)
+  await untilTiered(`${original.root}/data/history-0`)
+  await nextCut(oldStore.url)
+  await original.broker.stop()
+  await cli(['restore', oldStore.url, '--log-dirs', `${root}/data`])
+  // Keep the restored cluster from copying the segments to its own prefix.
+  fs.renameSync(`${root}/store`, `${root}/away`)
+  const restored = await start(newStore.url, root)
+  await nextCut(newStore.url)
+  await restored.broker.stop()
+  fs.renameSync(`${root}/away`, `${root}/store`)
+  const { command } = await start()
+  await command(`topic restore history --from ${newStore.url} -c remote.storage.enable=false`)
+  expect(await command('consume history')).toBe(history)
+})
+
 test('after a corrupt file, all topics stay hidden until the restore is resumed or cancelled', async () => {
-  const { root, command, failure } = await start()
+  const { root, broker, bootstrap, command, failure } = await start()
   for (const name of ['a', 'b']) await command(`produce ${name}`, `${name}\n`)
   await command(`backup --cluster ${root}/backup`)
   await command('topic delete a b')
@@ -111,6 +208,10 @@ test('after a corrupt file, all topics stay hidden until the restore is resumed 
   expect(JSON.parse(await command('topic list --json'))).toEqual([])
   expect(JSON.parse(await command('topic restores --json'))).toMatchObject([{ name: 'a' }, { name: 'b' }])
   expect(await failure('topic create a')).toContain('is being restored')
+  expect(await failure('topic undelete a')).toContain('is being restored')
+  expect((await run(['doctor', '-b', bootstrap, '--admin', broker.adminUrl])).stdout.toString()).toContain(
+    'restores --cancel a'
+  )
   await command(`backup ${root}/files`)
   await cli(['restore', `${root}/files`, '--log-dirs', `${root}/copy`])
   const copy = await startBroker({ dataDir: `${root}/copy` })

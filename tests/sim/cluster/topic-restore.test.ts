@@ -1,5 +1,11 @@
 // Topic restores into simulated clusters: what clients, groups and backups see of a hidden topic, and rare failovers.
-import { coordinatorOf, fetchCommitted, TransactionalProducer } from '@streambus/client'
+import {
+  commitOffsets,
+  coordinatorOf,
+  fetchCommitted,
+  fetchShareOffsets,
+  TransactionalProducer
+} from '@streambus/client'
 import * as protocol from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName, type PartitionRef, retrying } from '../../safety/session.ts'
@@ -49,7 +55,8 @@ async function startRestore(
     names: ['t'],
     replicationFactor
   })
-  const offsets = [{ groupId: 'g', isShareGroup: false, topic: 't', partition: 0, offset: 12, metadata: '' }]
+  const offset = { groupId: 'g', isShareGroup: false, topic: 't', partition: 0, offset: 12, metadata: '' }
+  const offsets = [offset, { ...offset, groupId: 'jobs', isShareGroup: true }]
   const result = restoreTopics(
     plans.map(plan => ({ ...plan, offsets })),
     target,
@@ -192,6 +199,51 @@ test('a transaction in the deleted topic ends during the restore, and its produc
     })
   }))
 
+test('the offsets of an active share group and a consumer group outlast a restart beside the deleted topic', () =>
+  withSimCluster({ brokers: 5, settings: SETTINGS }, async cluster => {
+    const session = cluster.session()
+    const { client } = session
+    const deleted = await createPartition(cluster, 't', [1])
+    await retrying(session, () => commitOffsets(client, 'g', [{ topic: 't', partition: 0, offset: 99 }]))
+    const member = { groupId: 'jobs', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
+    const join = async () => (await coordinatorOf(client, 'jobs')).send(protocol.shareGroupHeartbeatApi, member)
+    expect((await join()).errorCode).toBe(0)
+    await cluster.admin.deleteTopic(deleted.topic)
+    const { topic, finish } = await startRestore(cluster, savedLog())
+    expect((await join()).assignment?.topicPartitions).toEqual([])
+    await finish()
+    await cluster.sleep(2_000)
+    expect((await join()).assignment?.topicPartitions).toMatchObject([{ topicId: topic.id }])
+    await cluster.stop('power', ...cluster.ids)
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    expect(cluster.image.retained.named('t')).toHaveLength(1)
+    expect(await retrying(session, () => fetchCommitted(client, ['g']))).toMatchObject([
+      { offsets: [{ topic: 't', offset: 12 }] }
+    ])
+    expect(await fetchShareOffsets(client, ['jobs'])).toContainEqual(
+      expect.objectContaining({ partition: 0, startOffset: 12 })
+    )
+  }))
+
+test('a produce quota slows a restore down, and the restore completes although requests time out', () =>
+  withSimCluster({ brokers: 1, settings: SETTINGS }, async cluster => {
+    const target = targetOf(cluster)
+    const { client } = target
+    const entity = [{ entityType: 'client-id', entityName: 'restore' }]
+    const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 100, remove: false }] }]
+    await (await client.any()).send(protocol.alterClientQuotasApi, { entries, validateOnly: false })
+    const log = savedLog()
+    const startMs = client.clock.monotonicMs()
+    await restoreTopics(
+      await planTopicRestore(sourceOf('t', [log, log, log]), target, { names: ['t'] }),
+      target,
+      () => {}
+    )
+    expect(client.clock.monotonicMs() - startMs).toBeGreaterThan(((2 * log.bytes) / 100) * 1_000)
+    await expectRestored(cluster, { topic: { name: 't', id: cluster.image.topicByName('t')?.id ?? '' }, index: 2 }, log)
+  }))
+
 test('a finished partition that loses its records before the publication is sent again', () =>
   withSimCluster({ brokers: 5, settings: SETTINGS }, async cluster => {
     const log = savedLog()
@@ -226,6 +278,8 @@ test('a cancellation frees the name, and ends the restore', () =>
     await expect(planTopicRestore(sourceOf('t', [log]), target, { names: ['t'] })).rejects.toThrow(
       'restores --cancel t'
     )
+    const leave = await (await target.client.any()).send(protocol.unregisterBrokerApi, { brokerId: 1 })
+    expect(leave.errorMessage).toContain('cancel the restore of t')
     await target.cancel('t')
     const created = await createPartition(cluster, 't', [1])
     await expect(finish()).rejects.toThrow('cancelled')
@@ -271,7 +325,7 @@ test('a cluster below metadata.version 29 rejects a restore, with the remedy', (
 })
 
 test('random seeds restore topics through crashes', () => {
-  const summary = runSimulation('--scenario', 'safety', '--only', 'topic-restore,consumers', '--seeds', '6')
+  const summary = runSimulation('--scenario', 'safety', '--only', 'topic-restore,undelete,consumers', '--seeds', '6')
   expect(summary).toContain(' 0 with a violation')
   expect(summary).toContain('restored topics')
 })

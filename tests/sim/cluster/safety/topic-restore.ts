@@ -1,6 +1,6 @@
 // The feature `topic-restore`: restores a random backup while brokers and the restoring process crash, a second process
 // runs the same restore or cancels it, and a client creates a topic with the same name.
-import { fetchCommitted } from '@streambus/client'
+import { commitOffsets, fetchCommitted } from '@streambus/client'
 import { createTopicsApi, OFFSETS_TOPIC } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { BrokerError, WireError } from '@streambus/wire-client'
@@ -81,6 +81,7 @@ class SimulatedRestore {
   async #play(): Promise<void> {
     const { cluster, count } = this.#scene
     const rivals = [() => this.#restore(false), () => this.#cancel(), () => this.#createSameName(), () => this.#probe()]
+    if (this.#random.chance(0.5)) await this.#deletePredecessor()
     for (let faultsLeft = this.#random.between(0, 3); ; faultsLeft--) {
       const rival = faultsLeft > 0 ? this.#random.pick(rivals) : () => this.#probe()
       await Promise.all([this.#restore(faultsLeft > 0 && this.#random.chance(0.6)), this.#pause().then(rival)])
@@ -93,6 +94,17 @@ class SimulatedRestore {
     }
     count('restored topics')
     this.isDone = true
+  }
+
+  /** The usual case: the name belonged to a topic with group offsets, which may still be retained for an undelete. */
+  async #deletePredecessor(): Promise<void> {
+    await this.#createSameName()
+    const topic = this.#topic
+    if (topic === undefined) return
+    const offsets = [{ topic: this.#name, partition: 0, offset: 99 }]
+    if (this.#hasGroup) await retrying(this.#client, () => commitOffsets(this.#client.client, GROUP, offsets))
+    await this.#scene.cluster.admin.deleteTopic(topic)
+    this.#scene.count('restore a deleted topic')
   }
 
   /** Runs the restore in a process of its own. */
