@@ -16,7 +16,7 @@ const PERF_EVENTS = ['raw_syscalls:sys_enter', 'syscalls:sys_enter_fsync', 'sysc
 
 export function cpuMeter({ pids }: System): Meter {
   return async () => {
-    const cpuMs = increaseOf(() => sum(pids.map(cpuMsOf)))
+    const cpuMs = increaseOf(() => sum(pids.map(pid => cpuMsOf(pid))))
     return async () => ({ 'CPU µs': (await cpuMs()) * 1000 })
   }
 }
