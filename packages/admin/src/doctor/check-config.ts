@@ -116,10 +116,16 @@ export function checkTopics({ metadata }: DoctorFacts): Finding[] {
   const topics = metadata?.value?.topics
   if (topics === undefined) return [skipped(TOPICS_CHECK, 'metadata is unavailable')]
   if (topics.error !== null) return [skipped(TOPICS_CHECK, `DescribeConfigs failed: ${topics.error.message}`)]
-  const findings = topics.value.flatMap(checkTopic)
+  const restoringTopics = metadata?.value?.restoringTopics ?? []
+  const findings = [...topics.value.flatMap(checkTopic), ...restoringTopics.map(unfinishedRestore)]
   return findings.length > 0
     ? findings
     : [ok(TOPICS_CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
+}
+
+function unfinishedRestore(name: string): Finding {
+  const remedy = `if the restore has stopped, repeat it, or run \`streambus topic restores --cancel ${name}\``
+  return warning(TOPICS_CHECK, `${name}: its restore is unfinished, so it is hidden from clients`, remedy)
 }
 
 function checkTopic({ name, replicas, settings }: TopicFacts): Finding[] {

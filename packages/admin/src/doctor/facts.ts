@@ -36,6 +36,8 @@ export interface ClusterFacts {
   readonly partitions: readonly PartitionFacts[]
   /** Non-internal topics with setting overrides. */
   readonly topics: Attempt<readonly TopicFacts[]>
+  /** The hidden topics of unfinished restores. Undefined if the broker did not list them. */
+  readonly restoringTopics?: readonly string[] | undefined
 }
 
 export interface TopicFacts {

@@ -2,7 +2,13 @@
 import tls from 'node:tls'
 import type { Clock } from '@streambus/base'
 import { check } from '@streambus/client'
-import { describeConfigsApi, describeLogDirsApi, errorByCode, metadataApi } from '@streambus/protocol'
+import {
+  describeConfigsApi,
+  describeLogDirsApi,
+  errorByCode,
+  listTopicRestoresApi,
+  metadataApi
+} from '@streambus/protocol'
 import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
 import { readFencedBrokers } from '../cluster/cluster-state.ts'
 import { ConfigResourceType, isOverride } from '../requests/configs.ts'
@@ -31,6 +37,8 @@ const CLIENT_ID = 'streambus-doctor'
 const BROKERS_MAX = 100
 /** Settings are read for at most this many topics. */
 const TOPICS_MAX = 1_000
+/** ListTopicRestores waits for the metadata quorum, which may be down. */
+const RESTORES_LIMIT_MS = 1_000
 /** The topic settings that are checked. */
 const TOPIC_SETTINGS = ['flush.policy', 'min.insync.replicas', 'retention.ms', 'retention.bytes', 'cleanup.policy']
 /** Failures that suggest another protocol on the port. */
@@ -107,6 +115,7 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
       clock,
       limitMs
     }),
+    restoringTopics: await restoringTopicsOf(connection, clock, Math.min(limitMs, RESTORES_LIMIT_MS)),
     brokers: brokers.map(({ nodeId, host, port }) => {
       return { id: nodeId, address: { host, port }, isFenced: fencedIds.value?.includes(nodeId) === true }
     }),
@@ -119,6 +128,14 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
       }))
     )
   }
+}
+
+async function restoringTopicsOf(connection: Connection, clock: Clock, limitMs: number): Promise<string[] | undefined> {
+  const { value } = await attempt('ListTopicRestores', () => connection.send(listTopicRestoresApi, {}), {
+    clock,
+    limitMs
+  })
+  return value?.errorCode === 0 ? value.topics.map(({ name }) => name) : undefined
 }
 
 async function topicsOf(

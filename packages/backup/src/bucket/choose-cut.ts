@@ -54,7 +54,7 @@ export function chooseCut(cuts: readonly ListedCut[], { at, parseTime = Date.par
   if (selectedCut !== undefined) return selectedCut
   const problem = untilMs === null ? 'does not exist, or has expired' : 'is before every cut'
   throw new BackupUsageError(
-    `--at ${at} ${problem}: the oldest is ${describe(cuts[0] as ListedCut)}, and --list shows all`
+    `--at ${at} ${problem}: the oldest is ${describeCut(cuts[0] as ListedCut)}, and --list shows all`
   )
 }
 
@@ -63,9 +63,9 @@ export function alternativesTo(selectedCut: ListedCut, cuts: readonly ListedCut[
   const earlierCuts = cuts.slice(0, cuts.indexOf(selectedCut)).reverse()
   if (earlierCuts.length === 0) return `there is no cut before ${cutName(selectedCut)}`
   const listHint = earlierCuts.length > ALTERNATIVES_MAX ? `; --list shows all ${earlierCuts.length}` : ''
-  return `--at takes an earlier cut: ${earlierCuts.slice(0, ALTERNATIVES_MAX).map(describe).join(', ')}${listHint}`
+  return `--at takes an earlier cut: ${earlierCuts.slice(0, ALTERNATIVES_MAX).map(describeCut).join(', ')}${listHint}`
 }
 
-function describe(cut: ListedCut): string {
+export function describeCut(cut: ListedCut): string {
   return `${cutName(cut)} (${new Date(cut.atMs).toISOString()})`
 }

@@ -1,6 +1,7 @@
 // The controller's commands for brokers, leaders and replicas.
 
 import { type ErrorName, Errors } from '@streambus/protocol'
+import { hiddenTopics } from '../metadata/hidden-topics.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { versionUpgradeProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
@@ -168,7 +169,7 @@ export class ClusterCommands {
         }
         const hostedCount = isFenced ? 0 : replicaCount(image, nodeId)
         if (hostedCount > 0) {
-          const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
+          const remedy = remedyForReplicas(image, nodeId)
           return rejectWith(
             apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${hostedCount} replicas: ${remedy}`)
           )
@@ -351,6 +352,13 @@ export function isAvailable(image: MetadataImage, nodeId: number): boolean {
 
 function keyOf({ topicId, index }: PartitionName): string {
   return `${topicId}/${index}`
+}
+
+function remedyForReplicas(image: MetadataImage, nodeId: number): string {
+  const leave = `\`streambus cluster leave ${nodeId}\``
+  const hidden = hiddenTopics(image).find(({ partitions }) => partitions.some(each => each.replicas.includes(nodeId)))
+  if (hidden === undefined) return `${leave} reassigns them first`
+  return `complete or cancel the restore of ${hidden.name} (see \`streambus topic restores\`), then run ${leave}`
 }
 
 function replicaCount(image: MetadataImage, nodeId: number): number {

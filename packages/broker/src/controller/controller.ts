@@ -240,7 +240,7 @@ export class Controller {
       return apiError('INVALID_PARTITIONS', `the cluster would have more than ${PARTITIONS_MAX} partitions`)
     const records = undeletionRecords(this.#state, retained, request)
     const namesake = this.#state.topicByName(name)
-    if (namesake === undefined) {
+    if (namesake === undefined || isHidden(namesake)) {
       const collision = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true).problemOf(name)
       return this.#nameError(name) ?? (collision === null ? records : apiError('INVALID_TOPIC_EXCEPTION', collision))
     }

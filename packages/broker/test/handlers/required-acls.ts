@@ -73,7 +73,7 @@ export const REQUIRED_ACLS = {
   AlterShareGroupOffsets: ['READ GROUP', 'READ TOPIC'],
   DeleteShareGroupOffsets: ['DELETE GROUP', 'READ TOPIC'],
   BeginTopicRestore: ['CLUSTER_ACTION CLUSTER', ['CREATE CLUSTER', 'CREATE TOPIC']],
-  ListTopicRestores: ['CLUSTER_ACTION CLUSTER'],
+  ListTopicRestores: [['DESCRIBE CLUSTER', 'CLUSTER_ACTION CLUSTER']],
   EndTopicRestore: ['CLUSTER_ACTION CLUSTER'],
   AppendBatches: ['CLUSTER_ACTION CLUSTER'],
   RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
