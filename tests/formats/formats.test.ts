@@ -71,7 +71,7 @@ async function expectUndelete(bootstrap: string): Promise<void> {
   await printedJson(['topic', 'undelete', 'gone', '--as', 'back', '--bootstrap', bootstrap])
   const { records, groups } = await readClientView(bootstrap)
   expect(records['back-0']).toHaveLength(60)
-  const partitions = expect.arrayContaining([expect.objectContaining({ topic: 'back', lag: 51 })])
+  const partitions: unknown = expect.arrayContaining([expect.objectContaining({ topic: 'back', lag: 51 })])
   expect(groups).toContainEqual({ group: 'readers', partitions })
 }
 

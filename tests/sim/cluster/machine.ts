@@ -63,7 +63,7 @@ export class Machine {
   readonly id: number
   readonly #options: MachineOptions
   #disk: TimedDisk
-  #startCount = 0
+  startCount = 0
   #process: ProcessClock | null = null
   #broker: Broker | null = null
   /** Whether the broker accepts client connections. */
@@ -119,7 +119,7 @@ export class Machine {
     this.#trace('starts')
     this.#process = life
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
-    void this.#run(life, random.fork(`life ${++this.#startCount}`))
+    void this.#run(life, random.fork(`life ${++this.startCount}`))
   }
 
   async #run(life: ProcessClock, prng: Random): Promise<void> {
@@ -161,9 +161,9 @@ export class Machine {
     this.#trace(why)
     life.isOver = true
     timeline.after(0, () => this.#process === life && this.end('kill'))
-    const starts = this.#startCount
+    const starts = this.startCount
     this.isRestartDue = true
-    timeline.after(RESTART_MS, () => this.#startCount === starts && this.isRestartDue && this.start())
+    timeline.after(RESTART_MS, () => this.startCount === starts && this.isRestartDue && this.start())
   }
 
   /** Makes `open` fail for files whose path contains `fault.path`. Pass null to clear the fault. */

@@ -8,5 +8,5 @@ test.each([
 ])('level %i with %i brokers warns of data loss: %s', (level, brokerCount, isUnsafe) => {
   const { summary, remedy } = describePendingUpgrade({ level, supportedLevel: 28 }, brokerCount)
   expect(summary.includes('can lose acknowledged records')).toBe(isUnsafe)
-  expect(remedy).toContain('streambus feature set metadata.version=29')
+  expect(remedy).toContain('streambus feature set metadata.version=28')
 })

@@ -144,7 +144,7 @@ export const TOPIC_SETTINGS = {
   'streambus.backup.enable': topicOnly(
     boolean({
       default: true,
-      doc: "false: the continuous backup and `streambus backup` leave out this topic's records, and a restore creates it empty."
+      doc: "If false, the continuous backup and `streambus backup` leave out this topic's records, and a restore creates it empty."
     })
   ),
   'streambus.deletion.protection': topicOnly(

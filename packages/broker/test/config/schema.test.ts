@@ -134,6 +134,8 @@ test('the topic settings are those of Kafka, flush.policy, and those for schemas
       ...KAFKA_TOPIC_SETTINGS,
       'flush.policy',
       'errors.deadletterqueue.group.enable',
+      'streambus.backup.enable',
+      'streambus.cleanup.paused.until',
       'streambus.deletion.protection',
       ...schemas
     ].sort()

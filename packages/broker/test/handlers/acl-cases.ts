@@ -185,7 +185,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     body: {
       name: 't',
       topicId: protocol.ZERO_UUID,
-      newName: 'u',
+      newName: 't',
       replacedId: protocol.ZERO_UUID,
       allowIncomplete: false,
       validateOnly: true
@@ -239,7 +239,7 @@ export const APIS = new Map(
   })
 )
 
-function ruleFor(right: Permission, permission: AclRule['permission'] = 'ALLOW'): AclRule {
+export function ruleFor(right: Permission, permission: AclRule['permission'] = 'ALLOW'): AclRule {
   const [operation, resourceType] = right.split(' ') as [Operation, ResourceType]
   const resource = { resourceType, resourceName: NAMES[resourceType], patternType: 'LITERAL' } as const
   return { ...resource, principal: 'User:ann', host: '*', operation, permission }
@@ -253,7 +253,7 @@ async function settled<T>(plane: DataPlane, work: Promise<T>): Promise<T> {
 }
 
 /** Uses a new broker for each case, because many requests change its state. */
-export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promise<readonly number[]> {
+export async function codesFor(api: ServedApi, rules: readonly AclRule[], fields = {}): Promise<readonly number[]> {
   // Each case gets a new broker, and creating 100 internal partitions would take most of its time.
   const brokerSettings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
   const plane = await openDataPlane({ accessOf: accessWith(), brokerSettings })
@@ -271,7 +271,7 @@ export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promi
   if (api === 'ShareAcknowledge') plane.inject(protocol.shareFetchApi, 1, shareFetch)
   plane.who.principal = 'User:ann'
   const { version, body } = requestFor(api, plane.controller.image.topicByName('t')?.id ?? '')
-  const reply = plane.inject(APIS.get(api) as never, version, body as never)
+  const reply = plane.inject(APIS.get(api) as never, version, { ...body, ...fields } as never)
   for (let turn = 0; turn < 20 && reply.outcome === 'pending'; turn++) await plane.settle()
   expect(plane.bugs).toEqual([])
   expect(reply).toMatchObject({ outcome: 'answered' })

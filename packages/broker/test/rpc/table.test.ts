@@ -44,7 +44,15 @@ function endpoint(answer?: unknown) {
   return { calls, sent, served, respondTo }
 }
 
-const RECORDS = { ...RECORD_SAMPLES, 'broker with an epoch marker': { ...RECORD_SAMPLES.broker, hasEpochMarker: true } }
+const undeletions = [{ leaderEpoch: 3, commits: [{ producerId: 7, producerEpoch: 1, isCommit: true }] }]
+const RECORDS = {
+  ...RECORD_SAMPLES,
+  'broker with an epoch marker': { ...RECORD_SAMPLES.broker, hasEpochMarker: true },
+  'initial protocol-version': { ...RECORD_SAMPLES['protocol-version'], initialVersion: 4 },
+  'topic-removed with retention': { ...RECORD_SAMPLES['topic-removed'], retention: { deletedMs: 1, expiresMs: 2 } },
+  'undeleted topic': { ...RECORD_SAMPLES.topic, undeletions },
+  'remote-store with a former store': { ...RECORD_SAMPLES['remote-store'], former: { storeId: 'F', lastCutMs: 1 } }
+}
 
 test('no released record or RPC has been removed', () => {
   expect(Object.keys(RECORDS)).toEqual(expect.arrayContaining(Object.keys(golden.records)))

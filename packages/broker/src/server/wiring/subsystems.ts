@@ -65,14 +65,8 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const transactions = (): Transactions => coordinators.transactions
   const remoteParts = { ...context, ...claimed, ...metadata, peers, partitions, retentionNowMs, transactions }
   const remote = remoteModule?.createRemoteStorage(remoteParts) ?? null
-  const maintenance: LogMaintenance = createLogMaintenance({
-    ...metadata,
-    ...context,
-    partitions,
-    diskWatch,
-    peers,
-    remote
-  })
+  const maintenanceParts = { ...metadata, ...context, partitions, diskWatch, peers, remote }
+  const maintenance: LogMaintenance = createLogMaintenance(maintenanceParts)
   const localParts = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers }
   const groups = (): RunningSubsystems['coordinators']['groups'] => coordinators.groups
   const lag: LagMonitor = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })

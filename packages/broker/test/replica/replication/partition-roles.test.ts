@@ -4,6 +4,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import { RemoteTable } from '../../../src/metadata/remote-table.ts'
+import { RetainedTopics } from '../../../src/metadata/retained-topics.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { ReplicaManager, type ReplicationHost } from '../../../src/replica/replica-manager.ts'
@@ -44,6 +45,7 @@ function openSet(disk = new MemoryDisk()) {
     onStray: path => void reported.push(`set aside ${path.slice(0, 9)}`),
     replication
   })
+  const retained = new RetainedTopics()
   let partitionEpoch = 0
   const become = (roles: Partial<PartitionImage>): string[] => {
     reported.length = 0
@@ -61,7 +63,7 @@ function openSet(disk = new MemoryDisk()) {
     const topic = { name: 't', id: TOPIC_ID, partitions: [image], configs: new Map() }
     const topicByName = (name: string) => (name === 't' ? topic : undefined)
     const wasDeleted = (_id: string): boolean => false
-    partitions.apply({ topicByName, wasDeleted, remote: new RemoteTable() } as MetadataImage, ['t'])
+    partitions.apply({ topicByName, wasDeleted, remote: new RemoteTable(), retained } as MetadataImage, ['t'])
     return [...reported]
   }
   const leader = () => {

@@ -109,7 +109,7 @@ describe.each(Object.entries(CONFIRMATIONS))(
     ] as const)('%s', async (_name, handler, own) => {
       const partition = { partition: 0, partitionIndex: 0, leaderEpoch: 2, timestamp: 2_000, offset: 100 }
       const request = { topics: [{ topic: 't', name: 't', partitions: [partition] }], timeoutMs: 1_000 }
-      const dependencies = { ...stale(new ManualClock(), true), isOnlyCompacted: () => false }
+      const dependencies = { ...stale(new ManualClock(), true), isOnlyCompacted: () => false, isProtected: () => false }
       const response = await handler(dependencies as never).handle(request as never, context as never)
       expect(response).toMatchObject({ topics: [{ partitions: [{ errorCode: codeOr(own) }] }] })
     })

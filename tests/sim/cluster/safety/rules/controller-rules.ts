@@ -64,20 +64,19 @@ export function watchController(broker: WatchedBroker): void {
 /** Two learners are promoted as a pair, so one that failed before the other was unfenced must not become a voter. */
 function watchPromotions({ local, cluster, check }: WatchedBroker): void {
   const isDown = (id: number): boolean => cluster.machines.get(id)?.life == null
-  const downAtUnfencing = new Map<number, readonly number[]>()
+  /** Identifies one outage, because a broker may restart and fail again. */
+  const outageOf = (id: number): string => `${id} ${cluster.machines.get(id)?.startCount}`
+  const outagesAtUnfencing = new Map<number, readonly string[]>()
   intercept(local.cluster, 'changeBrokerState', (run, state) => {
-    const { brokers } = local.store.image
-    if (!state.isFenced && brokers.get(state.nodeId)?.isFenced === true) {
-      for (const [id, down] of downAtUnfencing) downAtUnfencing.set(id, down.filter(isDown))
-      downAtUnfencing.set(state.nodeId, cluster.ids.filter(isDown))
-    }
+    if (!state.isFenced && local.store.image.brokers.get(state.nodeId)?.isFenced === true)
+      outagesAtUnfencing.set(state.nodeId, cluster.ids.filter(isDown).map(outageOf))
     return run(state)
   })
   intercept(local.quorum, 'changeMembers', (run, change) => {
     const { voters, learners } = local.quorum.status
     if (change.kind === 'promote' && voters.length % 2 === 1 && learners.length === 2) {
       const id = Number.parseInt(change.id, 10)
-      const hadFailed = isDown(id) && learners.some(({ nodeId }) => downAtUnfencing.get(nodeId)?.includes(id))
+      const hadFailed = learners.some(({ nodeId }) => outagesAtUnfencing.get(nodeId)?.includes(outageOf(id)))
       check(() => holds(!hadFailed, 'ELECTION', () => `broker ${id} is promoted to voter, although it had failed`))
     }
     return run(change)
