@@ -29,7 +29,9 @@ const PROBE = ['listener-unreachable', 'probe-isolated']
 const BROKER_SYMPTOMS = ['replica-lagging', ...REPLICATION, 'coordinator-unavailable']
 const TRANSACTION = ['transaction-hanging', 'transaction-open']
 const UNSTABLE_GROUP = ['consumer-crash-loop', 'rebalance-loop', 'rebalance-stuck']
-const STALLED = ['consumer-stuck', 'consumer-not-fetching', 'consumer-not-committing', 'queue-stalled']
+/** How a consumer appears while its coordinator does not respond. */
+export const COORDINATOR_STALLS: readonly string[] = ['consumer-not-fetching', 'consumer-not-committing']
+const STALLED = ['consumer-stuck', ...COORDINATOR_STALLS, 'queue-stalled']
 const BEHIND = [...STALLED, 'consumer-slow', 'consumer-unbalanced', 'hot-partition']
 const NOT_CONSUMING = ['consumer-stopped', 'consumer-blocked', 'partitions-unassigned', 'queue-no-workers']
 const RETENTION = ['records-lost', 'retention-risk', 'queue-retention-risk']
@@ -51,7 +53,7 @@ export const EXPLANATIONS: readonly Explanation[] = [
   [[...LOST_BROKER, 'broker-overloaded', 'disk-slow'], 'broker', PROBE],
   [UNAVAILABLE, 'topic', ['lag-unknown', 'transaction-open']],
   [['partitions-offline'], 'topic', BEHIND],
-  [UNAVAILABLE, 'coordinator', ['consumer-not-committing', 'consumer-not-fetching', 'transaction-open']],
+  [UNAVAILABLE, 'coordinator', [...COORDINATOR_STALLS, 'transaction-open']],
   [LOST_BROKER, 'broker', STALLED],
   // A consumer whose coordinator hung rejoins as a new member, and the rebalance waits for its old session to expire.
   [LOST_BROKER, 'always', ['lag-unknown', 'rebalance-stuck']],

@@ -78,7 +78,10 @@ export const REQUIRED_ACLS = {
   AppendBatches: ['CLUSTER_ACTION CLUSTER'],
   RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
   ListDeletedTopics: [],
-  UndeleteTopic: [['DELETE TOPIC', 'DELETE CLUSTER'], ['CREATE TOPIC', 'CREATE CLUSTER']],
+  UndeleteTopic: [
+    ['DELETE TOPIC', 'DELETE CLUSTER'],
+    ['CREATE TOPIC', 'CREATE CLUSTER']
+  ],
   PurgeTopic: [['DELETE TOPIC', 'DELETE CLUSTER']],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']

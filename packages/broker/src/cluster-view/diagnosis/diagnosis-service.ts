@@ -1,5 +1,6 @@
 // Keeps this broker's copy of the diagnosis. The active controller computes it, and the other brokers fetch it.
 import {
+  COORDINATOR_STALLS,
   clockFindings,
   type Diagnosis,
   type Finding,
@@ -14,6 +15,8 @@ import {
 } from '@streambus/admin/diagnosis'
 import type { Timer } from '@streambus/base'
 import { SharedResult, waitAtMost } from '@streambus/base/scheduling'
+import { OFFSETS_TOPIC } from '@streambus/protocol/internal-topics'
+import { partitionFor } from '../../coordinator/runtime/coordinator-runtime.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
 import { PROBE_TOPIC } from '../../metadata/topic-names.ts'
@@ -216,12 +219,15 @@ export class DiagnosisService {
   }
 }
 
-/** Adds to a group's finding the lost brokers that have a replica of the partition in which the group is stalled. */
+/** Adds to a group's finding the lost brokers that its consumers may be waiting for: a leader, or the coordinator. */
 function withLostReplicas(finding: Observation, image: MetadataImage, lostIds: readonly number[]): Observation {
-  const { subject, record } = finding
-  if (subject.kind !== 'group' || record === null) return finding
-  const replicas = image.topicByName(record.topic)?.partitions[record.partition]?.replicas ?? []
-  return { ...finding, brokers: replicas.filter(id => lostIds.includes(id)) }
+  const { subject, record, cause } = finding
+  if (subject.kind !== 'group') return finding
+  const partitions = record === null ? [] : [image.topicByName(record.topic)?.partitions[record.partition]]
+  const offsetsPartitions = image.topicByName(OFFSETS_TOPIC)?.partitions ?? []
+  if (COORDINATOR_STALLS.includes(cause))
+    partitions.push(offsetsPartitions[partitionFor(subject.name, offsetsPartitions.length)])
+  return { ...finding, brokers: lostIds.filter(id => partitions.some(each => each?.replicas.includes(id))) }
 }
 
 function voterIds({ quorum }: DiagnosisParts): number[] {

@@ -135,3 +135,20 @@ test('a failed broker explains a stall only in a partition of which it has a rep
   const labels = { subject: 'on-2', incident: 'broker-down/2' }
   expect([...metrics.cells.findingConsequence.children()]).toMatchObject([{ labels }])
 })
+
+test('a failed broker explains the missing commits of a group that it may have coordinated', async () => {
+  const { run, brokers, gatheredFindings } = setUp()
+  brokers.set(2, {})
+  await run(5)
+  brokers.set(2, { isFenced: true })
+  await run(30)
+  const record = { topic: 't', partition: 1, offset: 0 }
+  const stall = { cause: 'consumer-not-committing', title: '', evidence: [], next: '', record }
+  // Each id hashes to the partition of __consumer_offsets with that index.
+  const value = ['0', '1'].map(name => finding({ ...stall, subject: { kind: 'group', name } }))
+  gatheredFindings.mockResolvedValue({ value, missingBrokers: [] })
+  expect((await run(10))?.incidents).toMatchObject([
+    { cause: 'broker-down', consequences: [{ subject: { name: '0' } }] },
+    { subject: { name: '1' } }
+  ])
+})
